@@ -187,10 +187,10 @@ pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Resu
         for line in form.lines.iter().filter(|line| !one.lines.iter().any(|(code, _)| *code == line.code)) {
             faults.add(one.row, RowFault::Line { code: line.code.clone() });
         }
-        match candidates(known, one.unit) {
-            [] => faults.add(one.row, RowFault::Homeless { station: one.unit.station }),
-            _ if one.counts.is_empty() => faults.add(one.row, RowFault::Votes),
-            _ => {}
+        if known.station(one.unit.station).is_none_or(|station| station.constituency == 0) {
+            faults.add(one.row, RowFault::Homeless { station: one.unit.station });
+        } else if one.counts.is_empty() {
+            faults.add(one.row, RowFault::Votes);
         }
     }
     faults.into_result(())
@@ -219,9 +219,9 @@ fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
     Ok(UnitId { station, unit })
 }
 
-/// Returns the candidates on a unit's own ballot, or an empty slice if the station has no constituency.
+/// Returns the candidates on a unit's own ballot, or an empty slice if the station shows no counts.
 fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
-    let home = known.station(unit.station).and_then(|station| known.constituency(station.constituency));
+    let home = known.constituency(known.shown_constituency(unit.station));
     home.map_or(&[][..], |home| &home.candidates)
 }
 

@@ -17,6 +17,7 @@ pub(crate) mod nodes;
 pub(crate) mod output;
 pub(crate) mod pins;
 pub(crate) mod preview;
+pub(crate) mod protocol_tables;
 pub(crate) mod sender;
 pub(crate) mod signers;
 pub(crate) mod source;

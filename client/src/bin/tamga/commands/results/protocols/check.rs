@@ -5,16 +5,17 @@ mod text;
 
 use super::args::{ProtocolsCheckArgs, ProtocolsDraftArgs};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
-use crate::support::files::{read_text, write_file};
+use crate::support::files::write_file;
 use crate::support::output::{Output, advance};
+use crate::support::protocol_tables::{read_form, read_form_text, read_mapping};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::election::{FormFile, shipped_form, shipped_forms};
+use tamga_client::election::{FormFile, shipped_forms};
 use tamga_client::protocols::{
-    Broken, CheckError, CheckReport, Mapping, Notice, RelationReport, RowFault, TableFinding, check, draft_of,
+    Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check, draft_of,
 };
 use tamga_client::report::no_formula;
 use tamga_client::streams::{FileReader, StagedFile};
@@ -25,8 +26,6 @@ use tamga_words::Language;
 use text::format_check;
 
 const NAME: &str = "protocols";
-/// The maximum size of a form or mapping file.
-const FILE_BYTES_MAX: u64 = 1 << 20;
 /// The buffer size for reading the table and writing the findings.
 const BUFFER_BYTES: usize = 1 << 18;
 /// The columns of the CSV file of findings.
@@ -45,23 +44,6 @@ const CSV_HEADER: [&str; 13] = [
     "column",
     "what",
 ];
-
-/// Returns the name and text of a form, given a built-in form's code or a file path.
-fn read_form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failure> {
-    if let Some(shipped) = shipped_form(form) {
-        return Ok((shipped.name.to_owned(), shipped.text.to_owned()));
-    }
-    let known = shipped_forms().iter().map(|form| form.code).collect::<Vec<_>>().join(", ");
-    let text =
-        read_text(disk, Path::new(form), FILE_BYTES_MAX).map_err(|failure| failure.with_builtin_names(&known))?;
-    Ok((form.to_owned(), text))
-}
-
-fn read_form(disk: &dyn Disk, form: &str) -> Result<FormFile, Failure> {
-    let (name, text) = read_form_text(disk, form)?;
-    FormFile::parse(&name, &text)
-        .map_err(|problems| usage_error!("cli.invalid_form", "the form cannot be used\n{problems}", problems))
-}
 
 pub(super) fn print_form(form: Option<&str>, disk: &dyn Disk) -> CliResult {
     let text = match form {
@@ -275,11 +257,7 @@ fn csv_row(form: &FormFile, finding: &TableFinding) -> Vec<String> {
 
 pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let form = read_form(&**disk, &arguments.form)?;
-    let mapping_name = arguments.mapping.display().to_string();
-    let mapping = Mapping::parse(&mapping_name, &read_text(&**disk, &arguments.mapping, FILE_BYTES_MAX)?, &form.form);
-    let mapping = mapping
-        .map_err(|problems| usage_error!("cli.invalid_mapping", "the mapping cannot be used\n{problems}", problems))?;
-    let mapping = mapping.with_sheet(arguments.input.sheet.as_deref());
+    let mapping = read_mapping(&**disk, &arguments.mapping, &form)?.with_sheet(arguments.input.sheet.as_deref());
     let unread = |error: io::Error| read_error(&arguments.file, error);
     let table = FileReader::open(&**disk, &arguments.file).map_err(unread)?;
     let bytes = table.len_bytes().map_err(unread)?;

@@ -1,13 +1,13 @@
 //! `tamga protocols compare`: compares a table of an observer's own protocol copies with the ledger.
 
 use super::args::ProtocolsCompareArgs;
-use super::typed::{SkippedRows, read_protocol_table};
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
 use crate::support::output::{Output, headline};
+use crate::support::protocol_tables::{SkippedRows, read_protocol_table};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
@@ -172,7 +172,7 @@ fn compare_copy(copy: &TypedProtocol, form: &Form, state: &State) -> Option<Diff
 }
 
 fn home_constituency(unit: UnitId, state: &State) -> u32 {
-    state.definition().station(unit.station).map_or(0, |station| station.constituency)
+    state.definition().shown_constituency(unit.station)
 }
 
 /// Returns the figures that differ between an observer's copy and a protocol.
@@ -255,8 +255,7 @@ fn figure_label(
             format!("{code}. {title}")
         }
         ProtocolFigure::Position(position) => {
-            let home =
-                definition.station(unit.station).and_then(|station| definition.constituency(station.constituency));
+            let home = definition.constituency(definition.shown_constituency(unit.station));
             let candidates = home.map_or(&[][..], |home| &home.candidates);
             let place = (*position as usize).saturating_sub(1);
             match candidates.get(place) {

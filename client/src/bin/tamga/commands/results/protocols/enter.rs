@@ -8,7 +8,6 @@
 //! is only that file, because it also holds the proofs, and there are no parts.
 
 use super::args::ProtocolsEnterArgs;
-use super::typed::{SkippedRows, read_protocol_table, report_unusable_table};
 use crate::commands::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
 use crate::commands::record::draft::counts::create_seed_if_missing;
 use crate::commands::record::draft::proofs::draft_protocol_proofs;
@@ -20,6 +19,7 @@ use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
 use crate::support::output::Output;
 use crate::support::preview::number_drafts;
+use crate::support::protocol_tables::{SkippedRows, read_protocol_table, report_unusable_table};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use serde::Serialize;

@@ -4,7 +4,6 @@ pub(crate) mod args;
 mod check;
 mod compare;
 mod enter;
-mod typed;
 
 use crate::support::error::CliResult;
 use crate::support::output::Output;

@@ -1,14 +1,16 @@
-//! Reads tables of protocols for an election whose definition is in the ledger.
+//! Reads tables of protocols, and the forms and mappings that describe them.
 
-use crate::support::error::{Failure, usage_error};
-use crate::support::files::read_file;
-use crate::support::import_report::{OmittedView, report_import_error};
-use crate::support::output::Output;
+use super::error::{Failure, usage_error};
+use super::files::{read_file, read_text};
+use super::import_report::{OmittedView, report_import_error};
+use super::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::import::{ImportError, TypedProtocols, read_protocols};
+use tamga_client::election::{FormFile, shipped_form, shipped_forms};
+use tamga_client::protocols::Mapping;
 use tamga_client::verify::FailureKind;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
@@ -16,9 +18,34 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omissions, Table};
 use tamga_words::{Language, say};
 
+/// The maximum size of a form or mapping file.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+/// Returns the name and text of a form, given a built-in form's code or a file path.
+pub(crate) fn read_form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failure> {
+    if let Some(shipped) = shipped_form(form) {
+        return Ok((shipped.name.to_owned(), shipped.text.to_owned()));
+    }
+    let known = shipped_forms().iter().map(|form| form.code).collect::<Vec<_>>().join(", ");
+    let text =
+        read_text(disk, Path::new(form), FILE_BYTES_MAX).map_err(|failure| failure.with_builtin_names(&known))?;
+    Ok((form.to_owned(), text))
+}
+
+pub(crate) fn read_form(disk: &dyn Disk, form: &str) -> Result<FormFile, Failure> {
+    let (name, text) = read_form_text(disk, form)?;
+    FormFile::parse(&name, &text)
+        .map_err(|problems| usage_error!("cli.invalid_form", "the form cannot be used\n{problems}", problems))
+}
+
+pub(crate) fn read_mapping(disk: &dyn Disk, path: &Path, form: &FormFile) -> Result<Mapping, Failure> {
+    Mapping::parse(&path.display().to_string(), &read_text(disk, path, FILE_BYTES_MAX)?, &form.form)
+        .map_err(|problems| usage_error!("cli.invalid_mapping", "the mapping cannot be used\n{problems}", problems))
+}
+
 /// The rows and columns of a table that were not read.
 #[derive(Serialize)]
-pub(super) struct SkippedRows {
+pub(crate) struct SkippedRows {
     /// The numbers of the rows that contain no figures.
     blank: Vec<u64>,
     /// The numbers of the rows that are totals of other rows.
@@ -34,7 +61,7 @@ impl SkippedRows {
     }
 
     /// Returns one line of text for each kind of skipped row or column.
-    pub(super) fn text(&self, language: Language) -> String {
+    pub(crate) fn text(&self, language: Language) -> String {
         let mut text = String::new();
         let listed = |rows: &[u64]| rows.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         if !self.blank.is_empty() {
@@ -49,9 +76,9 @@ impl SkippedRows {
     }
 }
 
-/// Reads a table of protocols. `several` allows more than one row per unit, which is right for observers' copies but
-/// not for the protocols that a commission enters.
-pub(super) fn read_protocol_table(
+/// Reads a table of protocols for an election whose definition is known. `several` allows more than one row per unit,
+/// which is right for observers' copies but not for the protocols that a commission enters.
+pub(crate) fn read_protocol_table(
     (table, format): (&Path, &Format),
     (known, form): (&Definition, &Form),
     several: bool,
@@ -77,7 +104,7 @@ pub(super) fn read_protocol_table(
 }
 
 /// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.
-pub(super) fn report_unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
+pub(crate) fn report_unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
     match report_import_error("protocols", table, error, output) {
         Failure::Reported(_) => Failure::Reported(FailureKind::Unchecked),
         other => other,
