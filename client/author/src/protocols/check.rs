@@ -7,6 +7,7 @@ use super::malformed::MalformedReason;
 use super::mapping::{EmptyCells, Mapping};
 use super::neighbours::Neighbours;
 use super::notice::{Unlikely, note};
+use super::rows::{KEPT_FIGURES_MAX, KEPT_ROWS_MAX, ProtocolTable, RowCollector};
 use super::stated_sums::StatedSums;
 use super::sums::Sums;
 use crate::document::Problems;
@@ -51,6 +52,14 @@ pub enum CheckError {
     /// A problem that affects the whole table.
     #[error("{0}")]
     Table(String),
+    /// The table is too large for [`read`] to keep in memory.
+    #[error("the table has more than {rows} protocols or {figures} figures: split it by region")]
+    TooLarge {
+        /// The limit on protocols.
+        rows: usize,
+        /// The limit on figures.
+        figures: usize,
+    },
 }
 
 impl From<TableError> for CheckError {
@@ -73,13 +82,39 @@ pub fn check(
     table: impl Read,
     form: &FormFile,
     mapping: &Mapping,
+    sink: impl FnMut(TableFinding) -> io::Result<()>,
+    progress: impl FnMut(u64, u64),
+) -> Result<CheckReport, CheckError> {
+    Ok(check_rows(table, form, mapping, None, sink, progress)?.report)
+}
+
+/// Reads a table in the same way as [`check`], and returns its protocols instead of individual findings.
+///
+/// # Errors
+/// [`CheckError`] if the table is unreadable, empty, too large or does not fit the mapping.
+pub fn read(
+    table: impl Read,
+    form: &FormFile,
+    mapping: &Mapping,
+    progress: impl FnMut(u64, u64),
+) -> Result<ProtocolTable, CheckError> {
+    let checker = check_rows(table, form, mapping, Some(RowCollector::default()), |_| Ok(()), progress)?;
+    Ok(checker.collector.unwrap_or_default().finish(&checker.columns, mapping.unique, checker.report))
+}
+
+fn check_rows<'a>(
+    table: impl Read,
+    form: &'a FormFile,
+    mapping: &'a Mapping,
+    collector: Option<RowCollector>,
     mut sink: impl FnMut(TableFinding) -> io::Result<()>,
     mut progress: impl FnMut(u64, u64),
-) -> Result<CheckReport, CheckError> {
+) -> Result<Checker<'a>, CheckError> {
     let mut table = Table::open(table, &mapping.format)?;
     let columns = heading::read(&mut table, mapping)?;
     let marks = marks(&mut table, mapping, &columns)?;
     let mut checker = Checker::new(form, mapping, columns, marks);
+    checker.collector = collector;
     checker.has_numbered_stations = has_numbered_stations(&mut table, &checker.columns)?;
     loop {
         let read_bytes = table.read_bytes();
@@ -88,6 +123,9 @@ pub fn check(
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {
             return Err(CheckError::Table(format!("the table has more than {ROWS_MAX} rows: cut it")));
+        }
+        if checker.collector.as_ref().is_some_and(RowCollector::is_over_limit) {
+            return Err(CheckError::TooLarge { rows: KEPT_ROWS_MAX, figures: KEPT_FIGURES_MAX });
         }
         if done.is_multiple_of(PROGRESS_ROWS) {
             progress(read_bytes, done);
@@ -99,7 +137,7 @@ pub fn check(
         // An empty export must not be reported as a clean election.
         return Err(heading::MappingMismatch::NoProtocols.into());
     }
-    Ok(checker.report)
+    Ok(checker)
 }
 
 fn has_station_number(name: &str) -> bool {
@@ -177,6 +215,7 @@ struct Checker<'a> {
     figures: Vec<Option<u64>>,
     /// The current row's figures, omitting those for which the table has no column.
     mapped: Vec<Option<u64>>,
+    collector: Option<RowCollector>,
 }
 
 impl<'a> Checker<'a> {
@@ -221,6 +260,7 @@ impl<'a> Checker<'a> {
             neighbours: Neighbours::default(),
             figures,
             mapped,
+            collector: None,
         }
     }
 
@@ -301,6 +341,9 @@ impl<'a> Checker<'a> {
             faults.extend(self.check_identity(row));
             faults.extend(row.defect().map(|defect| self.fault(row, None, MalformedReason::Row(defect))));
         }
+        if let Some(collector) = &mut self.collector {
+            collector.add(row, &self.columns, &self.figures, &faults);
+        }
         let accepted = faults.is_empty();
         self.report.accepted += u64::from(accepted);
         self.report.malformed += u64::from(!accepted);
@@ -310,7 +353,10 @@ impl<'a> Checker<'a> {
         }
         if filled {
             self.check_relations(row, accepted, sink)?;
-            self.note_unlikely_figures(row);
+            // Analysis does not use these notices, which take much of the time.
+            if self.collector.is_none() {
+                self.note_unlikely_figures(row);
+            }
         }
         Ok(())
     }
@@ -515,7 +561,7 @@ impl<'a> Checker<'a> {
         }
         self.report.broken_hard += u64::from(accepted && hard);
         self.report.broken_soft_only += u64::from(accepted && soft && !hard);
-        if hard && self.report.broken_hard <= EXCHANGES_MAX {
+        if hard && self.report.broken_hard <= EXCHANGES_MAX && self.collector.is_none() {
             self.note_swapped_lines(row);
         }
         Ok(())

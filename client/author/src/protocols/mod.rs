@@ -12,6 +12,7 @@
 //! | `columns` | applies the mapping to a heading to get column indexes |
 //! | `draft` | [`draft`]: generates a starter mapping from a header |
 //! | `check` | [`check`]: checks the whole file |
+//! | `rows` | [`ProtocolTable`]: the figures that [`read`] keeps for analysis |
 //! | `sums` | detects rows that are totals rather than protocols |
 //! | `stated_sums` | compares totals with their rows, whether above or below them |
 //! | `neighbours` | detects votes that have slipped by one column |
@@ -31,15 +32,17 @@ mod malformed;
 mod mapping;
 mod neighbours;
 mod notice;
+mod rows;
 mod stated_sums;
 mod sums;
 
 #[doc(hidden)]
 pub use crate::compat::protocols::*;
-pub use check::{CheckError, check};
+pub use check::{CheckError, check, read};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
 pub use malformed::MalformedReason;
 pub use mapping::{COLUMNS_MAX, ColumnRef, EmptyCells, HEADER_ROWS_MAX, Mapping, Separator};
 pub use notice::{Notice, Unlikely};
+pub use rows::{KEPT_FIGURES_MAX, KEPT_ROWS_MAX, ProtocolRow, ProtocolTable};
 pub use tamga_tables::read::{Encoding, ROW_BYTES_MAX};

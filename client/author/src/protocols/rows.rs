@@ -1,0 +1,116 @@
+//! Keeps the figures of a table's protocols in memory, for callers that analyse them.
+
+use super::columns::Columns;
+use super::finding::{CheckReport, FaultKind, RowFault};
+use std::collections::HashMap;
+use tamga_tables::read::{Row, plain};
+
+/// The maximum number of protocols that [`read`](super::read) keeps.
+pub const KEPT_ROWS_MAX: usize = 250_000;
+/// The maximum number of figures that [`read`](super::read) keeps, over all protocols.
+pub const KEPT_FIGURES_MAX: usize = 20_000_000;
+
+/// The protocols of a table.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProtocolTable {
+    /// The heading of each candidate's column. The headings are empty if the table has no header.
+    pub candidates: Vec<String>,
+    /// For each line of the form, whether the table has a column for it.
+    pub has_line: Vec<bool>,
+    /// Whether the mapping names a column of invalid ballots under `[votes]`.
+    pub has_invalid: bool,
+    /// Whether the region, the constituency and the commission are needed to identify a station.
+    pub is_identifying: [bool; 3],
+    /// The distinct combinations of region, constituency and commission. Unmapped ones are empty.
+    pub areas: Vec<[String; 3]>,
+    /// The protocols, including blank, malformed and repeated ones.
+    pub rows: Vec<ProtocolRow>,
+    /// The counts of rows and broken relations. It lacks the notices about unlikely figures.
+    pub report: CheckReport,
+}
+
+/// One protocol of a table.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProtocolRow {
+    /// The index of the row's area in [`ProtocolTable::areas`].
+    pub area: usize,
+    /// The station's number or name. It is empty if the row names no station.
+    pub station: String,
+    /// The row's figures, or the first reason why they cannot be used. Repeating a station is not such a reason.
+    ///
+    /// The figures are the form's lines, the candidates, "against all" and invalid ballots. Unmapped ones are 0.
+    pub figures: Result<Vec<u64>, FaultKind>,
+}
+
+/// Collects the protocols while a table is being checked.
+#[derive(Debug, Default)]
+pub(super) struct RowCollector {
+    table: ProtocolTable,
+    /// The area cells of the previous row, as they are in the file and as text.
+    previous: [(Vec<u8>, String); 3],
+    area: Option<usize>,
+    known_areas: HashMap<[String; 3], usize>,
+    figures: usize,
+}
+
+impl RowCollector {
+    pub(super) fn add(&mut self, row: &Row<'_>, columns: &Columns, figures: &[Option<u64>], faults: &[RowFault]) {
+        let mut kinds = faults.iter().map(|fault| fault.kind);
+        let figures = match kinds.find(|kind| *kind != FaultKind::DuplicatePrecinct) {
+            Some(kind) => Err(kind),
+            None => Ok(figures.iter().map(|figure| figure.unwrap_or(0)).collect::<Vec<_>>()),
+        };
+        self.figures += figures.as_ref().map_or(0, Vec::len);
+        let station = columns.identity[3].map(|column| label(&row.text(column))).unwrap_or_default();
+        let area = self.find_area(row, columns);
+        self.table.rows.push(ProtocolRow { area, station, figures });
+    }
+
+    /// Returns the index of the row's area. An empty cell repeats the one above, which is how merged cells are saved.
+    fn find_area(&mut self, row: &Row<'_>, columns: &Columns) -> usize {
+        for ((bytes, text), column) in self.previous.iter_mut().zip(columns.identity) {
+            let Some(column) = column else { continue };
+            let cell = row.cell(column).unwrap_or_default();
+            if cell != bytes.as_slice() && !row.is_blank(column) {
+                cell.clone_into(bytes);
+                *text = label(&row.text(column));
+                self.area = None;
+            }
+        }
+        *self.area.get_or_insert_with(|| {
+            let area = self.previous.each_ref().map(|(_, text)| text.clone());
+            *self.known_areas.entry(area).or_insert_with_key(|area| {
+                self.table.areas.push(area.clone());
+                self.table.areas.len() - 1
+            })
+        })
+    }
+
+    pub(super) const fn is_over_limit(&self) -> bool {
+        self.table.rows.len() > KEPT_ROWS_MAX || self.figures > KEPT_FIGURES_MAX
+    }
+
+    pub(super) fn finish(self, columns: &Columns, unique: [bool; 4], report: CheckReport) -> ProtocolTable {
+        let heading = |column: &usize| columns.names.get(*column).map(|name| label(name)).unwrap_or_default();
+        let [region, constituency, commission, _] = unique;
+        ProtocolTable {
+            candidates: columns.candidates.iter().flatten().map(heading).collect(),
+            has_line: columns.lines.iter().map(Option::is_some).collect(),
+            has_invalid: columns.invalid.is_some(),
+            is_identifying: [region, constituency, commission],
+            report,
+            ..self.table
+        }
+    }
+}
+
+/// Normalises the whitespace of an untrusted name, removes its control characters and limits its length.
+fn label(text: &str) -> String {
+    const LETTERS_MAX: usize = 200;
+    if text.len() <= LETTERS_MAX && text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return text.to_owned();
+    }
+    plain(text).chars().filter(|letter| !letter.is_control()).take(LETTERS_MAX).collect()
+}
