@@ -1,1 +1,285 @@
-//! Tests of `tamga analyse`.
+//! Runs `tamga analyse` on the guide's example and on a small ledger, and looks at the reports in a browser.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use tamga_client::election::import::copies;
+use tamga_ledger::definition::{VisitorCounts, Visitors};
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::trust::Trust;
+use tamga_tables::read::{Format, Table};
+use tamga_test_election::version_4::Plan4;
+use tamga_test_election::{World, audited, copy, counted, sign_genesis, voter};
+use tempfile::TempDir;
+
+const GUIDE: &str = include_str!("../../docs/guides/analyse.md");
+const LAYOUT: &str = "--form kg-president-rehearsal --mapping mapping.toml";
+
+/// A temporary folder that starts with the files of the guide's example.
+struct Folder(TempDir);
+
+impl Folder {
+    fn new() -> Self {
+        let folder = Self(tempfile::tempdir().unwrap());
+        for file in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("analysis/example")).unwrap() {
+            let file = file.unwrap();
+            if file.file_type().unwrap().is_file() {
+                std::fs::copy(file.path(), folder.0.path().join(file.file_name())).unwrap();
+            }
+        }
+        folder
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn read(&self, name: &str) -> String {
+        std::fs::read_to_string(self.path(name)).unwrap()
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        std::fs::write(self.path(name), text).unwrap();
+    }
+
+    /// Runs `tamga`, checks its exit code and returns its standard output.
+    fn run(&self, arguments: &str, code: i32) -> String {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
+        command.current_dir(self.0.path()).env("XDG_CACHE_HOME", self.path("cache")).args(["--lang", "en"]);
+        let output = command.args(arguments.split_whitespace()).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Runs a command that must fail, and returns its error message.
+    fn fail(&self, arguments: &str) -> String {
+        let printed: Value = serde_json::from_str(&self.run(&format!("--json analyse {arguments}"), 2)).unwrap();
+        printed["message"].as_str().unwrap().to_owned()
+    }
+
+    /// Returns the JSON of the report in the folder `report`.
+    fn analysis(&self) -> Value {
+        serde_json::from_str(&self.read("report/analysis.json")).unwrap()
+    }
+
+    fn analyse(&self, arguments: &str) -> Value {
+        self.run(&format!("analyse {arguments} --out report"), 0);
+        self.analysis()
+    }
+
+    /// Returns the rows of the stations' spreadsheet, with semicolons between the cells.
+    fn station_rows(&self) -> Vec<String> {
+        let bytes = std::fs::read(self.path("report/stations.xlsx")).unwrap();
+        let mut table = Table::open(&bytes[..], &Format::default()).unwrap();
+        let mut rows = Vec::new();
+        while let Some(row) = table.next_row().unwrap() {
+            rows.push((0..row.width()).map(|column| row.text(column)).collect::<Vec<_>>().join(";"));
+        }
+        rows
+    }
+}
+
+/// Returns the arguments of the guide's first command that starts with these words.
+fn documented(start: &str) -> String {
+    let guide = GUIDE.replace("\\\n", " ");
+    guide
+        .lines()
+        .map(str::trim)
+        .find(|line| line.starts_with(start))
+        .unwrap()
+        .strip_prefix("tamga ")
+        .unwrap()
+        .to_owned()
+}
+
+fn named(analysis: &Value, topic: &str) -> Vec<String> {
+    let stations = analysis[topic]["named"].as_array().unwrap().iter();
+    let mut ids: Vec<String> = stations.map(|one| one["station"].as_str().unwrap().to_owned()).collect();
+    ids.sort();
+    ids
+}
+
+/// Writes a ledger into the folder `kg-2027`, and returns its genesis digest.
+///
+/// Station 1 has 20 local voters and 5 visitors, and its hand count differs from its machine count. Station 2 has so
+/// few ballots that its counts are hidden. Station 3 exceeds the offline allowance of 3.
+fn write_ledger(folder: &Folder) -> String {
+    let plan = Plan4::new();
+    let mut world = World::open_4(&plan, &[1, 2, 3]);
+    world.admit(1, 1, 0..20);
+    world.admit(1, 3, 0..5);
+    world.admit(2, 2, 0..7);
+    world.admit(3, 3, 10..18);
+    for number in 20..24 {
+        let offline = world.identification_with(3, 3, voter(3, number), 0, Vec::new());
+        assert!(world.submit(&offline).is_accepted());
+    }
+    for (station, ballots) in [(1, [20, 5]), (2, [7, 0]), (3, [0, 12])] {
+        world.close_4(station, ballots);
+    }
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.by_members(1, &counted::opening(1, [20, 0, 0, 0, 0], &[(1, 1)], Basis::Machine)).is_accepted());
+    assert!(world.count_4(1, &[8, 12, 0, 0, 0], &[(2, [1, 4, 0, 0, 0])]).is_accepted());
+    assert!(world.count_4(2, &[], &[(1, [3, 4, 0, 0, 0]), (2, [0; 5])]).is_accepted());
+    assert!(world.count_4(3, &[6, 6, 0, 0, 0], &[(1, [0; 5])]).is_accepted());
+    let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
+    let note = audited::publish(&trust, &world, 3);
+    copy::Copy { note, ..copy::Copy::from_leaves(&world.leaves) }.write(&folder.path("kg-2027"));
+    folder.write("copies.csv", "УИК;К1;К2;К3;Против всех;Недействительные\n1;9;11;0;0;0\n2;3;4;0;0;0\n3;6;6;0;0;0\n");
+    world.state.election_id().to_string()
+}
+
+#[test]
+fn the_example_of_the_guide_names_the_planted_stations() {
+    let folder = Folder::new();
+    let printed = folder.run(&documented("tamga analyse table protocols.csv"), 0).replace('\u{a0}', " ");
+    assert!(GUIDE.contains(&printed), "{printed}");
+    let analysis = folder.analysis();
+    assert_eq!(named(&analysis, "turnout"), ["1012", "2025", "2026", "5033"]);
+    assert_eq!(named(&analysis, "machine"), ["3007"]);
+    assert_eq!(named(&analysis, "quick_count"), ["4018"]);
+    assert_eq!(folder.station_rows().len(), 241);
+    // Station 6001 has more visitors than local voters, which must not count as turnout.
+    let market = analysis["stations"].as_array().unwrap().iter().find(|station| station["id"] == "6001").unwrap();
+    assert!(market["voted"].as_u64().unwrap() * 2 < market["voters"].as_u64().unwrap(), "{market}");
+
+    // Before the official results appear, the copies alone give the same estimate.
+    let alone = folder.analyse(&format!("table {LAYOUT} --copies copies.csv --sample sample.json"));
+    let leader = |analysis: &Value, key: &str| analysis["quick_count"]["constituencies"][0]["shares"][0][key].clone();
+    assert_eq!(leader(&alone, "share"), leader(&analysis, "share"));
+    assert!(leader(&alone, "official").is_null() && alone["turnout"].is_null());
+}
+
+#[test]
+fn a_sample_is_drawn_once_and_checked_against_its_commitment() {
+    let folder = Folder::new();
+    let draw = documented("tamga analyse sample table").replace("stations.xlsx", "protocols.csv").replace("400", "30");
+    let drawn: Value = serde_json::from_str(&folder.run(&format!("--json {draw}"), 0)).unwrap();
+    assert_eq!((drawn["drawn"].as_array().unwrap().len(), &drawn["population"]), (30, &json!(240)));
+    assert!(folder.fail(draw.strip_prefix("analyse ").unwrap()).contains("never replaced"));
+    let commitment = drawn["commitment"].as_str().unwrap();
+    let count = |sample| format!("table {LAYOUT} --copies protocols.csv --sample {sample} --commitment {commitment}");
+    assert_eq!(folder.analyse(&count("our-sample.json"))["quick_count"]["constituencies"][0]["stations"], 30);
+    assert!(folder.fail(&format!("{} --out other", count("sample.json"))).contains("does not match the commitment"));
+    assert!(!folder.path("other").exists());
+}
+
+#[test]
+fn untidy_rows_are_reported_and_names_stay_text() {
+    let folder = Folder::new();
+    let heading = folder.read("protocols.csv").lines().next().unwrap().to_owned();
+    let figures = "1000;400;0;400;0;400;10;390;200;100;50;20;10;10";
+    let other = figures.replace("200;100", "100;200");
+    let rows = [
+        format!("<script>alert(1)</script>;УИК № 1;{figures}"),
+        format!(";2;{figures}"),
+        format!(";02;{figures}"),
+        format!("=1+1;3;{figures}"),
+        format!(";3;{other}"),
+        format!(";4;{}", figures.replace("200", "?")),
+        format!(";5;{}", ";".repeat(13)),
+    ];
+    folder.write("untidy.csv", &format!("{heading}\n{}\n", rows.join("\n")));
+    let analysis = folder.analyse(&format!("table untidy.csv {LAYOUT}"));
+    let stations = analysis["stations"].as_array().unwrap().iter();
+    let stations: Vec<Value> = stations.map(|one| json!([one["id"], one["region"], one["status"]])).collect();
+    let expected = json!([
+        ["УИК № 1", 0, "counted"],
+        ["2", 0, "counted"],
+        ["3", 1, "unreadable"],
+        ["4", 1, "unreadable"],
+        ["5", 1, "missing"]
+    ]);
+    assert_eq!(Value::from(stations), expected);
+    assert!(folder.station_rows()[1].contains("<script>alert(1)</script>"));
+    folder.write("untidy.csv", &format!("{heading}\n{}\nB;2;{figures}\n", rows[0]));
+    folder.analyse(&format!("table untidy.csv {LAYOUT}"));
+    let page = folder.read("report/report.html");
+    assert!(page.contains("&lt;script&gt;alert") && !page.contains("<script"));
+
+    let fail = |more: &str| folder.fail(&format!("table protocols.csv {LAYOUT} --out failed {more}"));
+    assert!(fail("--candidate 6").contains("no ballot has a candidate number 6"));
+    assert!(fail("--voters-line 99").contains("line 99 is not in the form"));
+    // Votes must never be compared with another candidate's.
+    let swapped = folder.read("copies.csv").replacen("Бекова Айгуль;Исаков Данияр", "Исаков Данияр;Бекова Айгуль", 1);
+    folder.write("swapped.csv", &swapped);
+    assert!(fail("--copies swapped.csv").contains("swapped.csv: the candidates' columns must have the same headings"));
+}
+
+#[test]
+fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
+    let folder = Folder::new();
+    let genesis = write_ledger(&folder);
+    let draw = documented("tamga analyse sample ledger").replace("400", "3");
+    let drawn: Value = serde_json::from_str(&folder.run(&format!("--json {draw} --genesis {genesis}"), 0)).unwrap();
+    assert_eq!(drawn["drawn"], json!(["1", "2", "3"]));
+    let command = documented("tamga analyse ledger kg-2027 --copies").replace("copies.xlsx", "copies.csv");
+    let command = command.replace("SHA256", drawn["commitment"].as_str().unwrap());
+    folder.run(&format!("{command} --genesis {genesis} --desk-limit 10"), 0);
+    let analysis = folder.analysis();
+    let stations = &analysis["stations"];
+    assert_eq!((&stations[0]["voters"], &stations[0]["voted"]), (&json!(30), &json!(20)));
+    assert_eq!(named(&analysis, "machine"), ["1"]);
+    assert_eq!(named(&analysis, "quick_count"), ["1"]);
+    assert_eq!(named(&analysis, "desks"), ["1"]);
+    assert_eq!(named(&analysis, "offline"), ["3"]);
+    assert_eq!(analysis["desks"]["bins"][0]["identifications"], 40, "offline identifications have no pace");
+    assert_eq!((&analysis["offline"]["offline"], &analysis["offline"]["identifications"]), (&json!(4), &json!(44)));
+
+    // The observer has a copy from station 2. It must not appear, not even in a sum.
+    let hidden = [&stations[1]["status"], &stations[1]["counts"], &stations[1]["copy"]];
+    assert_eq!(hidden, [&json!("hidden"), &json!([]), &json!({ "status": "hidden" })]);
+    let estimate = &analysis["quick_count"]["constituencies"][0];
+    assert_eq!((&estimate["ballots"], &estimate["shares"][0]["votes"]), (&json!(20), &json!(9)));
+    assert_eq!(folder.station_rows()[2].trim_end_matches(';'), "2;c · s;With hidden counts only;30;;;7;0");
+
+    let entries = folder.path("kg-2027/tile/entries/000.p");
+    let bundle = std::fs::read_dir(entries).unwrap().next().unwrap().unwrap().path();
+    let mut bytes = std::fs::read(&bundle).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    std::fs::write(bundle, bytes).unwrap();
+    folder.run(&format!("{} --genesis {genesis}", documented("tamga analyse ledger").replace("report", "refuted")), 1);
+    assert!(!folder.path("refuted").exists());
+}
+
+#[test]
+fn a_station_without_a_constituency_has_copies_if_it_shows_its_counts() {
+    let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
+    plan.choices().visitors = Visitors::Everybody;
+    plan.choices().visitor_counts = VisitorCounts::Joined;
+    let world = World::defined_4(&plan);
+    let definition = world.state.definition();
+    let table = "УИК;К1;К2;К3;Против всех;Недействительные\n4;9;11;0;0;1\n";
+    let table = Table::open(table.as_bytes(), &Format::default()).unwrap();
+    let typed = copies(table, definition, definition.form("test", 1).unwrap()).unwrap();
+    assert_eq!(typed.protocols[0].counts, [9, 11, 0, 0, 1].map(Some));
+}
+
+#[test]
+fn the_reports_are_accessible_on_a_phone_and_on_a_desktop() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let find = |name: &str| {
+        let path = std::env::var_os("PATH")?;
+        std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
+    };
+    let has_driver = root.join("tests/browser/node_modules/playwright-core/package.json").is_file();
+    let (Some(chromium), Some(node), true) = (find("chromium"), find("node"), has_driver) else {
+        let reason = "this test needs chromium, node, and `npm ci` in tests/browser";
+        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{reason}");
+        return eprintln!("skipped: {reason}");
+    };
+    let folder = Folder::new();
+    folder.run(&documented("tamga analyse table protocols.csv").replace("--out report", "--out table"), 0);
+    let genesis = write_ledger(&folder);
+    folder.run(
+        &format!("analyse ledger kg-2027 --genesis {genesis} --copies copies.csv --desk-limit 10 --out ledger"),
+        0,
+    );
+    let mut command = Command::new(node);
+    command.arg(root.join("tests/browser/analyse.mjs")).arg(chromium).arg(root.join("target/browser/analyse"));
+    let output = command.args([folder.path("table"), folder.path("ledger")]).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}

@@ -1,13 +1,107 @@
-//! `tamga analyse`.
+//! `tamga analyse` writes an observer's report on a ledger or on a table of protocols.
 
 pub(super) mod args;
+mod sample;
+mod tables;
 
-use crate::support::error::{CliResult, usage_error};
-use crate::support::output::Output;
-use args::AnalyseArgs;
+use crate::support::audit::require_audit_with;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, library_error, write_error};
+use crate::support::files::write_file;
+use crate::support::ledger::{require_definition, scan_entries, select_form};
+use crate::support::output::{Output, advance, headline};
+use crate::support::protocol_tables::read_protocol_table;
+use crate::support::source::{open_source, scratch_space};
+use args::{AnalyseArgs, AnalyseCommand, AnalyseLedgerArgs, AnalyseTableArgs};
+use serde::Serialize;
+use std::path::Path;
 use std::sync::Arc;
+use tamga_analysis::{Analysis, LedgerDataset, Options, Summary};
+use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
+use tamga_words::say;
 
-pub(crate) fn run(_: &AnalyseArgs, _: &Arc<dyn Disk>, _: &Output) -> CliResult {
-    Err(usage_error!("cli.not_implemented", "this command is not implemented"))
+const NAME: &str = "analyse";
+
+#[derive(Serialize)]
+struct AnalyseOutput {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checkpoint: Option<CheckpointView>,
+    #[serde(flatten)]
+    summary: Summary,
+    files: Vec<String>,
+}
+
+pub(crate) fn run(arguments: &AnalyseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match &arguments.command {
+        AnalyseCommand::Ledger(arguments) => analyse_ledger(arguments, disk, output),
+        AnalyseCommand::Table(arguments) => analyse_tables(arguments, disk, output),
+        AnalyseCommand::Sample(command) => sample::run(command, disk, output),
+    }
+}
+
+fn analyse_tables(arguments: &AnalyseTableArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let sample = sample::read_sample(&arguments.report, disk)?;
+    let dataset = tables::read_dataset(arguments, &**disk, output)?;
+    let options = Options { sample: sample.as_ref(), candidate: arguments.report.candidate, ..Options::default() };
+    let analysis = Analysis::new(dataset, &options).map_err(library_error)?;
+    write_report(&analysis, None, &arguments.report.out, disk, output)
+}
+
+fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    // Report errors in the input files before starting a long audit.
+    let sample = sample::read_sample(&arguments.report, disk)?;
+    let mut copies = Vec::new();
+    if let Some(path) = &arguments.report.copies {
+        let definition = require_definition(&opened)?;
+        let form = select_form(&definition, arguments.form.as_deref())?;
+        let (typed, skipped) =
+            read_protocol_table((path, &arguments.input.format()), (&definition, form), true, disk, output)?;
+        skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
+        copies = typed.protocols;
+    }
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
+    let dataset = LedgerDataset::new(&state).with_copies(&copies);
+    let dataset = scan_entries(&opened, output, |entries| dataset.with_entries(entries.map(|(_, entry)| entry)))?;
+    let options = Options {
+        sample: sample.as_ref(),
+        candidate: arguments.report.candidate,
+        desk_limit: arguments.desk_limit.unwrap_or(Options::default().desk_limit),
+    };
+    let analysis = Analysis::new(dataset.build(), &options).map_err(library_error)?;
+    write_report(&analysis, Some(checkpoint), &arguments.report.out, disk, output)
+}
+
+fn write_report(
+    analysis: &Analysis,
+    checkpoint: Option<CheckpointView>,
+    folder: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
+    let bar = output.progress("writing the report");
+    let mut files = Vec::new();
+    let mut write = |name: &str, bytes: Vec<u8>| {
+        let path = folder.join(name);
+        files.push(path.display().to_string());
+        advance(&bar, files.len() as u64, 4);
+        write_file(disk, &path, &bytes)
+    };
+    write("report.html", analysis.to_html(language).into_bytes())?;
+    write("analysis.json", serde_json::to_vec(analysis).map_err(|error| library_error(error.to_string()))?)?;
+    write("analysis.xlsx", analysis.to_workbook(language).map_err(library_error)?)?;
+    write("stations.xlsx", analysis.to_stations_workbook(language).map_err(library_error)?)?;
+    bar.finish_and_clear();
+    let content = AnalyseOutput { checkpoint, summary: analysis.summary(), files };
+    output.print(NAME, "written", &content, || {
+        let verified = |view: &CheckpointView| format!("{}\n  {}", headline(true, language), view.describe(language));
+        let written = content.files.iter().map(|file| say!(language, "written to {file}", file));
+        let lines = content.checkpoint.iter().map(verified).chain([analysis.to_text(language)]).chain(written);
+        lines.collect::<Vec<_>>().join("\n")
+    });
+    Ok(())
 }

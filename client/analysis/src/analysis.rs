@@ -1,0 +1,127 @@
+//! Runs every analysis for which a dataset has the figures.
+
+use crate::dataset::{Dataset, Status};
+use crate::desks::DeskAnalysis;
+use crate::error::AnalysisError;
+use crate::machine::MachineAnalysis;
+use crate::offline::OfflineAnalysis;
+use crate::quick_count::QuickCount;
+use crate::sample::Sample;
+use crate::turnout::TurnoutAnalysis;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The observer's choices for an analysis.
+#[derive(Debug, Clone, Copy)]
+pub struct Options<'a> {
+    /// The sample of the quick count. Without one, all copies are used.
+    pub sample: Option<&'a Sample>,
+    /// The ballot position, starting at 1, of the candidate to chart. The default is each constituency's leader.
+    pub candidate: Option<usize>,
+    /// The number of voters whom one desk can identify in 15 minutes.
+    pub desk_limit: u32,
+}
+
+impl Default for Options<'_> {
+    fn default() -> Self {
+        Self { sample: None, candidate: None, desk_limit: 45 }
+    }
+}
+
+/// The results of an analysis, along with its input. Serialising it gives the JSON that the guide describes.
+#[derive(Debug, Clone, Serialize)]
+pub struct Analysis {
+    pub(crate) quick_count: Option<QuickCount>,
+    pub(crate) turnout: Option<TurnoutAnalysis>,
+    pub(crate) machine: Option<MachineAnalysis>,
+    pub(crate) desks: Option<DeskAnalysis>,
+    pub(crate) offline: Option<OfflineAnalysis>,
+    #[serde(flatten)]
+    pub(crate) dataset: Dataset,
+}
+
+/// The headline figures of an analysis.
+#[derive(Debug, Clone, Serialize)]
+pub struct Summary {
+    stations: usize,
+    /// The number of stations with each status.
+    statuses: BTreeMap<Status, usize>,
+    /// The number of stations that each part of the report names. Parts for which there is no data are omitted.
+    named: BTreeMap<Topic, usize>,
+}
+
+/// One part of the report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Topic {
+    QuickCount,
+    Turnout,
+    Machine,
+    Desks,
+    Offline,
+}
+
+impl Analysis {
+    /// Analyses a dataset.
+    ///
+    /// # Errors
+    /// Fails if no ballot has the requested candidate, or if no copy belongs to the sample.
+    pub fn new(mut dataset: Dataset, options: &Options<'_>) -> Result<Self, AnalysisError> {
+        choose_candidates(&mut dataset, options.candidate)?;
+        let turnout = TurnoutAnalysis::new(&dataset);
+        let comparisons = turnout.as_ref().map_or(&[][..], |turnout| &turnout.comparisons);
+        Ok(Self {
+            quick_count: QuickCount::new(&dataset, options.sample)?,
+            machine: MachineAnalysis::new(&dataset),
+            desks: DeskAnalysis::new(&dataset, options.desk_limit),
+            offline: OfflineAnalysis::new(&dataset, comparisons),
+            turnout,
+            dataset,
+        })
+    }
+
+    /// Returns the headline figures.
+    #[must_use]
+    pub fn summary(&self) -> Summary {
+        let statuses = self.stations_by_status().into_iter().map(|(status, ids)| (status, ids.len())).collect();
+        Summary { stations: self.dataset.stations.len(), statuses, named: self.named_counts() }
+    }
+
+    /// Returns the number of stations that each part of the report names.
+    pub(crate) fn named_counts(&self) -> BTreeMap<Topic, usize> {
+        let counts = [
+            self.quick_count.as_ref().map(|part| (Topic::QuickCount, part.named.len())),
+            self.turnout.as_ref().map(|part| (Topic::Turnout, part.named.len())),
+            self.machine.as_ref().map(|part| (Topic::Machine, part.named.len())),
+            self.desks.as_ref().map(|part| (Topic::Desks, part.named.len())),
+            self.offline.as_ref().map(|part| (Topic::Offline, part.named.len())),
+        ];
+        counts.into_iter().flatten().collect()
+    }
+
+    pub(crate) fn stations_by_status(&self) -> BTreeMap<Status, Vec<&str>> {
+        let mut ids: BTreeMap<Status, Vec<&str>> = BTreeMap::new();
+        for station in &self.dataset.stations {
+            ids.entry(station.status).or_default().push(&station.id);
+        }
+        ids
+    }
+}
+
+/// Chooses the candidate whose share the charts show in each constituency.
+fn choose_candidates(dataset: &mut Dataset, position: Option<usize>) -> Result<(), AnalysisError> {
+    let totals = dataset.official_totals();
+    for (constituency, totals) in dataset.constituencies.iter_mut().zip(totals) {
+        let candidates = constituency.candidates.len();
+        constituency.charted = match position {
+            Some(position) => position.checked_sub(1).filter(|index| *index < candidates),
+            None => (0..candidates.min(totals.len())).rev().max_by_key(|index| totals[*index]),
+        };
+    }
+    match position {
+        Some(position) if dataset.constituencies.iter().all(|constituency| constituency.charted.is_none()) => {
+            Err(AnalysisError::UnknownCandidate { position })
+        }
+        _ => Ok(()),
+    }
+}

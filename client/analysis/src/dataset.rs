@@ -1,0 +1,258 @@
+//! The input of an analysis: one row of figures for each station, whether they came from a ledger or from tables.
+//!
+//! Every list of counts is in ballot order: the candidates, "against all", and then invalid ballots.
+
+use crate::desks::DeskActivity;
+use serde::Serialize;
+use std::sync::Arc;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Title;
+use tamga_tables::read::{same, station_key};
+
+/// Separates the names of a station's territories from each other, and from its number, in a station's id.
+pub(crate) const ID_SEPARATOR: &str = " / ";
+
+/// The figures of an election's stations. [`LedgerDataset`](crate::LedgerDataset) and
+/// [`TableDataset`](crate::TableDataset) build one.
+#[derive(Debug, Clone, Serialize)]
+pub struct Dataset {
+    pub(crate) title: Title,
+    pub(crate) source: Source,
+    pub(crate) constituencies: Vec<Constituency>,
+    pub(crate) territories: Vec<Title>,
+    pub(crate) stations: Vec<Station>,
+    #[serde(skip)]
+    pub(crate) desks: Option<DeskActivity>,
+}
+
+/// Where the figures came from, and what that source lacks.
+#[derive(Debug, Clone, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub(crate) enum Source {
+    Ledger {
+        election: ElectionId,
+        rehearsal: bool,
+        entries: u64,
+        /// The number of voters whom one unit may identify offline.
+        offline_allowance: u32,
+    },
+    Table {
+        /// The title of the form line that gives the number of voters on the roll, if the tables have it.
+        voters_line: Option<Title>,
+        /// Whether turnout leaves out the voters who came from other stations.
+        excludes_visitors: bool,
+        includes_invalid: bool,
+        /// The number of official protocols that break a hard control relation. They are analysed like the others.
+        broken_protocols: u64,
+        /// The number of rows that were ignored because they name no station.
+        unnamed_rows: u64,
+    },
+}
+
+/// The stations that share one ballot.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Constituency {
+    /// `None` if a table has no constituency column.
+    pub(crate) title: Option<Title>,
+    pub(crate) candidates: Arc<[Title]>,
+    /// The index of the candidate whose share the charts show.
+    pub(crate) charted: Option<usize>,
+}
+
+/// Whether a station has official counts, and if not, why.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Status {
+    Counted,
+    #[default]
+    Missing,
+    Hidden,
+    Blocked,
+    Annulled,
+    /// The table's row is malformed, or two rows disagree.
+    Unreadable,
+}
+
+/// One station's figures, summed over its units.
+#[derive(Debug, Clone, Default, Serialize)]
+pub(crate) struct Station {
+    /// The station's number. In a table, the territories that make it unique come first.
+    pub(crate) id: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) location: Option<String>,
+    /// An index into [`Dataset::constituencies`], or `None` if the station shows no counts.
+    pub(crate) constituency: Option<usize>,
+    /// An index into [`Dataset::territories`].
+    pub(crate) region: Option<usize>,
+    /// An index into [`Dataset::territories`].
+    pub(crate) district: Option<usize>,
+    pub(crate) status: Status,
+    /// The number of voters on the station's roll.
+    pub(crate) voters: Option<u64>,
+    /// The number of those voters who voted at this station.
+    pub(crate) voted: Option<u64>,
+    /// The published hand counts. Empty unless the status is [`Status::Counted`].
+    pub(crate) counts: Vec<u64>,
+    /// The machine counts of those units that also have published hand counts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) machine: Option<SecondCount>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) copy: Option<ObserverCopy>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) identifications: Option<Identifications>,
+}
+
+/// Counts from another source, along with the official hand counts of the same units.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct SecondCount {
+    pub(crate) counts: Vec<u64>,
+    /// Empty if the hand counts are not available.
+    pub(crate) official: Vec<u64>,
+}
+
+/// The observer's copies of one station's protocols.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "status", rename_all = "kebab-case")]
+pub(crate) enum ObserverCopy {
+    Usable(SecondCount),
+    /// A count is illegible, or two copies disagree.
+    Unusable,
+    /// There are so few ballots that the ledger hides the counts, so the copy's counts were discarded.
+    Hidden,
+}
+
+/// The voters whom a station identified.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Identifications {
+    pub(crate) total: u64,
+    pub(crate) offline: u64,
+    /// Whether one of the station's units exceeded the offline allowance.
+    pub(crate) above_allowance: bool,
+}
+
+/// A reference to a station. In JSON it is the station's id.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(transparent)]
+pub(crate) struct StationRef {
+    #[serde(skip)]
+    pub(crate) index: usize,
+    pub(crate) id: String,
+}
+
+impl Dataset {
+    /// Returns the ids of the stations that a quick count can sample: all that publish counts of their own.
+    #[must_use]
+    pub fn station_ids(&self) -> Vec<String> {
+        let stations = self.stations.iter().filter(|station| station.constituency.is_some());
+        stations.map(|station| station.id.clone()).collect()
+    }
+
+    pub(crate) fn station_ref(&self, index: usize) -> StationRef {
+        StationRef { index, id: self.stations[index].id.clone() }
+    }
+
+    /// Returns the sum of the published hand counts in each constituency.
+    pub(crate) fn official_totals(&self) -> Vec<Vec<u64>> {
+        let mut totals = vec![Vec::new(); self.constituencies.len()];
+        for station in &self.stations {
+            if let Some(constituency) = station.constituency {
+                add_counts(&mut totals[constituency], &station.counts);
+            }
+        }
+        totals
+    }
+
+    /// Returns the index of the candidate whose share is charted for this station.
+    pub(crate) fn charted_candidate(&self, station: &Station) -> Option<usize> {
+        self.constituencies[station.constituency?].charted
+    }
+
+    /// Returns the charted candidate's votes at a station, and the number of ballots, unless that is zero.
+    pub(crate) fn charted_votes(&self, station: &Station) -> Option<(u64, u64)> {
+        let votes = *station.counts.get(self.charted_candidate(station)?)?;
+        let ballots = station.ballots();
+        (ballots > 0).then_some((votes, ballots))
+    }
+}
+
+impl Station {
+    /// Returns the number of ballots in the published hand counts.
+    pub(crate) fn ballots(&self) -> u64 {
+        self.counts.iter().sum()
+    }
+
+    /// Returns the number of local voters who voted and the size of the roll, unless the roll is empty.
+    pub(crate) fn turnout(&self) -> Option<(u64, u64)> {
+        self.voted.zip(self.voters).filter(|(_, voters)| *voters > 0)
+    }
+
+    /// Returns the station's number, without the territories in its id.
+    pub(crate) fn number(&self) -> &str {
+        self.id.rsplit_once(ID_SEPARATOR).map_or(&self.id, |(_, number)| number)
+    }
+
+    pub(crate) const fn usable_copy(&self) -> Option<&SecondCount> {
+        match &self.copy {
+            Some(ObserverCopy::Usable(copy)) => Some(copy),
+            _ => None,
+        }
+    }
+}
+
+impl SecondCount {
+    /// Returns the ballot position at which the two counts are furthest apart, or `None` if they agree.
+    pub(crate) fn largest_difference(&self) -> Option<CountDifference> {
+        let pairs = self.counts.iter().zip(&self.official).enumerate();
+        let differences = pairs.map(|(position, (&other, &official))| CountDifference { position, other, official });
+        differences.rev().max_by_key(CountDifference::votes).filter(|difference| difference.votes() > 0)
+    }
+}
+
+/// A ballot position whose official count differs from another count of the same ballots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub(crate) struct CountDifference {
+    /// The index in the list of counts.
+    pub(crate) position: usize,
+    /// The machine's count, or the count on the observer's copy.
+    pub(crate) other: u64,
+    pub(crate) official: u64,
+}
+
+impl CountDifference {
+    pub(crate) const fn votes(&self) -> u64 {
+        self.other.abs_diff(self.official)
+    }
+}
+
+/// A station that is named because two of its counts differ.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct DifferingStation {
+    pub(crate) station: StationRef,
+    #[serde(flatten)]
+    pub(crate) difference: CountDifference,
+}
+
+/// Adds `counts` to `sum`, which grows to the same length if it is shorter.
+pub(crate) fn add_counts(sum: &mut Vec<u64>, counts: &[u64]) {
+    sum.resize(sum.len().max(counts.len()), 0);
+    for (sum, count) in sum.iter_mut().zip(counts) {
+        *sum += count;
+    }
+}
+
+/// Creates a title that is the same in all languages.
+pub(crate) fn untranslated(text: &str) -> Title {
+    Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
+}
+
+/// Returns keys for the territories and the number in a station's id, which are equal for all spellings of that id.
+pub(crate) fn id_key(id: &str) -> (String, String) {
+    let (territories, number) = id.rsplit_once(ID_SEPARATOR).unwrap_or(("", id));
+    (same(territories), number_key(number))
+}
+
+/// Returns a key that is equal for all spellings of a station's number.
+pub(crate) fn number_key(number: &str) -> String {
+    let is_plain = !number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
+    if is_plain { number.to_owned() } else { station_key(number) }
+}

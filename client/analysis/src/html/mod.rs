@@ -1,0 +1,187 @@
+//! Renders an analysis as one HTML file with no scripts and no external resources.
+//!
+//! The file has an article for each language, and the stylesheet shows the one that the URL's fragment points into. The
+//! dots of the scatter plots are defined once and shared by the three articles. Every list has a maximum length, so the
+//! file stays small for any number of stations.
+
+mod charts;
+mod notes;
+mod sections;
+
+use crate::analysis::{Analysis, Topic};
+use crate::dataset::{Source, Status};
+use crate::text::{number, translate};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use sections::Sections;
+use tamga_words::{Language, say};
+
+const STYLE: &str = include_str!("style.css");
+/// The maximum number of stations that are described under one chart.
+const NAMED_MAX: usize = 24;
+/// The maximum number of station ids in a sentence.
+const IDS_MAX: usize = 12;
+
+impl Analysis {
+    /// Returns the report in all three languages. It opens in `default`.
+    #[must_use]
+    pub fn to_html(&self, default: Language) -> String {
+        let sections = Sections::new(self);
+        let page = html! {
+            (DOCTYPE)
+            html lang=(code(default)) {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                    title { (default.say("Observer's analysis")) ": " (translate(&self.dataset.title, default)) }
+                    style { (PreEscaped(STYLE)) }
+                }
+                body {
+                    svg.shared aria-hidden="true" { defs { (sections.shared_dots()) } }
+                    main {
+                        @for language in Language::ALL {
+                            article.default[language == default] id=(code(language)) lang=(code(language)) {
+                                (self.render_header(language))
+                                @for (topic, named) in self.named_counts() {
+                                    (self.render_topic(&sections, topic, named, language))
+                                }
+                                (self.render_coverage(language))
+                            }
+                        }
+                    }
+                }
+            }
+        };
+        page.into_string()
+    }
+
+    fn render_header(&self, language: Language) -> Markup {
+        html! {
+            header {
+                div.top {
+                    p.kind { (language.say("Observer's analysis")) }
+                    p.languages {
+                        @for other in Language::ALL {
+                            a href={ "#" (code(other)) } lang=(code(other))
+                                aria-current=[(other == language).then_some("true")] {
+                                (other.say_as("name of this language", "English"))
+                            }
+                        }
+                    }
+                }
+                h1 { (translate(&self.dataset.title, language)) }
+                @if matches!(self.dataset.source, Source::Ledger { rehearsal: true, .. }) {
+                    p.warning { (language.say("This is a rehearsal, not a real election.")) }
+                }
+                p.lead {
+                    (language.say(
+                        "This report shows where to look. It does not measure fraud: unusual figures often have \
+                         ordinary causes, and ordinary figures can be false."
+                    ))
+                }
+                ul.tiles {
+                    @for (topic, named) in self.named_counts() {
+                        li.some[named > 0] {
+                            a href={ "#" (anchor(topic, language)) } { (topic.title(language)) }
+                            span { (language.say("Stations worth a visit")) ": " b { (number(named, language)) } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn render_topic(&self, sections: &Sections<'_>, topic: Topic, named: usize, language: Language) -> Markup {
+        let notes = notes::for_topic(self, topic, language);
+        html! {
+            section id=(anchor(topic, language)) {
+                h2 { (topic.title(language)) }
+                div.split {
+                    div { (sections.render_chart(topic, language)) }
+                    div.notes {
+                        h3 { (language.say("What this can show")) }
+                        p { (notes.can_show) }
+                        h3 { (language.say("What this cannot show")) }
+                        @for text in &notes.cannot_show { p { (text) } }
+                    }
+                }
+                (sections.render_small_charts(topic, language))
+                h3 { (language.say("Stations worth a visit")) ": " (number(named, language)) }
+                p.quiet { (notes.rule) }
+                @if named > 0 {
+                    ul.cards {
+                        @for one in self.named_stations(topic, NAMED_MAX, language) {
+                            li {
+                                b { (station_label(one.station.number(), language)) }
+                                span.quiet { (self.dataset.place_label(one.station, language)) }
+                                span { (one.reason) }
+                            }
+                        }
+                    }
+                }
+                (render_omitted(named, NAMED_MAX, language))
+            }
+        }
+    }
+
+    /// Says where the figures came from, and which stations have none.
+    fn render_coverage(&self, language: Language) -> Markup {
+        html! {
+            section {
+                h2 { (language.say("What was analysed")) }
+                dl.facts {
+                    dt { (language.say("All stations")) }
+                    dd { (number(self.dataset.stations.len(), language)) }
+                    @for (status, ids) in self.stations_by_status() {
+                        dt { (status.label(language)) }
+                        dd { @if status == Status::Counted { (number(ids.len(), language)) } @else { (list(&ids, language)) } }
+                    }
+                    @if let Source::Ledger { election, entries, .. } = &self.dataset.source {
+                        dt { (language.say("Audited entries")) }
+                        dd { (number(entries, language)) }
+                        dt { (language.say("Genesis digest")) }
+                        dd { code { (election.to_string()) } }
+                    }
+                }
+                @for text in notes::for_source(&self.dataset.source, language) { p.quiet { (text) } }
+            }
+        }
+    }
+}
+
+const fn code(language: Language) -> &'static str {
+    language.select("ky", "ru", "en")
+}
+
+fn anchor(topic: Topic, language: Language) -> String {
+    let name = match topic {
+        Topic::QuickCount => "quick-count",
+        Topic::Turnout => "turnout",
+        Topic::Machine => "machine",
+        Topic::Desks => "desks",
+        Topic::Offline => "offline",
+    };
+    format!("{}-{name}", code(language))
+}
+
+/// Adds the word "station" to a station's number, unless a table already labels it.
+fn station_label(name: &str, language: Language) -> String {
+    if name.starts_with(char::is_numeric) { say!(language, "Station {name}", name) } else { name.to_owned() }
+}
+
+/// Renders the number of stations, followed by the first few ids.
+fn list(ids: &[impl AsRef<str>], language: Language) -> Markup {
+    let shown = ids.iter().take(IDS_MAX).map(AsRef::as_ref).chain((ids.len() > IDS_MAX).then_some("…"));
+    html! { (number(ids.len(), language)) " " span.quiet { "(" (shown.collect::<Vec<_>>().join("; ")) ")" } }
+}
+
+/// Says that a list of `all` items was cut after `max`, if it was.
+fn render_omitted(all: usize, max: usize, language: Language) -> Markup {
+    html! {
+        @if all > max {
+            p.quiet {
+                (say!(language, "Showing {max} of {all}. The spreadsheet has them all.", max, all = number(all, language)))
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! Builds a dataset from the state and the entries of an audited ledger.
+//!
+//! Only published counts are used. Totals of hidden cells belong to no station, so they are left out.
+
+use crate::dataset::{
+    Constituency, Dataset, Identifications, ObserverCopy, SecondCount, Source, Station, Status, add_counts,
+    untranslated,
+};
+use crate::desks::DeskActivity;
+use std::collections::BTreeMap;
+use tamga_author::election::import::TypedProtocol;
+use tamga_ledger::definition::{Definition, Territory};
+use tamga_ledger::kinds::{self, Basis, Title};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::{Legal, State, StationRoll, UnitState};
+
+/// Builds a [`Dataset`] from a ledger, which must have passed its audit.
+#[derive(Debug)]
+pub struct LedgerDataset<'a> {
+    state: &'a State,
+    legal: Legal,
+    copies: BTreeMap<UnitId, Vec<&'a TypedProtocol>>,
+    desks: Option<DeskActivity>,
+}
+
+impl<'a> LedgerDataset<'a> {
+    /// Starts with the ledger's state after its last entry.
+    #[must_use]
+    pub fn new(state: &'a State) -> Self {
+        Self { state, legal: state.legal(), copies: BTreeMap::new(), desks: None }
+    }
+
+    /// Returns the ids of the stations that a quick count can sample: all that publish counts of their own.
+    #[must_use]
+    pub fn station_ids(definition: &Definition) -> Vec<String> {
+        let numbers = definition.stations().keys();
+        numbers.filter(|number| definition.shown_constituency(**number) != 0).map(u32::to_string).collect()
+    }
+
+    /// Adds the observer's copies of protocols.
+    #[must_use]
+    pub fn with_copies(mut self, copies: &'a [TypedProtocol]) -> Self {
+        for copy in copies {
+            self.copies.entry(copy.unit).or_default().push(copy);
+        }
+        self
+    }
+
+    /// Reads the times of the identifications from the ledger's entries.
+    #[must_use]
+    pub fn with_entries(self, entries: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
+        Self { desks: Some(DeskActivity::from_entries(entries)), ..self }
+    }
+
+    /// Returns the dataset.
+    #[must_use]
+    pub fn build(self) -> Dataset {
+        let definition = self.state.definition();
+        let election = self.state.election();
+        let stations = definition.stations().values().map(|station| self.read_station(station)).collect();
+        Dataset {
+            title: election.map_or_else(|| untranslated(""), |election| election.title.clone()),
+            source: Source::Ledger {
+                election: self.state.election_id(),
+                rehearsal: election.is_some_and(|election| election.real == 0),
+                entries: self.state.size().get(),
+                offline_allowance: self.offline_allowance(),
+            },
+            constituencies: definition.constituencies().iter().map(read_constituency).collect(),
+            territories: definition.territories().iter().map(|territory| territory.title.clone()).collect(),
+            stations,
+            desks: self.desks,
+        }
+    }
+
+    fn offline_allowance(&self) -> u32 {
+        self.state.election().map_or(0, |election| election.offline_identifications_max)
+    }
+
+    fn read_station(&self, defined: &kinds::Station) -> Station {
+        let definition = self.state.definition();
+        let number = defined.number;
+        let units: Vec<UnitId> = defined.units.iter().map(|unit| UnitId { station: number, unit: *unit }).collect();
+        let in_force: Vec<UnitId> = units.iter().copied().filter(|unit| !self.legal.is_annulled(*unit)).collect();
+        let index = |territory: &Territory| (territory.number as usize).checked_sub(1);
+        let mut station = Station {
+            id: number.to_string(),
+            location: Some(defined.title.clone()),
+            constituency: (definition.shown_constituency(number) as usize).checked_sub(1),
+            region: definition.region_of(number).and_then(index),
+            district: definition.territory_of(number).and_then(index),
+            status: self.status(&in_force),
+            voters: self.state.roll(number).map(StationRoll::total).map(u64::from),
+            copy: self.read_copies(&units),
+            identifications: self.count_identifications(&units),
+            ..Station::default()
+        };
+        if station.status != Status::Counted {
+            return station;
+        }
+        for unit in in_force.iter().filter_map(|id| self.state.unit(*id)) {
+            *station.voted.get_or_insert(0) += local_voters(unit);
+            let Some(hand) = shown_counts(unit) else { continue };
+            add_counts(&mut station.counts, hand);
+            if let Some(machine) = unit.own_opening.as_ref().filter(|machine| machine.len() == hand.len()) {
+                let both = station.machine.get_or_insert_default();
+                add_counts(&mut both.counts, machine);
+                add_counts(&mut both.official, hand);
+            }
+        }
+        station
+    }
+
+    /// Returns the status of a station, given those of its units that are not annulled.
+    fn status(&self, units: &[UnitId]) -> Status {
+        let protocol = |id: &UnitId| self.state.unit(*id).and_then(|unit| unit.protocol(Basis::Hand));
+        // A mobile box that never opened has no ballots to wait for.
+        let is_awaited = |id: &UnitId| protocol(id).is_none() && (!id.is_mobile() || self.state.has_opened(*id));
+        if units.iter().all(|id| id.is_mobile()) {
+            Status::Annulled
+        } else if units.iter().filter_map(protocol).any(|protocol| protocol.blocked) {
+            Status::Blocked
+        } else if units.iter().any(is_awaited) {
+            Status::Missing
+        } else if units.iter().filter_map(protocol).all(|protocol| protocol.counts.is_empty()) {
+            Status::Hidden
+        } else {
+            Status::Counted
+        }
+    }
+
+    fn count_identifications(&self, units: &[UnitId]) -> Option<Identifications> {
+        let mut sum = Identifications::default();
+        for unit in units.iter().filter_map(|id| self.state.unit(*id)) {
+            // The offline count includes voters who had already been admitted elsewhere, so the total must too.
+            sum.total += unit.identified() + u64::from(unit.conflicts);
+            sum.offline += u64::from(unit.identified_offline);
+            sum.above_allowance |= unit.identified_offline > self.offline_allowance();
+        }
+        (sum.total > 0).then_some(sum)
+    }
+
+    /// Adds up the observer's copies for a station's units.
+    ///
+    /// The copy of a unit whose counts are secret is discarded. If it were part of any sum, a reader could subtract the
+    /// published units from that sum and learn its counts.
+    fn read_copies(&self, units: &[UnitId]) -> Option<ObserverCopy> {
+        let mut sum = SecondCount::default();
+        let mut is_comparable = true;
+        let mut has_hidden = false;
+        for id in units {
+            let Some(copies) = self.copies.get(id) else { continue };
+            let Some(counts) = agreed_counts(copies) else { return Some(ObserverCopy::Unusable) };
+            let protocol = self.state.unit(*id).and_then(|unit| unit.protocol(Basis::Hand));
+            if !self.state.may_show(counts.iter().sum()) || protocol.is_some_and(|one| one.counts.is_empty()) {
+                has_hidden = true;
+                continue;
+            }
+            add_counts(&mut sum.counts, &counts);
+            add_counts(&mut sum.official, protocol.map_or(&[], |protocol| &protocol.counts));
+            is_comparable &= protocol.is_some();
+        }
+        if !is_comparable {
+            sum.official.clear();
+        }
+        if sum.counts.is_empty() { has_hidden.then_some(ObserverCopy::Hidden) } else { Some(ObserverCopy::Usable(sum)) }
+    }
+}
+
+fn read_constituency(defined: &kinds::Constituency) -> Constituency {
+    let name =
+        |candidate: &kinds::Candidate| Title { ky: candidate.name_ky.clone(), ..untranslated(&candidate.name_ru) };
+    let candidates = defined.candidates.iter().map(name).collect();
+    Constituency { title: Some(defined.title.clone()), candidates, charted: None }
+}
+
+fn shown_counts(unit: &UnitState) -> Option<&[u64]> {
+    unit.protocol(Basis::Hand).map(|protocol| protocol.counts.as_slice()).filter(|counts| !counts.is_empty())
+}
+
+/// Returns how many voters of the station's own roll voted in a unit.
+///
+/// Visitors are subtracted, because a station near a market or a university would otherwise seem to have a high
+/// turnout. Ballots in excess of the identifications are included, because they are what ballot stuffing looks like.
+fn local_voters(unit: &UnitState) -> u64 {
+    let ballots = unit.protocol(Basis::Hand).map_or(0, |protocol| {
+        let hidden = protocol.cells.values().map(|(ballots, _)| u64::from(*ballots));
+        protocol.counts.iter().copied().chain(hidden).sum()
+    });
+    ballots.saturating_sub(unit.identified_remote.into()).max(unit.identified_local.into())
+}
+
+/// Returns the counts of a unit's complete copies, or `None` if there is no complete copy or two of them disagree.
+fn agreed_counts(copies: &[&TypedProtocol]) -> Option<Vec<u64>> {
+    let legible = |count: &Option<u64>| count.filter(|count| *count <= u64::from(u32::MAX));
+    let complete = copies.iter().filter_map(|copy| copy.counts.iter().map(legible).collect::<Option<Vec<u64>>>());
+    let mut complete = complete.filter(|counts| !counts.is_empty());
+    let first = complete.next()?;
+    complete.all(|other| other == first).then_some(first)
+}

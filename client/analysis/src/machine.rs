@@ -1,0 +1,85 @@
+//! Compares each station's machine count with its hand count.
+
+use crate::dataset::{Dataset, DifferingStation};
+use serde::Serialize;
+use std::cmp::Reverse;
+
+/// A station is named if one count differs by at least this many votes, and by at least 1% of its ballots. Smaller
+/// differences are routine: members accept ballots that the scanner could not read.
+pub(crate) const NAMED_VOTES_MIN: u64 = 10;
+/// The ranges of the chart's bars. `None` means unbounded.
+const RANGES: [(Option<i64>, Option<i64>); 8] = [
+    (Some(50), None),
+    (Some(10), Some(49)),
+    (Some(3), Some(9)),
+    (Some(1), Some(2)),
+    (Some(-2), Some(-1)),
+    (Some(-9), Some(-3)),
+    (Some(-49), Some(-10)),
+    (None, Some(-50)),
+];
+
+/// Machine counts against hand counts.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct MachineAnalysis {
+    /// The number of stations that have both counts.
+    pub(crate) compared: usize,
+    /// The number of stations where the two counts agree at every ballot position.
+    pub(crate) identical: usize,
+    /// How many votes the charted candidate gained or lost in the hand count.
+    pub(crate) changes: Vec<ChangeBin>,
+    /// The stations worth a visit, the largest difference first.
+    pub(crate) named: Vec<DifferingStation>,
+}
+
+/// The number of stations where the hand count minus the machine count lies in an inclusive range.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(crate) struct ChangeBin {
+    pub(crate) from: Option<i64>,
+    pub(crate) to: Option<i64>,
+    pub(crate) stations: usize,
+}
+
+impl MachineAnalysis {
+    /// Returns `None` if no station has both counts.
+    pub(crate) fn new(dataset: &Dataset) -> Option<Self> {
+        let changes = RANGES.into_iter().map(|(from, to)| ChangeBin { from, to, stations: 0 }).collect();
+        let mut analysis = Self { compared: 0, identical: 0, changes, named: Vec::new() };
+        for (index, station) in dataset.stations.iter().enumerate() {
+            let Some(machine) = &station.machine else { continue };
+            analysis.compared += 1;
+            let Some(difference) = machine.largest_difference() else {
+                analysis.identical += 1;
+                continue;
+            };
+            if let Some(candidate) = dataset.charted_candidate(station) {
+                let change = machine.official[candidate].cast_signed() - machine.counts[candidate].cast_signed();
+                if let Some(bin) = analysis.changes.iter_mut().find(|bin| bin.contains(change)) {
+                    bin.stations += 1;
+                }
+            }
+            if difference.votes() >= NAMED_VOTES_MIN && difference.votes() * 100 >= machine.official.iter().sum() {
+                analysis.named.push(DifferingStation { station: dataset.station_ref(index), difference });
+            }
+        }
+        analysis.named.sort_by_key(|one| Reverse(one.difference.votes()));
+        (analysis.compared > 0).then_some(analysis)
+    }
+}
+
+impl ChangeBin {
+    fn contains(&self, change: i64) -> bool {
+        self.from.is_none_or(|from| from <= change) && self.to.is_none_or(|to| change <= to)
+    }
+
+    /// Returns the range in a form that needs no translation, such as `+3 … +9`.
+    pub(crate) fn label(&self) -> String {
+        let label = match (self.from, self.to) {
+            (Some(from), Some(to)) if from > 0 => format!("{from:+} … {to:+}"),
+            (Some(from), Some(to)) => format!("{to:+} … {from:+}"),
+            (Some(from), None) => format!("≥ {from:+}"),
+            (None, to) => format!("≤ {:+}", to.unwrap_or(0)),
+        };
+        label.replace('-', "−")
+    }
+}

@@ -1,0 +1,191 @@
+//! Estimates each constituency's result from the observer's own copies of protocols.
+//!
+//! Stations are clusters of ballots, so this uses the ratio estimator. From `k` stations with `a` votes out of `m`
+//! ballots each, the share is `p = Σa / Σm`, and its variance is `(1 − f) · Σ(a − p·m)² / (k · (k − 1) · m̄²)`, where `f`
+//! is the sampled fraction of all ballots.
+
+use crate::dataset::{Dataset, DifferingStation, ObserverCopy, Station, id_key};
+use crate::error::AnalysisError;
+use crate::sample::Sample;
+use crate::statistics::ratio;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use tamga_ledger::ids::Digest;
+
+/// The half-width of a 95% confidence interval, in standard errors.
+const Z_95: f64 = 1.96;
+/// With fewer stations than this, the normal approximation makes the margin too narrow.
+pub(crate) const RELIABLE_STATIONS_MIN: usize = 30;
+
+/// The quick count, and the copies that differ from the official protocols.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct QuickCount {
+    pub(crate) sample: Option<SampleUse>,
+    /// The stations whose copies are illegible or contradict each other.
+    pub(crate) unusable: Vec<String>,
+    /// The stations whose copies were discarded because their counts are secret.
+    pub(crate) hidden: Vec<String>,
+    /// The estimates for the constituencies that have at least one copy.
+    pub(crate) constituencies: Vec<ConstituencyEstimate>,
+    /// The stations whose copy differs from the official protocol, the largest difference first.
+    pub(crate) named: Vec<DifferingStation>,
+}
+
+/// How well the copies cover the sample.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct SampleUse {
+    pub(crate) commitment: Digest,
+    pub(crate) drawn: usize,
+    pub(crate) population: usize,
+    /// The drawn stations that have no usable copy.
+    pub(crate) missing: Vec<String>,
+    /// The stations that have a copy but were not drawn. They are not part of the estimates.
+    pub(crate) outside: Vec<String>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct ConstituencyEstimate {
+    pub(crate) constituency: usize,
+    /// The number of stations in the estimate.
+    pub(crate) stations: usize,
+    pub(crate) ballots: u64,
+    /// The number of stations that the official shares cover.
+    pub(crate) official_stations: usize,
+    /// The estimates in ballot order. Positions that have no votes anywhere are omitted.
+    pub(crate) shares: Vec<ShareEstimate>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct ShareEstimate {
+    /// The index in the list of counts.
+    pub(crate) position: usize,
+    pub(crate) votes: u64,
+    pub(crate) share: f64,
+    /// The half-width of the 95% confidence interval, or `None` if there is only one station.
+    pub(crate) margin: Option<f64>,
+    /// The share in the published hand counts, if there are any.
+    pub(crate) official: Option<f64>,
+}
+
+/// The stations of one constituency.
+#[derive(Clone, Default)]
+struct Stations<'a> {
+    all: usize,
+    counted: usize,
+    copies: Vec<&'a [u64]>,
+}
+
+impl QuickCount {
+    /// Returns `None` if the dataset has no copies.
+    pub(crate) fn new(dataset: &Dataset, sample: Option<&Sample>) -> Result<Option<Self>, AnalysisError> {
+        let mut is_used: Vec<bool> = dataset.stations.iter().map(|station| station.usable_copy().is_some()).collect();
+        let sample = sample.map(|sample| restrict_to_sample(dataset, sample, &mut is_used)).transpose()?;
+        if dataset.stations.iter().all(|station| station.copy.is_none()) {
+            return Ok(None);
+        }
+        let mut groups = vec![Stations::default(); dataset.constituencies.len()];
+        let mut named = Vec::new();
+        for (index, station) in dataset.stations.iter().enumerate() {
+            let Some(group) = station.constituency.map(|constituency| &mut groups[constituency]) else { continue };
+            group.all += 1;
+            group.counted += usize::from(!station.counts.is_empty());
+            let Some(copy) = station.usable_copy() else { continue };
+            if is_used[index] {
+                group.copies.push(&copy.counts);
+            }
+            if let Some(difference) = copy.largest_difference() {
+                named.push(DifferingStation { station: dataset.station_ref(index), difference });
+            }
+        }
+        named.sort_by_key(|one| Reverse(one.difference.votes()));
+        let totals = dataset.official_totals();
+        let sampled = groups.iter().enumerate().filter(|(_, group)| !group.copies.is_empty());
+        let estimate = |(index, group)| estimate_constituency(index, group, &totals[index], sample.as_ref());
+        let constituencies = sampled.map(estimate).collect();
+        let with_copy = |copy: ObserverCopy| {
+            let stations = dataset.stations.iter().filter(|station| station.copy.as_ref() == Some(&copy));
+            stations.map(|station| station.id.clone()).collect()
+        };
+        let unusable = with_copy(ObserverCopy::Unusable);
+        let hidden = with_copy(ObserverCopy::Hidden);
+        Ok(Some(Self { sample, unusable, hidden, constituencies, named }))
+    }
+}
+
+/// Clears `is_used` for the stations that were not drawn.
+fn restrict_to_sample(dataset: &Dataset, sample: &Sample, is_used: &mut [bool]) -> Result<SampleUse, AnalysisError> {
+    let drawn: HashMap<_, usize> = sample.drawn().iter().map(|id| id_key(id)).zip(0..).collect();
+    let find = |station: &Station| {
+        let key = id_key(&station.id);
+        // A sample that was drawn from a ledger identifies stations by their numbers alone.
+        drawn.get(&key).or_else(|| drawn.get(&(String::new(), key.1))).copied()
+    };
+    let mut has_copy = vec![false; sample.drawn().len()];
+    let mut outside = Vec::new();
+    for (station, is_used) in dataset.stations.iter().zip(is_used).filter(|(_, is_used)| **is_used) {
+        match find(station) {
+            Some(index) if !has_copy[index] => has_copy[index] = true,
+            _ => {
+                *is_used = false;
+                outside.push(station.id.clone());
+            }
+        }
+    }
+    if !has_copy.contains(&true) {
+        return Err(AnalysisError::SampleWithoutCopies);
+    }
+    let missing = sample.drawn().iter().zip(&has_copy).filter(|(_, has_copy)| !**has_copy);
+    Ok(SampleUse {
+        commitment: sample.commitment(),
+        drawn: sample.drawn().len(),
+        population: sample.population(),
+        missing: missing.map(|(id, _)| id.clone()).collect(),
+        outside,
+    })
+}
+
+fn estimate_constituency(
+    constituency: usize,
+    group: &Stations<'_>,
+    official: &[u64],
+    sample: Option<&SampleUse>,
+) -> ConstituencyEstimate {
+    let sizes: Vec<u64> = group.copies.iter().map(|counts| counts.iter().sum()).collect();
+    let ballots = sizes.iter().sum();
+    let official_ballots = official.iter().sum();
+    // Incomplete official results overstate the sampled fraction, which would narrow the margin. So take the lowest of
+    // the available estimates, and assume an infinite population if there is none.
+    let fractions = [
+        (official_ballots > 0).then(|| ratio(ballots, official_ballots).min(sizes.len() as f64 / group.all as f64)),
+        sample.map(|sample| ratio((sample.drawn - sample.missing.len()) as u64, sample.population as u64)),
+    ];
+    let fraction = fractions.into_iter().flatten().reduce(f64::min).unwrap_or(0.0);
+    let estimate = |position: usize| {
+        let votes: Vec<u64> = group.copies.iter().map(|counts| counts.get(position).copied().unwrap_or(0)).collect();
+        let (share, variance) = estimate_ratio(&votes, &sizes, fraction);
+        ShareEstimate {
+            position,
+            votes: votes.iter().sum(),
+            share,
+            margin: variance.map(|variance| Z_95 * variance.sqrt()),
+            official: official.get(position).map(|votes| ratio(*votes, official_ballots)),
+        }
+    };
+    let positions = group.copies.first().map_or(0, |counts| counts.len());
+    let shares = (0..positions).map(estimate).filter(|one| one.votes > 0 || one.official > Some(0.0)).collect();
+    ConstituencyEstimate { constituency, stations: sizes.len(), ballots, official_stations: group.counted, shares }
+}
+
+/// Returns the share of `votes` in `ballots`, and its variance if there are at least two stations.
+fn estimate_ratio(votes: &[u64], ballots: &[u64], sampled_fraction: f64) -> (f64, Option<f64>) {
+    let all_ballots = ballots.iter().sum();
+    let share = ratio(votes.iter().sum(), all_ballots);
+    if ballots.len() < 2 || all_ballots == 0 {
+        return (share, None);
+    }
+    let stations = ballots.len() as f64;
+    let mean_ballots = all_ballots as f64 / stations;
+    let squares: f64 = votes.iter().zip(ballots).map(|(a, m)| (*a as f64 - share * *m as f64).powi(2)).sum();
+    (share, Some((1.0 - sampled_fraction) * squares / (stations * (stations - 1.0) * mean_ballots.powi(2))))
+}

@@ -1,0 +1,320 @@
+//! Builds a dataset from tables of protocols that share one form and one mapping.
+
+use crate::dataset::{
+    Constituency, Dataset, ID_SEPARATOR, ObserverCopy, SecondCount, Source, Station, Status, number_key, untranslated,
+};
+use crate::error::AnalysisError;
+use std::collections::HashMap;
+use std::sync::Arc;
+use tamga_author::protocols::{FaultKind, ProtocolRow, ProtocolTable};
+use tamga_ledger::kinds::{Form, Title};
+use tamga_tables::read::{same, same_heading};
+
+/// The maximum number of constituencies in a table.
+const CONSTITUENCIES_MAX: usize = 2_000;
+/// The titles by which form lines are recognised, as rows of the form `quantity: title`.
+const KNOWN_LINES: &str = include_str!("../../data/known-lines.txt");
+
+/// The codes of the form lines from which turnout is computed. Lines that are not given are recognised by their titles.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct TurnoutLines<'a> {
+    /// The line that counts the voters on the station's roll. If no title is recognised, it is the first line.
+    pub voters: Option<&'a str>,
+    /// The line that counts the voters who came from other stations.
+    pub visitors: Option<&'a str>,
+}
+
+/// Builds a [`Dataset`] from the official protocols, the machine protocols and the observer's copies.
+#[derive(Debug)]
+pub struct TableDataset {
+    dataset: Dataset,
+    layout: Layout,
+    candidates: Arc<[Title]>,
+    /// The stations' indexes, by the index of their territories in `prefixes` and the key of their number.
+    stations: HashMap<(usize, String), usize>,
+    /// The keys of the territories that are part of the stations' ids, each with a distinct number.
+    prefixes: HashMap<String, usize>,
+    /// The constituencies' indexes, by the keys of their region and their name.
+    constituencies: HashMap<(String, String), usize>,
+    /// The territories' indexes, by the keys of their region and their district. The latter is empty for a region.
+    territories: HashMap<(String, String), usize>,
+    unnamed_rows: u64,
+    broken_protocols: u64,
+}
+
+/// The indexes of the quantities in a row's figures.
+#[derive(Debug)]
+struct Layout {
+    lines: usize,
+    voters: Option<usize>,
+    local: Option<usize>,
+    visitors: Option<usize>,
+    /// The line that counts invalid ballots, if the mapping has no column for them under `[votes]`.
+    invalid: Option<usize>,
+}
+
+/// What all stations of one area of a table have in common.
+struct Area {
+    /// The territories that are part of the stations' ids, each followed by a separator.
+    prefix: String,
+    prefix_number: usize,
+    constituency: usize,
+    region: Option<usize>,
+    district: Option<usize>,
+}
+
+/// What the rows of a table say about one station.
+#[derive(Clone, Copy)]
+enum Reading<'a> {
+    Blank,
+    Malformed,
+    Figures(&'a [u64]),
+    Conflicting,
+}
+
+impl TableDataset {
+    /// Starts an empty dataset for tables with the same columns as `like`. `title` appears at the top of the report.
+    ///
+    /// # Errors
+    /// Fails if `lines` names a line that the table does not have.
+    pub fn new(title: &str, form: &Form, like: &ProtocolTable, lines: TurnoutLines<'_>) -> Result<Self, AnalysisError> {
+        let layout = Layout::new(form, like, lines)?;
+        let source = Source::Table {
+            voters_line: layout.voters.map(|line| form.lines[line].title.clone()),
+            excludes_visitors: layout.visitors.is_some(),
+            includes_invalid: like.has_invalid || layout.invalid.is_some(),
+            broken_protocols: 0,
+            unnamed_rows: 0,
+        };
+        Ok(Self {
+            dataset: Dataset {
+                title: untranslated(title),
+                source,
+                constituencies: Vec::new(),
+                territories: Vec::new(),
+                stations: Vec::new(),
+                desks: None,
+            },
+            layout,
+            candidates: like.candidates.iter().map(|name| untranslated(name)).collect(),
+            stations: HashMap::new(),
+            prefixes: HashMap::new(),
+            constituencies: HashMap::new(),
+            territories: HashMap::new(),
+            unnamed_rows: 0,
+            broken_protocols: 0,
+        })
+    }
+
+    /// Adds the stations of a table without their figures, which may be blank.
+    ///
+    /// # Errors
+    /// Fails if the table has too many constituencies.
+    pub fn add_stations(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        self.read_stations(table).map(drop)
+    }
+
+    /// Adds the official hand protocols. Call this before adding machine protocols or copies.
+    ///
+    /// # Errors
+    /// Fails if the table has no votes, other candidates than the first table, or too many constituencies.
+    pub fn add_official(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        self.broken_protocols += table.report.broken_hard;
+        self.add_figures(table, |station, reading, layout| match reading {
+            Reading::Blank => {}
+            Reading::Malformed | Reading::Conflicting => station.status = Status::Unreadable,
+            Reading::Figures(figures) => {
+                station.status = Status::Counted;
+                station.counts = layout.counts(figures);
+                station.voters = layout.voters.map(|line| figures[line]);
+                let line = |line: Option<usize>| line.map_or(0, |line| figures[line]);
+                station.voted = Some(station.ballots().saturating_sub(line(layout.visitors)).max(line(layout.local)));
+            }
+        })
+    }
+
+    /// Adds the machine protocols.
+    ///
+    /// # Errors
+    /// Same as [`add_official`](Self::add_official).
+    pub fn add_machine(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        self.add_figures(table, |station, reading, layout| {
+            if let (Reading::Figures(figures), Status::Counted) = (reading, station.status) {
+                station.machine =
+                    Some(SecondCount { counts: layout.counts(figures), official: station.counts.clone() });
+            }
+        })
+    }
+
+    /// Adds the observer's copies.
+    ///
+    /// # Errors
+    /// Same as [`add_official`](Self::add_official).
+    pub fn add_copies(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        self.add_figures(table, |station, reading, layout| {
+            station.copy = match reading {
+                Reading::Blank => None,
+                Reading::Malformed | Reading::Conflicting => Some(ObserverCopy::Unusable),
+                Reading::Figures(figures) => {
+                    let official = station.counts.clone();
+                    Some(ObserverCopy::Usable(SecondCount { counts: layout.counts(figures), official }))
+                }
+            };
+        })
+    }
+
+    /// Returns the dataset.
+    #[must_use]
+    pub fn build(mut self) -> Dataset {
+        if let Source::Table { broken_protocols, unnamed_rows, .. } = &mut self.dataset.source {
+            *broken_protocols = self.broken_protocols;
+            *unnamed_rows = self.unnamed_rows;
+        }
+        self.dataset
+    }
+
+    fn add_figures(
+        &mut self,
+        table: &ProtocolTable,
+        add: impl Fn(&mut Station, Reading<'_>, &Layout),
+    ) -> Result<(), AnalysisError> {
+        if table.candidates.is_empty() {
+            return Err(AnalysisError::NoCandidates);
+        }
+        // A mapping may select a range of columns, whose order could differ between the tables.
+        let known = self.candidates.iter().map(|name| same_heading(&name.en));
+        if !known.eq(table.candidates.iter().map(|name| same_heading(name)))
+            || table.has_line.len() != self.layout.lines
+        {
+            return Err(AnalysisError::OtherCandidates);
+        }
+        if table.rows.iter().all(|row| row.figures.is_err()) {
+            return Err(AnalysisError::NoFigures);
+        }
+        let readings = self.read_stations(table)?;
+        for (station, reading) in self.dataset.stations.iter_mut().zip(readings) {
+            add(station, reading, &self.layout);
+        }
+        Ok(())
+    }
+
+    /// Adds the stations that are new, and returns what the table says about each station of the dataset.
+    fn read_stations<'t>(&mut self, table: &'t ProtocolTable) -> Result<Vec<Reading<'t>>, AnalysisError> {
+        let areas = table.areas.iter().map(|names| self.add_area(names, table.is_identifying));
+        let areas = areas.collect::<Result<Vec<_>, _>>()?;
+        let mut readings = vec![Reading::Blank; self.dataset.stations.len()];
+        self.stations.reserve(table.rows.len().saturating_sub(readings.len()));
+        for row in &table.rows {
+            if row.station.is_empty() {
+                self.unnamed_rows += 1;
+                continue;
+            }
+            let area = &areas[row.area];
+            let number = row.station.replace(ID_SEPARATOR, "/");
+            let index = *self.stations.entry((area.prefix_number, number_key(&number))).or_insert(readings.len());
+            if index == readings.len() {
+                readings.push(Reading::Blank);
+                self.dataset.stations.push(Station {
+                    id: area.prefix.clone() + &number,
+                    constituency: Some(area.constituency),
+                    region: area.region,
+                    district: area.district,
+                    ..Station::default()
+                });
+            }
+            readings[index] = readings[index].merge(row);
+        }
+        Ok(readings)
+    }
+
+    fn add_area(&mut self, names: &[String; 3], is_identifying: [bool; 3]) -> Result<Area, AnalysisError> {
+        let [region, constituency, district] = names;
+        let identifying = names.iter().zip(is_identifying).filter(|(name, is_used)| *is_used && !name.is_empty());
+        let prefix: String = identifying.flat_map(|(name, _)| [name, ID_SEPARATOR]).collect();
+        let unused_number = self.prefixes.len();
+        Ok(Area {
+            prefix_number: *self.prefixes.entry(same(&prefix)).or_insert(unused_number),
+            prefix,
+            constituency: self.add_constituency(region, constituency)?,
+            region: self.add_territory((same(region), String::new()), region),
+            district: self.add_territory((same(region), same(district)), district),
+        })
+    }
+
+    /// Returns a constituency's index. Its region is part of its identity, because numbering may restart in each.
+    fn add_constituency(&mut self, region: &str, name: &str) -> Result<usize, AnalysisError> {
+        let region = if name.is_empty() { "" } else { region };
+        let constituencies = &mut self.dataset.constituencies;
+        let index = *self.constituencies.entry((same(region), same(name))).or_insert(constituencies.len());
+        if index == CONSTITUENCIES_MAX {
+            return Err(AnalysisError::TooManyConstituencies { max: CONSTITUENCIES_MAX });
+        }
+        if index == constituencies.len() {
+            let title = if region.is_empty() { name.to_owned() } else { format!("{region}, {name}") };
+            let title = (!name.is_empty()).then(|| untranslated(&title));
+            constituencies.push(Constituency { title, candidates: Arc::clone(&self.candidates), charted: None });
+        }
+        Ok(index)
+    }
+
+    fn add_territory(&mut self, key: (String, String), name: &str) -> Option<usize> {
+        if name.is_empty() {
+            return None;
+        }
+        let territories = &mut self.dataset.territories;
+        Some(*self.territories.entry(key).or_insert_with(|| {
+            territories.push(untranslated(name));
+            territories.len() - 1
+        }))
+    }
+}
+
+impl<'a> Reading<'a> {
+    /// Combines what is known about a station with one more of its rows.
+    fn merge(self, row: &'a ProtocolRow) -> Self {
+        match (self, &row.figures) {
+            (Self::Blank | Self::Malformed, Ok(figures)) => Self::Figures(figures),
+            (Self::Figures(earlier), Ok(figures)) if earlier != figures.as_slice() => Self::Conflicting,
+            (Self::Blank, Err(fault)) if *fault != FaultKind::Blank => Self::Malformed,
+            _ => self,
+        }
+    }
+}
+
+impl Layout {
+    fn new(form: &Form, table: &ProtocolTable, lines: TurnoutLines<'_>) -> Result<Self, AnalysisError> {
+        let mapped = || form.lines.iter().enumerate().filter(|(index, _)| table.has_line.get(*index) == Some(&true));
+        let by_title = |quantity| mapped().find(|(_, line)| counts_quantity(&line.title, quantity)).map(|(at, _)| at);
+        let select = |code: Option<&str>, quantity| match code {
+            None => Ok(by_title(quantity)),
+            Some(code) => match mapped().find(|(_, line)| line.code == code) {
+                Some((index, _)) => Ok(Some(index)),
+                None => Err(AnalysisError::UnknownLine { code: code.to_owned() }),
+            },
+        };
+        let first = mapped().next().map(|(index, _)| index).filter(|index| *index == 0);
+        let invalid = mapped().find(|(_, line)| line.title.en.to_lowercase().contains("invalid"));
+        Ok(Self {
+            lines: form.lines.len(),
+            voters: select(lines.voters, "listed")?.or(first),
+            local: by_title("admitted-own"),
+            visitors: select(lines.visitors, "admitted-other")?,
+            invalid: invalid.map(|(index, _)| index).filter(|_| !table.has_invalid),
+        })
+    }
+
+    fn counts(&self, figures: &[u64]) -> Vec<u64> {
+        let mut counts = figures[self.lines..].to_vec();
+        if let (Some(line), Some(invalid)) = (self.invalid, counts.last_mut()) {
+            *invalid = figures[line];
+        }
+        counts
+    }
+}
+
+/// Returns whether a form line with this title counts one of the quantities in [`KNOWN_LINES`].
+fn counts_quantity(title: &Title, quantity: &str) -> bool {
+    let titles = [&title.ky, &title.ru, &title.en].map(|title| same_heading(title));
+    let mut known = KNOWN_LINES.lines().filter_map(|row| row.split_once(": "));
+    known.any(|(name, title)| name == quantity && titles.contains(&same_heading(title)))
+}

@@ -1,0 +1,232 @@
+//! The wording that the report, the spreadsheets and the terminal share.
+
+use crate::analysis::{Analysis, Topic};
+use crate::dataset::{Dataset, DifferingStation, Station, StationRef, Status};
+use crate::desks::FastStation;
+use crate::offline::OfflineStation;
+use crate::quick_count::ShareEstimate;
+use crate::statistics::ratio;
+use crate::turnout::{HighStation, Panel};
+use std::fmt::Display;
+use tamga_ledger::kinds::Title;
+use tamga_platform::calendar::BishkekTime;
+use tamga_words::{Language, say};
+
+/// A station worth a visit, and the figures that explain why.
+pub(crate) struct NamedStation<'a> {
+    pub(crate) station: &'a Station,
+    pub(crate) reason: String,
+}
+
+pub(crate) fn translate(title: &Title, language: Language) -> &str {
+    language.select(&title.ky, &title.ru, &title.en)
+}
+
+/// Formats a whole number with its digits in groups of three.
+pub(crate) fn number(value: impl Display, language: Language) -> String {
+    let digits = value.to_string();
+    let mut grouped = String::new();
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
+            grouped.push_str(language.select("\u{a0}", "\u{a0}", ","));
+        }
+        grouped.push(digit);
+    }
+    grouped
+}
+
+/// Formats a fraction as percentage points with one decimal.
+fn points(fraction: f64, language: Language) -> String {
+    format!("{:.1}", fraction * 100.0).replace('.', language.select(",", ",", "."))
+}
+
+pub(crate) fn percent(fraction: f64, language: Language) -> String {
+    points(fraction, language) + "\u{a0}%"
+}
+
+/// Formats a share and its margin, such as `52.8 % ± 3.8`.
+pub(crate) fn estimate(estimate: &ShareEstimate, language: Language) -> String {
+    let margin = estimate.margin.map(|margin| format!("\u{a0}±\u{a0}{}", points(margin, language)));
+    percent(estimate.share, language) + &margin.unwrap_or_default()
+}
+
+impl Topic {
+    pub(crate) const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::QuickCount => language.say("Quick count"),
+            Self::Turnout => language.say("Share against turnout"),
+            Self::Machine => language.say("Machine count against hand count"),
+            Self::Desks => language.say("Pace of identification"),
+            Self::Offline => language.say("Offline work"),
+        }
+    }
+}
+
+impl Status {
+    pub(crate) const fn label(self, language: Language) -> &'static str {
+        match self {
+            Self::Counted => language.say("With published counts"),
+            Self::Missing => language.say("Without an official protocol"),
+            Self::Hidden => language.say("With hidden counts only"),
+            Self::Blocked => language.say("With a blocked protocol"),
+            Self::Annulled => language.say("With an annulled vote"),
+            Self::Unreadable => language.say("With malformed or conflicting rows"),
+        }
+    }
+}
+
+impl Dataset {
+    /// Returns the name of a candidate, or the label of "against all" or invalid ballots.
+    pub(crate) fn position_label(&self, constituency: usize, position: usize, language: Language) -> String {
+        let candidates = &self.constituencies[constituency].candidates;
+        match candidates.get(position).map(|name| translate(name, language)) {
+            Some(name) if is_name(name) => name.to_owned(),
+            Some(_) => say!(language, "Candidate {position}", position = position + 1),
+            None if position == candidates.len() => language.say("Against all").to_owned(),
+            None => language.say("Invalid ballots").to_owned(),
+        }
+    }
+
+    /// Returns the name of the candidate whose share is charted in a constituency.
+    pub(crate) fn charted_label(&self, constituency: usize, language: Language) -> Option<String> {
+        self.constituencies[constituency].charted.map(|position| self.position_label(constituency, position, language))
+    }
+
+    pub(crate) fn constituency_label(&self, constituency: usize, language: Language) -> Option<String> {
+        let name = translate(self.constituencies[constituency].title.as_ref()?, language);
+        Some(if is_name(name) { name.to_owned() } else { say!(language, "Constituency {name}", name) })
+    }
+
+    pub(crate) fn territory_label(&self, territory: usize, language: Language) -> String {
+        let name = translate(&self.territories[territory], language);
+        if is_name(name) { name.to_owned() } else { say!(language, "Territory {name}", name) }
+    }
+
+    pub(crate) fn panel_label(&self, panel: &Panel, language: Language) -> String {
+        let territory = panel.territory.map(|territory| self.territory_label(territory, language));
+        let label = territory.or_else(|| self.constituency_label(panel.constituency, language));
+        label.unwrap_or_else(|| language.say("All stations").to_owned())
+    }
+
+    /// Says where a station is, from the largest area to the smallest.
+    pub(crate) fn place_label(&self, station: &Station, language: Language) -> String {
+        let constituency = station.constituency.filter(|_| self.constituencies.len() > 1);
+        let territories = [station.region, station.district.filter(|district| station.region != Some(*district))];
+        let territories = territories.into_iter().flatten().map(|territory| self.territory_label(territory, language));
+        let constituency = constituency.and_then(|constituency| self.constituency_label(constituency, language));
+        constituency.into_iter().chain(territories).chain(station.location.clone()).collect::<Vec<_>>().join(" · ")
+    }
+}
+
+/// Returns whether a label makes sense by itself, unlike a bare number.
+fn is_name(label: &str) -> bool {
+    label.contains(char::is_alphabetic)
+}
+
+impl Analysis {
+    /// Returns a summary for the terminal: the coverage, the number of named stations, and the quick count if it is for
+    /// a single constituency.
+    #[must_use]
+    pub fn to_text(&self, language: Language) -> String {
+        let mut lines = vec![format!("{}: {}", language.say("All stations"), self.dataset.stations.len())];
+        let statuses = self.stations_by_status().into_iter();
+        lines.extend(statuses.map(|(status, ids)| format!("  {}: {}", status.label(language), ids.len())));
+        if let Some([only]) = self.quick_count.as_ref().map(|count| count.constituencies.as_slice()) {
+            lines.push(format!("{}:", Topic::QuickCount.title(language)));
+            for share in &only.shares {
+                let label = self.dataset.position_label(only.constituency, share.position, language);
+                lines.push(format!("  {label}: {}", estimate(share, language)));
+            }
+        }
+        let named = self.named_counts();
+        lines.extend((!named.is_empty()).then(|| format!("{}:", language.say("Stations worth a visit"))));
+        lines.extend(named.into_iter().map(|(topic, count)| format!("  {}: {count}", topic.title(language))));
+        lines.join("\n")
+    }
+
+    /// Returns the first `max` stations that one part of the report names.
+    pub(crate) fn named_stations(&self, topic: Topic, max: usize, language: Language) -> Vec<NamedStation<'_>> {
+        let named =
+            |station: &StationRef, reason| NamedStation { station: &self.dataset.stations[station.index], reason };
+        let differing = |one: &DifferingStation| named(&one.station, self.explain_difference(topic, one, language));
+        match topic {
+            Topic::QuickCount => {
+                self.quick_count.iter().flat_map(|part| &part.named).take(max).map(differing).collect()
+            }
+            Topic::Machine => self.machine.iter().flat_map(|part| &part.named).take(max).map(differing).collect(),
+            Topic::Turnout => {
+                let stations = self.turnout.iter().flat_map(|part| &part.named).take(max);
+                stations.map(|one| named(&one.station, explain_turnout(one, language))).collect()
+            }
+            Topic::Desks => {
+                let stations = self.desks.iter().flat_map(|part| &part.named).take(max);
+                stations.map(|one| named(&one.station, explain_pace(one, language))).collect()
+            }
+            Topic::Offline => {
+                let stations = self.offline.iter().flat_map(|part| &part.named).take(max);
+                stations.map(|one| named(&one.station, explain_offline(one, language))).collect()
+            }
+        }
+    }
+
+    fn explain_difference(&self, topic: Topic, one: &DifferingStation, language: Language) -> String {
+        let constituency = self.dataset.stations[one.station.index].constituency;
+        let label = |constituency| self.dataset.position_label(constituency, one.difference.position, language);
+        let figure = constituency.map(label).unwrap_or_default();
+        let other = number(one.difference.other, language);
+        let official = number(one.difference.official, language);
+        if topic == Topic::Machine {
+            say!(language, "{figure}: {other} by machine, {official} by hand.", figure, other, official)
+        } else {
+            say!(
+                language,
+                "{figure}: {other} on the copy, {official} in the official protocol.",
+                figure,
+                other,
+                official
+            )
+        }
+    }
+}
+
+fn explain_turnout(one: &HighStation, language: Language) -> String {
+    say!(
+        language,
+        "Turnout {turnout} and share {share}. Typical of its territory: {typical_turnout} and {typical_share}.",
+        turnout = percent(one.turnout, language),
+        share = percent(one.share, language),
+        typical_turnout = percent(one.typical_turnout, language),
+        typical_share = percent(one.typical_share, language),
+    )
+}
+
+fn explain_pace(one: &FastStation, language: Language) -> String {
+    let start = BishkekTime::new(one.peak_start_ms);
+    say!(
+        language,
+        "Identifications at one desk in the 15 minutes from {time} on {date}: {peak}.",
+        time = start.hour_minute(),
+        date = start.dotted_date(),
+        peak = number(one.peak, language),
+    )
+}
+
+fn explain_offline(one: &OfflineStation, language: Language) -> String {
+    let counts = one.identifications;
+    let sentences = [
+        Some(offline_share(counts.offline, counts.total, language)),
+        counts.above_allowance.then(|| language.say("That is above the offline allowance.").to_owned()),
+        one.high_turnout.then(|| language.say("Turnout is unusually high for its territory.").to_owned()),
+    ];
+    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+pub(crate) fn offline_share(offline: u64, total: u64, language: Language) -> String {
+    say!(
+        language,
+        "Offline identifications: {offline} of {total} ({share}).",
+        share = percent(ratio(offline, total), language),
+        offline = number(offline, language),
+        total = number(total, language),
+    )
+}

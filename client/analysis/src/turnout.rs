@@ -1,0 +1,215 @@
+//! Finds the stations where both turnout and the charted candidate's share are far above those of their territory.
+//!
+//! Ballot stuffing raises both at once. So does a regional stronghold, which is why a station is only compared with the
+//! others in its territory. Distances are measured in log-odds from the territory's median, and scaled by the spread
+//! that the stations actually show, because real stations differ far more than random voters would.
+
+use crate::dataset::{Dataset, Station, StationRef};
+use crate::statistics::{beyond_chance, log_odds, median, proportion, ratio, robust_deviation};
+use serde::Serialize;
+use std::collections::{BTreeMap, HashSet};
+use std::f64::consts::SQRT_2;
+
+/// Smaller stations are not compared. They are often hospitals or barracks, where almost everybody votes.
+const VOTERS_MIN: u64 = 100;
+/// The minimum number of stations in a territory whose stations are compared with each other.
+const TERRITORY_STATIONS_MIN: usize = 8;
+/// The minimum number of compared stations. With fewer, their spread is too uncertain.
+const STATIONS_MIN: usize = 30;
+/// How many standard deviations above the median the turnout and the share of a named station must each be.
+const EACH_DEVIATIONS_MIN: f64 = 2.0;
+
+/// Share against turnout.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct TurnoutAnalysis {
+    /// The number of stations that have both a turnout and a share.
+    pub(crate) plotted: usize,
+    /// The number of stations that were compared with their territory.
+    pub(crate) compared: usize,
+    /// The areas that have a chart of their own.
+    pub(crate) panels: Vec<Panel>,
+    /// The stations worth a visit, the furthest from their territory first.
+    pub(crate) named: Vec<HighStation>,
+    #[serde(skip)]
+    pub(crate) comparisons: Vec<Comparison>,
+}
+
+/// The stations of one constituency, or of one territory if the election has a single constituency.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Panel {
+    pub(crate) constituency: usize,
+    pub(crate) territory: Option<usize>,
+    pub(crate) stations: usize,
+    pub(crate) named: usize,
+    pub(crate) median_turnout: f64,
+    pub(crate) median_share: f64,
+    #[serde(skip)]
+    pub(crate) points: Vec<Point>,
+}
+
+/// A station's position in a chart.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Point {
+    pub(crate) x: f64,
+    pub(crate) y: f64,
+    pub(crate) is_named: bool,
+}
+
+/// A station whose turnout and share are both unusually high.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct HighStation {
+    pub(crate) station: StationRef,
+    pub(crate) turnout: f64,
+    pub(crate) share: f64,
+    pub(crate) typical_turnout: f64,
+    pub(crate) typical_share: f64,
+}
+
+/// A station's figures in relation to its territory.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Comparison {
+    pub(crate) station: usize,
+    pub(crate) turnout: Deviation,
+    share: Deviation,
+}
+
+/// A proportion, along with the median of the same proportion in the station's territory.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Deviation {
+    pub(crate) value: f64,
+    pub(crate) typical: f64,
+    /// The distance above the median, in standard deviations.
+    pub(crate) z: f64,
+}
+
+/// A station that has a turnout and a share, each as a part and a whole.
+struct Observation {
+    station: usize,
+    constituency: usize,
+    turnout: (u64, u64),
+    share: (u64, u64),
+}
+
+/// Selects the territory by which stations are grouped.
+type Level = fn(&Station) -> Option<usize>;
+
+const DISTRICT: Level = |station| station.district.or(station.region);
+const REGION: Level = |station| station.region;
+const CONSTITUENCY: Level = |_| None;
+
+impl TurnoutAnalysis {
+    /// Returns `None` if no station has both a turnout and a share.
+    pub(crate) fn new(dataset: &Dataset) -> Option<Self> {
+        let observe = |(index, station): (usize, &Station)| {
+            let share = dataset.charted_votes(station)?;
+            Some(Observation {
+                station: index,
+                constituency: station.constituency?,
+                turnout: station.turnout()?,
+                share,
+            })
+        };
+        let observations: Vec<Observation> = dataset.stations.iter().enumerate().filter_map(observe).collect();
+        if observations.is_empty() {
+            return None;
+        }
+        let comparisons = compare(dataset, &observations);
+        let describe = |one: &Comparison| HighStation {
+            station: dataset.station_ref(one.station),
+            turnout: one.turnout.value,
+            share: one.share.value,
+            typical_turnout: one.turnout.typical,
+            typical_share: one.share.typical,
+        };
+        let named: Vec<HighStation> = high_in_both(&comparisons).into_iter().map(describe).collect();
+        let panels = build_panels(dataset, &observations, &named);
+        Some(Self { plotted: observations.len(), compared: comparisons.len(), panels, named, comparisons })
+    }
+}
+
+fn group<'a>(
+    dataset: &Dataset,
+    observations: impl IntoIterator<Item = &'a Observation>,
+    level: Level,
+) -> BTreeMap<(usize, Option<usize>), Vec<&'a Observation>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for one in observations {
+        groups.entry((one.constituency, level(&dataset.stations[one.station]))).or_default().push(one);
+    }
+    groups
+}
+
+/// Compares stations within the smallest kind of territory that is large enough for two thirds of them.
+///
+/// A station in a territory that is too small is not compared with a larger one, where a stronghold would stand out.
+fn compare(dataset: &Dataset, observations: &[Observation]) -> Vec<Comparison> {
+    let large: Vec<&Observation> = observations.iter().filter(|one| one.turnout.1 >= VOTERS_MIN).collect();
+    let territories = [DISTRICT, REGION, CONSTITUENCY].into_iter().find_map(|level| {
+        let mut groups: Vec<_> = group(dataset, large.iter().copied(), level).into_values().collect();
+        groups.retain(|group| group.len() >= TERRITORY_STATIONS_MIN);
+        let covered: usize = groups.iter().map(Vec::len).sum();
+        (covered >= STATIONS_MIN && covered * 3 >= large.len() * 2).then_some(groups)
+    });
+    let territories = territories.unwrap_or_default();
+    let turnouts = deviations(&territories, |one| one.turnout);
+    let shares = deviations(&territories, |one| one.share);
+    let stations = territories.iter().flatten().zip(turnouts).zip(shares);
+    stations.map(|((one, turnout), share)| Comparison { station: one.station, turnout, share }).collect()
+}
+
+/// Measures how far each station's proportion lies from the median of its territory.
+fn deviations(territories: &[Vec<&Observation>], measure: fn(&Observation) -> (u64, u64)) -> Vec<Deviation> {
+    let centre = |stations: &Vec<&Observation>| {
+        let values: Vec<f64> = stations.iter().map(|one| measure(one)).map(|(a, m)| log_odds(a, m)).collect();
+        let middle = median(values.iter().copied());
+        (proportion(middle), values.into_iter().map(|value| value - middle).collect())
+    };
+    let centred: Vec<(f64, Vec<f64>)> = territories.iter().map(centre).collect();
+    let overall = robust_deviation(centred.iter().flat_map(|(_, distances)| distances).copied());
+    let mut deviations = Vec::new();
+    for (stations, (typical, distances)) in territories.iter().zip(centred) {
+        // A small territory can be uniform by chance, so never assume less spread than the whole election shows.
+        let spread = robust_deviation(distances.iter().copied()).max(overall);
+        // The median is an estimate too, and its error is larger in a small territory.
+        let between_stations = spread.powi(2) * (1.0 + 2.0 / stations.len() as f64);
+        for (one, distance) in stations.iter().zip(distances) {
+            let (part, whole) = measure(one);
+            let within_station = 1.0 / (whole as f64 * typical * (1.0 - typical));
+            let z = distance / (between_stations + within_station).sqrt();
+            deviations.push(Deviation { value: ratio(part, whole), typical, z });
+        }
+    }
+    deviations
+}
+
+fn high_in_both(comparisons: &[Comparison]) -> Vec<&Comparison> {
+    let sum = |one: &Comparison| one.turnout.z + one.share.z;
+    // Turnout and share may rise together for honest reasons, which widens the spread of their sum.
+    let spread = robust_deviation(comparisons.iter().map(sum)).max(SQRT_2);
+    let high = comparisons.iter().filter(|one| one.turnout.z.min(one.share.z) >= EACH_DEVIATIONS_MIN);
+    beyond_chance(high.map(|one| (one, sum(one) / spread)).collect(), comparisons.len())
+}
+
+fn build_panels(dataset: &Dataset, observations: &[Observation], named: &[HighStation]) -> Vec<Panel> {
+    let named: HashSet<usize> = named.iter().map(|one| one.station.index).collect();
+    let mut levels = [CONSTITUENCY, REGION, DISTRICT].into_iter().map(|level| group(dataset, observations, level));
+    let groups = levels.find(|groups| groups.len() > 1).unwrap_or_else(|| group(dataset, observations, CONSTITUENCY));
+    let point = |one: &Observation| Point {
+        x: ratio(one.turnout.0, one.turnout.1),
+        y: ratio(one.share.0, one.share.1),
+        is_named: named.contains(&one.station),
+    };
+    let panel = |((constituency, territory), stations): (_, Vec<&Observation>)| {
+        let points: Vec<Point> = stations.into_iter().map(point).collect();
+        Panel {
+            constituency,
+            territory,
+            stations: points.len(),
+            named: points.iter().filter(|point| point.is_named).count(),
+            median_turnout: median(points.iter().map(|point| point.x)),
+            median_share: median(points.iter().map(|point| point.y)),
+            points,
+        }
+    };
+    groups.into_iter().map(panel).collect()
+}

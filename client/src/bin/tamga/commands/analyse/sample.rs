@@ -1,0 +1,80 @@
+//! `tamga analyse sample` draws the stations for a quick count.
+
+use super::args::{AnalysisReportArgs, SampleCommand};
+use super::tables::read_station_ids;
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::ledger::require_definition;
+use crate::support::output::Output;
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_analysis::{LedgerDataset, SAMPLE_BYTES_MAX, Sample};
+use tamga_client::verify::VerifiedSource;
+use tamga_ledger::ids::Digest;
+use tamga_platform::disk::{Disk, Open};
+use tamga_platform::entropy::OsEntropy;
+use tamga_words::say;
+
+#[derive(Serialize)]
+struct SampleOutput<'a> {
+    file: String,
+    commitment: Digest,
+    population: usize,
+    drawn: &'a [String],
+}
+
+pub(super) fn run(command: &SampleCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let (stations, draw) = match command {
+        SampleCommand::Ledger { place, draw } => {
+            let source = open_source(&place.source, disk)?;
+            let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
+            (LedgerDataset::station_ids(&require_definition(&opened)?), draw)
+        }
+        SampleCommand::Table { file, layout, draw } => (read_station_ids(file, layout, &**disk, output)?, draw),
+    };
+    let sample = Sample::draw(stations, draw.size, &OsEntropy).map_err(library_error)?;
+    refuse_to_replace(&draw.out, &**disk)?;
+    write_file(disk, &draw.out, sample.as_bytes())?;
+    let content = SampleOutput {
+        file: draw.out.display().to_string(),
+        commitment: sample.commitment(),
+        population: sample.population(),
+        drawn: sample.drawn(),
+    };
+    output.print("analyse", "written", &content, || {
+        let SampleOutput { file, commitment, population, drawn } = &content;
+        let language = output.language();
+        let summary = say!(
+            language,
+            "Stations drawn: {size} of {population}. Keep this list and {file} secret until the polls have closed.\n\
+             Publish this commitment before the day: {commitment}",
+            size = drawn.len(),
+            population,
+            file,
+            commitment
+        );
+        format!("{}\n\n{summary}", drawn.join("\n"))
+    });
+    Ok(())
+}
+
+/// Fails if the file exists. A sample whose commitment has been published cannot be drawn again.
+fn refuse_to_replace(path: &Path, disk: &dyn Disk) -> CliResult {
+    if disk.open(path, Open::Read).is_err() {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "cli.sample_exists",
+        "{path} already exists, and a sample is never replaced: choose another file",
+        path = path.display()
+    ))
+}
+
+/// Reads the sample that the options name, if any, and checks it against the commitment.
+pub(super) fn read_sample(arguments: &AnalysisReportArgs, disk: &Arc<dyn Disk>) -> Result<Option<Sample>, Failure> {
+    let Some(path) = &arguments.sample else { return Ok(None) };
+    let bytes = read_file(disk, path, SAMPLE_BYTES_MAX)?;
+    Sample::from_bytes(bytes, arguments.commitment.as_ref()).map(Some).map_err(|error| invalid_file(path, error))
+}
