@@ -1,0 +1,280 @@
+//! Expresses an outcome as a list of assertions. If all of them hold for the paper ballots, the outcome is correct.
+
+use serde::{Deserialize, Serialize};
+use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, Definition, StruckVotes};
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::state::FrozenContest;
+use tamga_ledger::tally::Outcome;
+
+/// One statement about the ballots on which the outcome depends. Candidates are given by their ballot positions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "claim", rename_all = "kebab-case")]
+#[expect(missing_docs, reason = "each field is the ballot position of a candidate")]
+pub enum Claim {
+    /// The winner has more votes than the loser, or as many if a tie goes to the winner.
+    Outranks { winner: u32, loser: u32 },
+    /// The candidate has at least one vote, without which even an unopposed candidate is not elected.
+    HasVotes { candidate: u32 },
+    /// The candidate has no votes, which is why a seat stays vacant.
+    HasNoVotes { candidate: u32 },
+    /// The candidate has more than half of the majority's base.
+    Majority { candidate: u32 },
+    /// The candidate has at most half of the majority's base.
+    NoMajority { candidate: u32 },
+    /// The candidate has at least as many votes as "against all".
+    NotBehindAgainstAll { candidate: u32 },
+    /// The candidate has fewer votes than "against all".
+    BehindAgainstAll { candidate: u32 },
+    /// The cancelled votes are within the legal limit.
+    FewCancelled,
+    /// The cancelled votes exceed the legal limit.
+    TooManyCancelled,
+}
+
+/// A claim written as an inequality: a weighted sum of the election's totals is above zero.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Inequality {
+    /// The coefficient of each ballot position, followed by those of "against all" and invalid ballots.
+    pub(crate) votes: Vec<i128>,
+    /// The coefficient of the form line that is the base of the majority.
+    pub(crate) line: i128,
+    /// The coefficient of the ballots of annulled units.
+    pub(crate) annulled: i128,
+    pub(crate) constant: i128,
+}
+
+impl Inequality {
+    /// Returns the most that one ballot can add to the sum.
+    pub(crate) fn gain_max(&self) -> i128 {
+        self.votes.iter().copied().fold(0, i128::max)
+    }
+
+    /// Returns the most that one ballot can take from the sum.
+    pub(crate) fn loss_max(&self) -> i128 {
+        -self.votes.iter().copied().fold(0, i128::min)
+    }
+
+    pub(crate) fn weigh(&self, counts: &[u64]) -> i128 {
+        self.votes.iter().zip(counts).map(|(coefficient, count)| coefficient * i128::from(*count)).sum()
+    }
+
+    /// Returns the opposite inequality. For integers, `not (x > 0)` is `1 − x > 0`.
+    fn negate(self) -> Self {
+        Self {
+            votes: self.votes.iter().map(|coefficient| -coefficient).collect(),
+            line: -self.line,
+            annulled: -self.annulled,
+            constant: 1 - self.constant,
+        }
+    }
+}
+
+/// A claim, its inequality, and the margin by which the reported figures satisfy it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Assertion {
+    pub(crate) claim: Claim,
+    pub(crate) inequality: Inequality,
+    /// The least value of the sum, however the uncounted ballots were marked.
+    pub(crate) margin: i128,
+}
+
+/// A decided contest, with the legal choices that turn its counts into its outcome.
+#[derive(Debug, Clone)]
+pub(crate) struct Contest<'a> {
+    pub(crate) outcome: Outcome,
+    pub(crate) candidates: &'a [Candidate],
+    /// The candidates who are elected, or who advance to the second round.
+    pub(crate) named: &'a [u32],
+    /// The number of seats, or of places in the second round.
+    pub(crate) places: u32,
+    /// The most winners of one sex, or 0 if there is no limit.
+    pub(crate) same_sex_max: u32,
+    pub(crate) struck: &'a [u32],
+    pub(crate) without_seat: &'a [u32],
+    /// The order that breaks ties, or `None` if they are decided by lot.
+    pub(crate) tie_order: Option<&'a [u32]>,
+    /// The base of the majority, if the winner needs one.
+    pub(crate) majority: Option<&'a Base>,
+    pub(crate) against_all_fails: bool,
+    pub(crate) cancelled_limit: Option<CancelledLimit>,
+    pub(crate) counts: &'a [u64],
+    pub(crate) missing: u64,
+    pub(crate) excess: u64,
+    /// The least and the greatest value of the majority's base.
+    pub(crate) base: [u64; 2],
+    /// The least and the greatest number of ballots of annulled units.
+    pub(crate) annulled: [u64; 2],
+}
+
+impl<'a> Contest<'a> {
+    pub(crate) fn new(definition: &'a Definition, frozen: &'a FrozenContest) -> Option<Self> {
+        let constituency = definition.constituency(frozen.constituency)?;
+        let choices = definition.choices();
+        let needs_majority = definition.needs_majority();
+        let (named, places) = match frozen.outcome {
+            Outcome::SecondRound => (&frozen.advancing, choices.second_round.candidates),
+            _ => (&frozen.elected, if needs_majority { 1 } else { constituency.seats }),
+        };
+        Some(Self {
+            outcome: frozen.outcome,
+            candidates: &constituency.candidates,
+            named,
+            places,
+            same_sex_max: definition.seat_rule().filter(|_| !needs_majority).map_or(0, |rule| rule.same_sex_max),
+            struck: &frozen.disqualified,
+            without_seat: &frozen.without_seat,
+            tie_order: definition.registration_order(frozen.constituency),
+            majority: needs_majority.then_some(&choices.majority_base),
+            against_all_fails: choices.against_all == AgainstAllRule::FailsIfAhead && definition.offers_against_all(),
+            cancelled_limit: choices.cancelled_limit(),
+            counts: &frozen.counts,
+            missing: frozen.missing,
+            excess: frozen.excess,
+            base: [frozen.base, frozen.base_max],
+            annulled: [frozen.annulled_min, frozen.annulled_max],
+        })
+    }
+
+    /// Returns the assertions that imply the outcome, smallest margin first.
+    pub(crate) fn assertions(&self) -> Vec<Assertion> {
+        let runners = || self.runners().map(|runner| runner.position);
+        let claims: Vec<Claim> = match self.outcome {
+            Outcome::FailedCancelled => vec![Claim::TooManyCancelled],
+            Outcome::FailedAgainstAll => runners().map(|candidate| Claim::BehindAgainstAll { candidate }).collect(),
+            Outcome::FailedNoMajority => runners().map(|candidate| Claim::NoMajority { candidate }).collect(),
+            _ => self.claims_of_named(),
+        };
+        let assert = |claim| {
+            let inequality = self.inequality(claim);
+            Assertion { claim, margin: self.margin(&inequality), inequality }
+        };
+        let mut assertions: Vec<Assertion> = claims.into_iter().map(assert).collect();
+        assertions.sort_by_key(|assertion| assertion.margin);
+        assertions
+    }
+
+    /// Returns the claims of an outcome that elects candidates or sends them to a second round.
+    fn claims_of_named(&self) -> Vec<Claim> {
+        let named = || self.named.iter().copied();
+        let mut claims = Vec::new();
+        if self.majority.is_some() && self.outcome == Outcome::Elected {
+            claims.extend(named().map(|candidate| Claim::Majority { candidate }));
+        }
+        if self.outcome == Outcome::SecondRound {
+            // The others rank below these candidates, so they cannot have a majority either.
+            claims.extend(named().map(|candidate| Claim::NoMajority { candidate }));
+        }
+        for loser in self.runners().filter(|runner| !self.named.contains(&runner.position)) {
+            claims.extend(self.claims_against(loser));
+        }
+        for candidate in named() {
+            let needs_a_lead = |claim: &Claim| matches!(*claim, Claim::Outranks { winner, loser } if winner == candidate && !self.wins_tie(winner, loser));
+            if !claims.iter().any(needs_a_lead) {
+                claims.push(Claim::HasVotes { candidate });
+            }
+        }
+        let leader = named().min_by_key(|position| std::cmp::Reverse(self.votes(*position)));
+        if let Some(candidate) = leader.filter(|_| self.against_all_fails) {
+            claims.push(Claim::NotBehindAgainstAll { candidate });
+        }
+        claims.extend(self.cancelled_limit.map(|_| Claim::FewCancelled));
+        claims
+    }
+
+    /// Returns the claims that keep `loser` from a seat. A loser whose sex already has all the seats that it may take
+    /// could only replace a winner of that sex. Any other loser could replace any winner, or take a vacant seat.
+    fn claims_against(&self, loser: &Candidate) -> Vec<Claim> {
+        let winners = || self.candidates.iter().filter(|candidate| self.named.contains(&candidate.position));
+        let outranks = |winner: &Candidate| Claim::Outranks { winner: winner.position, loser: loser.position };
+        let same_sex = || winners().filter(|winner| winner.sex == loser.sex);
+        if self.same_sex_max > 0 && same_sex().count() >= self.same_sex_max as usize {
+            same_sex().map(outranks).collect()
+        } else if self.named.len() >= self.places as usize {
+            winners().map(outranks).collect()
+        } else {
+            vec![Claim::HasNoVotes { candidate: loser.position }]
+        }
+    }
+
+    fn inequality(&self, claim: Claim) -> Inequality {
+        let against_all = self.candidates.len() as u32 + 1;
+        let lead = |first: u32, second: u32, constant: i128| Inequality {
+            votes: self.coefficients(|position| i128::from(position == first) - i128::from(position == second)),
+            constant,
+            ..Inequality::default()
+        };
+        match claim {
+            Claim::Outranks { winner, loser } => lead(winner, loser, self.wins_tie(winner, loser).into()),
+            Claim::HasVotes { candidate } => lead(candidate, 0, 0),
+            Claim::HasNoVotes { candidate } => lead(candidate, 0, 0).negate(),
+            Claim::Majority { candidate } => self.majority_of(candidate),
+            Claim::NoMajority { candidate } => self.majority_of(candidate).negate(),
+            Claim::BehindAgainstAll { candidate } => lead(against_all, candidate, 0),
+            Claim::NotBehindAgainstAll { candidate } => lead(against_all, candidate, 0).negate(),
+            Claim::TooManyCancelled => self.too_many_cancelled(),
+            Claim::FewCancelled => self.too_many_cancelled().negate(),
+        }
+    }
+
+    /// Returns `2 × votes − base > 0` (constitutional law No. 68 of 2011, art. 55(4)).
+    fn majority_of(&self, candidate: u32) -> Inequality {
+        let invalid = self.candidates.len() as u32 + 2;
+        let is_in_base = |position: u32| match self.majority {
+            Some(Base::Line(_) | Base::Roll) => false,
+            Some(Base::ValidBallots) => position != invalid && !self.struck.contains(&position),
+            _ => true,
+        };
+        Inequality {
+            votes: self
+                .coefficients(|position| 2 * i128::from(position == candidate) - i128::from(is_in_base(position))),
+            line: -i128::from(matches!(self.majority, Some(Base::Line(_)))),
+            annulled: 0,
+            constant: if self.majority == Some(&Base::Roll) { -i128::from(self.base[0]) } else { 0 },
+        }
+    }
+
+    /// Returns `(d − n) × cancelled − n × kept > 0`, for the limit `n / d`.
+    fn too_many_cancelled(&self) -> Inequality {
+        let limit = self.cancelled_limit.unwrap_or_default();
+        let kept = -i128::from(limit.numerator);
+        let cancelled = i128::from(limit.denominator.saturating_sub(limit.numerator));
+        let is_cancelled =
+            |position: u32| limit.struck_votes == StruckVotes::Counted && self.struck.contains(&position);
+        Inequality {
+            votes: self.coefficients(|position| if is_cancelled(position) { cancelled } else { kept }),
+            annulled: cancelled,
+            ..Inequality::default()
+        }
+    }
+
+    fn margin(&self, inequality: &Inequality) -> i128 {
+        let least =
+            |coefficient: i128, [min, max]: [u64; 2]| coefficient * i128::from(if coefficient < 0 { max } else { min });
+        inequality.weigh(self.counts) + inequality.constant
+            - inequality.loss_max() * i128::from(self.missing)
+            - inequality.gain_max() * i128::from(self.excess)
+            + least(inequality.line, self.base)
+            + least(inequality.annulled, self.annulled)
+    }
+
+    /// Returns whether `winner` keeps the seat with as many votes as `loser`. Where lots decide, that is so only if the
+    /// two are tied in the reported counts, because then the lot has been drawn.
+    fn wins_tie(&self, winner: u32, loser: u32) -> bool {
+        match self.tie_order {
+            Some(order) => order.iter().find(|position| [winner, loser].contains(position)) == Some(&winner),
+            None => self.votes(winner) == self.votes(loser),
+        }
+    }
+
+    fn coefficients(&self, of_position: impl Fn(u32) -> i128) -> Vec<i128> {
+        (1..=self.candidates.len() as u32 + 2).map(of_position).collect()
+    }
+
+    fn votes(&self, position: u32) -> u64 {
+        self.counts.get((position as usize).wrapping_sub(1)).copied().unwrap_or(0)
+    }
+
+    fn runners(&self) -> impl Iterator<Item = &Candidate> {
+        self.candidates.iter().filter(|candidate| !self.without_seat.contains(&candidate.position))
+    }
+}

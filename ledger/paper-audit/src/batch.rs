@@ -1,0 +1,91 @@
+//! One unit's ballots for one constituency, and how far its protocol can overstate an assertion's margin.
+
+use crate::assertion::Inequality;
+use tamga_ledger::kinds::BallotCondition;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::{FrozenUnit, RecordedAuditCount};
+
+/// A unit's ballots for one constituency, as its protocol reported them when the audit was planned.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Batch<'a> {
+    pub(crate) unit: UnitId,
+    /// The published counts, or `None` for a hidden cell.
+    pub(crate) counts: Option<&'a [u64]>,
+    /// The reported ballots that are part of the result.
+    pub(crate) ballots: u64,
+    /// The most ballots that the batch can really have. A protocol that omits ballots must still be likely to be drawn,
+    /// so this is at least the number of voters whom the unit admitted.
+    pub(crate) ballots_max: u64,
+    /// The reported value of the form line that is the base of the majority.
+    pub(crate) line: u64,
+    /// The highest value that the line can really have.
+    pub(crate) line_max: u64,
+}
+
+/// The result of an audit board's count of a batch.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Observation<'a> {
+    /// The board's counts, which are empty for a hidden cell that matched, and its value for the form line.
+    Counted { counts: &'a [u64], line: u64 },
+    /// The ballots are missing, their seals are broken, or they do not match the hidden cell.
+    Unverifiable,
+}
+
+impl<'a> Observation<'a> {
+    pub(crate) fn new(count: &'a RecordedAuditCount, batch: &Batch<'_>, constituency: u32) -> Self {
+        if count.condition != BallotCondition::Intact {
+            Self::Unverifiable
+        } else if batch.counts.is_some() {
+            Self::Counted { counts: &count.counts, line: count.line }
+        } else if count.mismatches.contains(&constituency) {
+            Self::Unverifiable
+        } else {
+            Self::Counted { counts: &[], line: count.line }
+        }
+    }
+}
+
+impl<'a> Batch<'a> {
+    pub(crate) fn new(unit: UnitId, frozen: &'a FrozenUnit, constituency: u32) -> Self {
+        let is_shown = frozen.shown == constituency && !frozen.counts.is_empty();
+        let cell = frozen.cells.iter().find(|cell| cell.constituency == constituency);
+        let (reported, admitted) = match cell {
+            _ if is_shown => (frozen.counts.iter().copied().fold(0, u64::saturating_add), frozen.admitted),
+            Some(cell) => (u64::from(cell.ballots), cell.admitted),
+            None => (0, 0),
+        };
+        // The margins already allow for the worst case of a hidden cell that is not in the opened total.
+        let left_out = if !is_shown && cell.is_some_and(|cell| !cell.is_in_total) { reported } else { 0 };
+        Self {
+            unit,
+            counts: is_shown.then_some(&frozen.counts[..]),
+            ballots: reported - left_out,
+            ballots_max: reported.max(admitted) - left_out,
+            line: frozen.line,
+            line_max: reported.max(admitted).max(frozen.line),
+        }
+    }
+
+    /// Returns the batch's reported part of the sum. For a hidden cell, this is an upper bound.
+    pub(crate) fn reported(&self, inequality: &Inequality) -> i128 {
+        let hidden = || inequality.gain_max() * i128::from(self.ballots);
+        self.counts.map_or_else(hidden, |counts| inequality.weigh(counts)) + inequality.line * i128::from(self.line)
+    }
+
+    /// Returns the most by which the batch's protocol can overstate the sum.
+    pub(crate) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
+        self.reported(inequality) + inequality.loss_max() * i128::from(self.ballots_max)
+            - inequality.line.min(0) * i128::from(self.line_max)
+    }
+
+    /// Returns by how much the batch's protocol overstates the sum, which is negative if it understates it.
+    pub(crate) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
+        match observation {
+            Observation::Unverifiable => self.overstatement_max(inequality),
+            Observation::Counted { counts, line } => {
+                let votes = self.counts.map_or(0, |reported| inequality.weigh(reported) - inequality.weigh(counts));
+                votes + inequality.line * (i128::from(self.line) - i128::from(line))
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! The batches that an audit can draw. Each is weighted by the largest share of a margin that it can overstate.
+
+use crate::ONE;
+use crate::assertion::{Assertion, Contest, Inequality};
+use crate::batch::{Batch, Observation};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::state::{FrozenContest, FrozenResults};
+
+/// The highest total weight for which a sample is drawn. It keeps all products within 128 bits.
+const TOTAL_WEIGHT_MAX: u128 = 1_000_000 * ONE;
+
+/// One constituency's assertions, and the batches whose errors could make one of them false.
+#[derive(Debug, Clone)]
+pub(crate) struct Population<'a> {
+    pub(crate) assertions: Vec<Assertion>,
+    /// The batches in ascending order of their units.
+    pub(crate) batches: Vec<Batch<'a>>,
+    /// The running total of the batches' weights. Empty if no sample can confirm the outcome.
+    cumulative: Vec<u128>,
+}
+
+impl<'a> Population<'a> {
+    pub(crate) fn from_frozen(definition: &Definition, frozen: &'a FrozenResults, contest: &FrozenContest) -> Self {
+        let assertions = Contest::new(definition, contest).map(|contest| contest.assertions()).unwrap_or_default();
+        let batches = frozen.units.iter().map(|(id, unit)| Batch::new(*id, unit, contest.constituency));
+        Self::new(assertions, batches.collect())
+    }
+
+    pub(crate) fn new(assertions: Vec<Assertion>, mut batches: Vec<Batch<'a>>) -> Self {
+        let has_line = assertions.iter().any(|assertion| assertion.inequality.line != 0);
+        batches.retain(|batch| batch.ballots_max > 0 || (has_line && batch.line_max > 0));
+        let mut population = Self { assertions, batches, cumulative: Vec::new() };
+        population.cumulative = population.accumulate_weights().unwrap_or_default();
+        population
+    }
+
+    fn accumulate_weights(&self) -> Option<Vec<u128>> {
+        if self.assertions.iter().any(|assertion| assertion.margin <= 0) {
+            return None;
+        }
+        let mut total: u128 = 0;
+        let add = |batch: &Batch<'_>| {
+            total = total.saturating_add(self.largest_share(|inequality| batch.overstatement_max(inequality)));
+            (total <= TOTAL_WEIGHT_MAX).then_some(total)
+        };
+        self.batches.iter().map(add).collect()
+    }
+
+    /// Returns the largest share of an assertion's margin that an overstatement makes up, rounded up.
+    fn largest_share(&self, overstatement: impl Fn(&Inequality) -> i128) -> u128 {
+        let share = |assertion: &Assertion| {
+            let overstatement = overstatement(&assertion.inequality).max(0).unsigned_abs();
+            overstatement.saturating_mul(ONE).div_ceil(assertion.margin.max(1).unsigned_abs())
+        };
+        self.assertions.iter().map(share).max().unwrap_or(0)
+    }
+
+    /// Returns the sum of all weights, or 0 if no sample can be drawn.
+    pub(crate) fn total_weight(&self) -> u128 {
+        self.cumulative.last().copied().unwrap_or(0)
+    }
+
+    pub(crate) fn weight(&self, index: usize) -> u128 {
+        let up_to = |index: usize| self.cumulative.get(index).copied().unwrap_or(0);
+        up_to(index) - index.checked_sub(1).map_or(0, up_to).min(up_to(index))
+    }
+
+    /// Returns the index of the batch that holds `ticket`, if each batch holds as many tickets as its weight.
+    pub(crate) fn holder_of(&self, ticket: u128) -> usize {
+        self.cumulative.partition_point(|up_to| *up_to <= ticket)
+    }
+
+    /// Returns the error that an observation shows, on the same scale as the batch's weight and never above it.
+    pub(crate) fn error(&self, index: usize, observation: Observation<'_>) -> u128 {
+        let batch = &self.batches[index];
+        self.largest_share(|inequality| batch.overstatement(inequality, observation)).min(self.weight(index))
+    }
+}

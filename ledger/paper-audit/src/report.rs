@@ -1,0 +1,220 @@
+//! The state of a paper audit, in the form that programs, the API and pages display.
+
+use crate::MILLION;
+use crate::assertion::Claim;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::Outcome;
+
+/// The state of an audit, which determines the next step. The most favourable decision sorts first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Decision {
+    /// The risk is within the limit: the paper ballots confirm the outcome.
+    Confirmed,
+    /// The boards are counting the first sample.
+    Counting,
+    /// The plan is recorded, but the dice roll is not.
+    AwaitingSeed,
+    /// Discrepancies have made the sample grow, and the added units have not all been counted.
+    DrawMore,
+    /// A sample cannot confirm the outcome, or would include most of the ballots anyway.
+    CountEverything,
+    /// The outcome has changed since the plan, so a new plan is needed.
+    Restart,
+    /// Every unit has been counted, and the ballots do not confirm the outcome.
+    NotConfirmed,
+}
+
+impl Decision {
+    /// Returns the name used in JSON.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Confirmed => "confirmed",
+            Self::Counting => "counting",
+            Self::AwaitingSeed => "awaiting-seed",
+            Self::DrawMore => "draw-more",
+            Self::CountEverything => "count-everything",
+            Self::Restart => "restart",
+            Self::NotConfirmed => "not-confirmed",
+        }
+    }
+
+    /// Returns whether the audit is waiting for boards to count more units.
+    #[must_use]
+    pub const fn needs_counts(self) -> bool {
+        matches!(self, Self::Counting | Self::DrawMore | Self::CountEverything)
+    }
+}
+
+/// How a board's count compares with the unit's protocol.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Finding {
+    /// The board found exactly the protocol's figures.
+    Matches,
+    /// The board found other figures than those that the protocol publishes.
+    Differs,
+    /// The board's count does not match the commitment of a hidden cell.
+    HiddenMismatch,
+    /// The board did not receive the unit's ballots.
+    BallotsMissing,
+    /// The seals on the unit's ballots were broken.
+    SealsBroken,
+}
+
+impl Finding {
+    /// Returns the name used in JSON.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Matches => "matches",
+            Self::Differs => "differs",
+            Self::HiddenMismatch => "hidden-mismatch",
+            Self::BallotsMissing => "ballots-missing",
+            Self::SealsBroken => "seals-broken",
+        }
+    }
+}
+
+/// The paper audits of all constituencies that a plan names. [`status`](crate::status()) computes it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuditStatus {
+    /// The least favourable of the constituencies' decisions.
+    pub decision: Decision,
+    /// The audited constituencies, in ascending order.
+    pub constituencies: Vec<ConstituencyAudit>,
+}
+
+impl AuditStatus {
+    /// Returns the drawn units that still have to be counted, in ascending order. If everything has to be counted,
+    /// [`remaining_units`](crate::remaining_units) also lists those that were not drawn.
+    #[must_use]
+    pub fn units_to_count(&self) -> Vec<UnitId> {
+        let open = self.constituencies.iter().filter(|audit| audit.decision.needs_counts());
+        distinct_units(open.flat_map(|audit| &audit.sample).filter(|sampled| sampled.count.is_none()))
+    }
+
+    /// Returns the units that boards have counted, in ascending order.
+    #[must_use]
+    pub fn units_counted(&self) -> Vec<UnitId> {
+        let sampled = self.constituencies.iter().flat_map(|audit| &audit.sample);
+        distinct_units(sampled.filter(|sampled| sampled.count.is_some()))
+    }
+
+    /// Returns the highest risk of any constituency, in parts per million.
+    #[must_use]
+    pub fn risk_ppm(&self) -> u32 {
+        self.constituencies.iter().map(|audit| audit.risk_ppm).max().unwrap_or(MILLION)
+    }
+}
+
+fn distinct_units<'a>(sampled: impl Iterator<Item = &'a SampledUnit>) -> Vec<UnitId> {
+    sampled.map(|sampled| sampled.unit).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// The paper audit of one constituency's outcome.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ConstituencyAudit {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// The state of this constituency's audit.
+    pub decision: Decision,
+    /// The id of the plan's record.
+    pub plan: RecordId,
+    /// The plan's entry number. The audit compares the ballots with the protocols that were in force at that entry.
+    pub plan_leaf: u64,
+    /// The announced time of the dice roll, in milliseconds.
+    pub roll_ms: u64,
+    /// The digits of the dice roll, once they are recorded.
+    pub seed: Option<String>,
+    /// The entry number of the dice roll.
+    pub seed_leaf: Option<u64>,
+    /// The outcome under audit.
+    pub outcome: Outcome,
+    /// The ballot positions of the candidates whom that outcome elects or sends to the second round.
+    pub named: Vec<u32>,
+    /// The highest chance of confirming a wrong outcome that the plan accepts, in parts per million.
+    pub risk_limit_ppm: u32,
+    /// The risk that the counts have reached, in parts per million. Draws take effect in order, so it stays at a
+    /// million until the first one is counted. It is 0 if the uncounted units could no longer change the outcome.
+    pub risk_ppm: u32,
+    /// The claims on which the outcome depends, smallest margin first.
+    pub assertions: Vec<AssertionStatus>,
+    /// The number of units that have ballots for this constituency.
+    pub units: u32,
+    /// How many of those units have been counted.
+    pub units_counted: u32,
+    /// The number of draws needed if no discrepancy is found, or `None` if no sample is enough.
+    pub initial_draws: Option<u32>,
+    /// The number of draws in the sample. A unit that is drawn several times is counted only once.
+    pub draws: u32,
+    /// The drawn units in the order of their first draw, followed by those that were counted without being drawn.
+    pub sample: Vec<SampledUnit>,
+}
+
+impl ConstituencyAudit {
+    /// Iterates over the counted units whose count does not match their protocol.
+    pub fn discrepancies(&self) -> impl Iterator<Item = &SampledUnit> {
+        self.sample.iter().filter(|unit| unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches))
+    }
+}
+
+/// A claim and its reported margin.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AssertionStatus {
+    /// The statement that the ballots have to confirm.
+    #[serde(flatten)]
+    pub claim: Claim,
+    /// The least total overstatement that would make the claim false, after allowing for uncounted ballots.
+    pub margin: i64,
+}
+
+/// A unit that was drawn or counted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SampledUnit {
+    /// The unit.
+    pub unit: UnitId,
+    /// How many times it was drawn.
+    pub draws: u32,
+    /// The number of its ballots that are part of this constituency's result.
+    pub ballots: u64,
+    /// Whether its counts for this constituency are in a hidden cell.
+    pub is_hidden: bool,
+    /// The board's count, or `None` if it has not been recorded yet.
+    pub count: Option<UnitCount>,
+}
+
+/// A board's count of one unit, compared with the unit's protocol.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UnitCount {
+    /// The entry number of the count's record.
+    pub leaf: u64,
+    /// The organisations that signed the count.
+    pub board: Vec<String>,
+    /// How the count compares with the protocol.
+    pub finding: Finding,
+    /// The board's counts minus the protocol's, by ballot position, followed by "against all" and invalid ballots.
+    /// Empty unless published counts differ.
+    pub differences: Vec<i64>,
+    /// The board's figure minus the protocol's, for the form line that is the base of the majority.
+    pub line_difference: i64,
+    /// The error found, in parts per million of the largest error that the unit could have.
+    pub taint_ppm: u32,
+}
+
+/// Formats a risk as a percentage without the sign, such as `4.7` or `100`. It is rounded up to two decimal places.
+#[must_use]
+pub fn format_risk(ppm: u32) -> String {
+    let hundredths = ppm.div_ceil(100);
+    let text = format!("{}.{:02}", hundredths / 100, hundredths % 100);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
