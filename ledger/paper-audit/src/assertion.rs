@@ -168,7 +168,10 @@ impl<'a> Contest<'a> {
             claims.extend(self.claims_against(loser));
         }
         for candidate in named() {
-            let needs_a_lead = |claim: &Claim| matches!(*claim, Claim::Outranks { winner, loser } if winner == candidate && !self.wins_tie(winner, loser));
+            let needs_a_lead = |claim: &Claim| match *claim {
+                Claim::Outranks { winner, loser } => winner == candidate && !self.wins_tie(winner, loser),
+                _ => false,
+            };
             if !claims.iter().any(needs_a_lead) {
                 claims.push(Claim::HasVotes { candidate });
             }

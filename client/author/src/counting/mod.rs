@@ -18,6 +18,7 @@
 //! never writes the seed anywhere: a part contains only sums of blinding factors.
 
 mod aggregate;
+mod audit_code;
 mod batch;
 mod cells;
 mod file;
@@ -30,6 +31,7 @@ mod sealed;
 #[doc(hidden)]
 pub use crate::compat::counting::*;
 pub use aggregate::Aggregator;
+pub use audit_code::AuditCode;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, hide_cells, protocol_number};
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
