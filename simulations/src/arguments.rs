@@ -5,8 +5,8 @@ use serde::Serialize;
 use std::path::PathBuf;
 
 const ABOUT: &str = "Runs a national election on real nodes, from the keys to an offline audit";
-const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes and every total equals what the voters cast; \
-                          1 a check failed; 2 the election could not be run.";
+const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes, every total equals what the voters cast and \
+                          the paper audit confirms it; 1 a check failed; 2 the election could not be run.";
 
 /// The whole command line of `election-day`.
 #[derive(Debug, Clone, Parser)]
@@ -28,11 +28,25 @@ pub struct Options {
     /// Run this many anonymous readers during the day. Each fetches a page, table or tile about once a second.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=10_000))]
     pub readers: u32,
+    /// Make two stations in three report false counts, to show that the paper audit catches them. The exit code is 1.
+    #[arg(long)]
+    pub falsify: bool,
+    /// Leave the paper audit to you: stop after the first round, and write every station's ballots to ballot-bags.json.
+    #[arg(long, requires_all = ["serve", "dir"])]
+    pub manual_audit: bool,
 }
 
 impl From<Arguments> for Options {
     fn from(day: Arguments) -> Self {
-        Self { election: ElectionKind::Parliament, day, rules: 4, all_stations: false, readers: 0 }
+        Self {
+            election: ElectionKind::Parliament,
+            day,
+            rules: 4,
+            all_stations: false,
+            readers: 0,
+            falsify: false,
+            manual_audit: false,
+        }
     }
 }
 

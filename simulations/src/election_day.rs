@@ -41,6 +41,8 @@ pub enum RunError {
     PresidentNeedsRules4,
     #[error("--all-stations needs a --scale of at least 0.002, so that every station has voters on its roll")]
     TooFewVoters,
+    #[error("the paper audit needs --rules 4")]
+    PaperAuditNeedsRules4,
 }
 
 /// The smallest scale at which every one of the nation's stations has a voter on its roll.
@@ -84,6 +86,9 @@ fn check_options(options: &Options) -> Result<Size, RunError> {
     if options.election == ElectionKind::President && options.rules < 4 {
         return Err(RunError::PresidentNeedsRules4);
     }
+    if (options.falsify || options.manual_audit) && options.rules < 4 {
+        return Err(RunError::PaperAuditNeedsRules4);
+    }
     match options.all_stations {
         true if options.day.scale < ALL_STATIONS_SCALE_MIN => Err(RunError::TooFewVoters),
         true => Ok(size.with_all_stations()),
@@ -101,7 +106,7 @@ async fn run_rounds(inputs: &RunInputs<'_>, folder: &Path, verdict: &OnceLock<bo
     let mut report = first.report;
     let mut clusters = vec![first.nodes];
     // The first round's nodes keep running beside the second's, as they do in a real election.
-    if let Some(runoff) = first.runoff {
+    if let Some(runoff) = first.runoff.filter(|_| report.is_confirmed() && !inputs.options.manual_audit) {
         inputs.console.line("second round");
         let second = inputs.run_round(&folder.join("round-2"), Some(runoff)).await?;
         report.second_round = Some(Box::new(second.report));
@@ -111,7 +116,7 @@ async fn run_rounds(inputs: &RunInputs<'_>, folder: &Path, verdict: &OnceLock<bo
         let text = serde_json::to_string_pretty(&report).unwrap_or_default() + "\n";
         std::fs::write(file, text).map_err(io_error(format!("write {}", file.display())))?;
     }
-    let is_good = report.rounds().all(|round| round.day.is_good());
+    let is_good = report.rounds().all(|round| round.day.is_good() && round.is_confirmed());
     // Interrupting the serving nodes gives the election's exit code, not the interrupt's.
     let _ = verdict.set(is_good);
 

@@ -9,6 +9,7 @@ use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results};
+use tamga_paper_audit::{ConstituencyAudit, Decision};
 
 /// The report of one round. The first round's report is the top level of the JSON file.
 #[derive(Debug, Clone, Serialize)]
@@ -29,7 +30,36 @@ pub(crate) struct RoundReport {
     pub(crate) holders: Vec<HolderFigures>,
     pub(crate) readers: Option<ReaderFigures>,
     pub(crate) results: Vec<ConstituencyReport>,
+    pub(crate) paper_audit: Option<PaperAuditFigures>,
     pub(crate) second_round: Option<Box<Self>>,
+}
+
+/// The paper audit's result, according to the audit of the downloaded copy.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct PaperAuditFigures {
+    pub(crate) decision: Decision,
+    /// The number of audited constituencies. Those with an undecided outcome are not audited.
+    pub(crate) constituencies: usize,
+    /// The constituencies whose outcome was not confirmed.
+    pub(crate) unconfirmed: Vec<u32>,
+    pub(crate) units_counted: usize,
+    pub(crate) discrepancies: usize,
+    pub(crate) risk_ppm: u32,
+}
+
+impl PaperAuditFigures {
+    pub(crate) fn from_state(state: &State) -> Option<Self> {
+        let status = tamga_paper_audit::status(state)?;
+        let unconfirmed = status.constituencies.iter().filter(|audit| audit.decision != Decision::Confirmed);
+        Some(Self {
+            decision: status.decision,
+            constituencies: status.constituencies.len(),
+            unconfirmed: unconfirmed.map(|audit| audit.constituency).collect(),
+            units_counted: status.units_counted().len(),
+            discrepancies: status.constituencies.iter().flat_map(ConstituencyAudit::discrepancies).count(),
+            risk_ppm: status.risk_ppm(),
+        })
+    }
 }
 
 /// The cost of proving the hidden cells.
@@ -118,6 +148,11 @@ impl ConstituencyReport {
 }
 
 impl RoundReport {
+    /// Returns false if this round had a paper audit that did not confirm its outcome.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.paper_audit.as_ref().is_none_or(|audit| audit.decision == Decision::Confirmed)
+    }
+
     /// Iterates over this round and the second round, if any.
     pub(crate) fn rounds(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |round| round.second_round.as_deref())

@@ -13,8 +13,8 @@ use crate::pace::{HOLDERS_SETUP, Pace};
 use crate::population::{Population, Voter};
 use crate::readers::Readers;
 use crate::report::{
-    CheckpointReport, ConstituencyReport, HolderFigures, Identifications, Openings, ProofFigures, Protocols,
-    ReaderFigures, Report, RoundReport,
+    CheckpointReport, ConstituencyReport, HolderFigures, Identifications, Openings, PaperAuditFigures, ProofFigures,
+    Protocols, ReaderFigures, Report, RoundReport,
 };
 use crate::scale::Size;
 use crate::schedule::Schedule;
@@ -144,6 +144,9 @@ impl RunInputs<'_> {
         let checked = self.check(&day, &nodes, played.last, folder).await?;
         let report = self.report(&day, played, &checked, started.elapsed());
         print_round(&day, &report, &checked);
+        if self.options.manual_audit {
+            write_ballot_bags(&day.world, &nodes, &folder.join("ballot-bags.json"))?;
+        }
         let runoff = plan_runoff(&day.world, &report, checked.examined.state);
         Ok(FinishedRound { report, nodes, runoff })
     }
@@ -189,7 +192,7 @@ impl RunInputs<'_> {
         }
         phase.advance(1);
         phase.finish(&format!("election {}, {rate:.0} identifications/s expected", founded.trust.election_id()));
-        let world = world.with_organisations(&founded);
+        let world = world.with_organisations(&founded).with_falsified_counts(options.falsify);
         Ok((founded, world))
     }
 
@@ -221,7 +224,7 @@ impl RunInputs<'_> {
             return Ok(DayFigures { last, proofs: None, holders: Vec::new(), readers: readers.stop() });
         }
         let ProvenDay { last, proofs, holders } =
-            day.run_version_4(&founded.parts, folder, addresses, self.console).await?;
+            day.run_version_4(&founded.parts, folder, addresses, !self.options.manual_audit, self.console).await?;
         Ok(DayFigures { last, proofs: Some(proofs), holders, readers: readers.stop() })
     }
 
@@ -263,6 +266,7 @@ impl RunInputs<'_> {
             holders: played.holders,
             readers: played.readers,
             results: ConstituencyReport::from_state(&checked.examined.state),
+            paper_audit: PaperAuditFigures::from_state(&checked.examined.state),
             second_round: None,
         }
     }
@@ -303,6 +307,18 @@ impl RunInputs<'_> {
     }
 }
 
+/// Writes what a person needs to play the audit boards: the election, a node, and every station's paper ballots.
+fn write_ballot_bags(world: &World, nodes: &RoundNodes, file: &Path) -> Result<(), RunError> {
+    let content = serde_json::json!({
+        "genesis": world.trust.election_id().to_string(),
+        "node": nodes.public_addresses().first().map(|address| format!("http://{address}")),
+        "bags": world.desks.iter().map(|desk| world.ballot_bag(desk)).collect::<Vec<_>>(),
+    });
+    std::fs::write(file, format!("{content:#}\n")).map_err(io_error(format!("write {}", file.display())))?;
+    println!("The ballots for your paper audit are in {}", file.display());
+    Ok(())
+}
+
 fn plan_runoff(world: &World, report: &RoundReport, first_round: State) -> Option<Runoff> {
     let result = report.results.first().filter(|result| result.outcome == Outcome::SecondRound)?;
     Some(Runoff {
@@ -330,7 +346,8 @@ fn print_round(day: &Day, report: &RoundReport, checked: &CheckResults) {
         agreement.words.iter().for_each(|text| println!("nodes disagree: {text}"));
     }
     examined.report.findings.iter().for_each(|finding| println!("audit: {}", finding.text));
-    differences.iter().for_each(|text| println!("difference: {text}"));
+    // With falsified counts, differences are expected, and would fill several screens.
+    differences.iter().filter(|_| !day.world.is_falsified()).for_each(|text| println!("difference: {text}"));
     print_problems(day);
 }
 

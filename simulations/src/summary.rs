@@ -65,8 +65,22 @@ pub(crate) fn format_summary(first: &RoundReport, sites: &[SocketAddr]) -> Strin
         let _ = writeln!(out, "Totals of hidden counts opened by {present} of {holders} holders: {opened}");
     }
     out.push_str(&checks(&rounds));
+    first.rounds().for_each(|round| write_paper_audit(&mut out, round));
     out.push_str(&format_site_hint(first.election, sites));
     out
+}
+
+fn write_paper_audit(out: &mut String, round: &RoundReport) {
+    let Some(audit) = &round.paper_audit else { return };
+    let counted = format!("{} of {} stations counted", audit.units_counted, round.day.stations);
+    let outcomes = audit.constituencies;
+    let subject = if outcomes == 1 { "the outcome".to_owned() } else { format!("all {outcomes} decided outcomes") };
+    let answer = match audit.unconfirmed.len() {
+        0 => format!("yes ({counted}, risk {} %)", tamga_paper_audit::format_risk(audit.risk_ppm)),
+        _ if outcomes == 1 => format!("NO ({counted}, {} differ)", audit.discrepancies),
+        wrong => format!("NO, {wrong} are wrong ({counted})"),
+    };
+    let _ = writeln!(out, "Paper ballots confirm {subject}: {answer}");
 }
 
 /// Tells the user how to open the results site.
@@ -137,7 +151,7 @@ mod tests {
     use crate::aftermath::AuditReport;
     use crate::definition::constituencies;
     use crate::measure::Percentiles;
-    use crate::report::{CheckpointReport, HolderFigures, Identifications, Openings, Protocols};
+    use crate::report::{CheckpointReport, HolderFigures, Identifications, Openings, PaperAuditFigures, Protocols};
     use crate::scale::{ROLL_2025, VOTED_2025};
     use tamga_ledger::kinds::Constituency;
 
@@ -181,6 +195,14 @@ mod tests {
             proofs: None,
             holders: vec![holder],
             readers: None,
+            paper_audit: Some(PaperAuditFigures {
+                decision: tamga_paper_audit::Decision::Confirmed,
+                constituencies: results.len(),
+                unconfirmed: Vec::new(),
+                units_counted: 2_619,
+                discrepancies: 0,
+                risk_ppm: 49_900,
+            }),
             results,
             second_round: None,
         }

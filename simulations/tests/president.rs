@@ -26,10 +26,25 @@ async fn both_rounds_pass_their_audits_and_elect_a_president() {
     assert!(second["carried_keys"].as_u64().unwrap() > 200);
     for round in [&first, second] {
         assert_eq!(round["organisations"], 4);
+        assert_eq!(round["paper_audit"]["decision"], "confirmed");
+        assert_eq!(round["paper_audit"]["discrepancies"], 0);
         assert_eq!(round["ballots"], round["identifications"]["accepted"]);
         assert_eq!(round["openings"]["remote"], 1, "the smallest stations' counts should be hidden and then released");
         assert!(round["holders"][0]["release_seconds"].is_null(), "the commission's holder should be absent");
         assert!(round["readers"]["served"].as_u64().unwrap() > 0);
         assert_eq!(round["readers"]["failed"], 0);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_paper_audit_catches_falsified_counts() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let arguments = "election-day --election president --scale 0.0005 --nodes 3 --falsify --report".split(' ');
+    let options = Options::parse_from(arguments.chain(file.path().to_str()));
+    let is_good = run_election(&options, &Console::default(), &OnceLock::new()).await.unwrap();
+    let report: Value = serde_json::from_slice(&std::fs::read(file.path()).unwrap()).unwrap();
+    assert!(!is_good);
+    assert_eq!(report["audit"]["ok"], true, "the ledger itself should be consistent");
+    assert_eq!(report["paper_audit"]["decision"], "not-confirmed", "{report:#}");
+    assert!(report["second_round"].is_null());
 }

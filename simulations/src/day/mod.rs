@@ -9,10 +9,12 @@
 //! | `counting` | final reports, protocols, openings, the last two seals |
 //! | `version_4` | the order of phases under rules version 4, with the holders and the territorial tables |
 //! | `proving` | hand protocols with the proofs of their hidden cells |
+//! | `paper_audit` | the plan, the dice roll and the audit boards' counts |
 //! | `tasks` | runs tasks with bounded concurrency |
 
 mod counting;
 mod identify;
+mod paper_audit;
 mod proving;
 mod setup;
 mod tasks;
@@ -180,7 +182,11 @@ impl Day {
         let judged = self.nodes.submit_expecting_acceptance(what, device, submission).await?;
         let leaf = judged.leaf;
         // A slow machine falls behind the compressed hours. No other flag is expected on an honest day.
-        if judged.verdict.flags().iter().any(|flag| flag.code != FlagCode::OutsideHours.number()) {
+        let is_expected = |code| {
+            code == FlagCode::OutsideHours.number()
+                || (self.world.is_falsified() && code == FlagCode::AuditCountDiffers.number())
+        };
+        if !judged.verdict.flags().iter().all(|flag| is_expected(flag.code)) {
             self.measures.problem(format!("{what} at leaf {leaf} was flagged: {}", judged.verdict));
         }
         self.last_leaf.fetch_max(leaf.get(), Ordering::Relaxed);

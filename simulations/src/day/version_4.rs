@@ -27,12 +27,14 @@ pub(crate) struct ProvenDay {
 
 impl Day {
     /// Runs all phases of an election under rules version 4. Holders keep their files below `folder`, and each of them
-    /// reads the ledger from a different one of the nodes' public `addresses`.
+    /// reads the ledger from a different one of the nodes' public `addresses`. The day ends with the paper audit if
+    /// `audits_paper` is set.
     pub(crate) async fn run_version_4(
         &self,
         parts: &[DefinitionPart],
         folder: &Path,
         addresses: &[SocketAddr],
+        audits_paper: bool,
         console: &Console,
     ) -> Result<ProvenDay, DayError> {
         self.define(parts, console).await?;
@@ -54,7 +56,11 @@ impl Day {
         let second = first_office(&mut offices)?;
         self.sign_territorial_tables(second, console).await?;
         let state = self.audit(second, "audit before the Results seal", console, |_| true)?;
-        let last = self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
+        let sealed = self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
+        if audits_paper {
+            self.audit_paper(&state, second, console).await?;
+        }
+        let last = LeafIndex::new(self.last_leaf()).unwrap_or(sealed);
         self.collect_receipts().await?;
         Ok(ProvenDay { last, proofs, holders })
     }

@@ -149,6 +149,11 @@ impl Population {
         popularity.map_or(0, |popularity| popularity.pick(self.randomness.fact("choice", voter.0)))
     }
 
+    /// Returns the indices of a constituency's most and least popular candidate.
+    pub(crate) fn most_and_least_popular(&self, constituency: u32) -> Option<(usize, usize)> {
+        self.popularity.get((constituency as usize).checked_sub(1)?)?.extremes()
+    }
+
     /// Returns whether this voter spoils their first ballot and gets another.
     #[must_use]
     pub fn spoils(&self, voter: Voter) -> bool {

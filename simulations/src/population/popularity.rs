@@ -32,6 +32,13 @@ impl Popularity {
         Self(cumulative.collect())
     }
 
+    /// Returns the indices of the most and the least popular candidate.
+    pub(super) fn extremes(&self) -> Option<(usize, usize)> {
+        let weight = |index: &usize| self.0[*index] - index.checked_sub(1).map_or(0, |before| self.0[before]);
+        let candidates = 0..self.0.len().saturating_sub(2);
+        candidates.clone().max_by_key(weight).zip(candidates.min_by_key(weight))
+    }
+
     /// Uses 64 random bits to pick a ballot position according to the weights.
     pub(super) fn pick(&self, bits: u64) -> usize {
         let total = self.0.last().copied().unwrap_or(0);

@@ -42,6 +42,8 @@ pub(super) struct Boxes {
     /// The vote counts summed over all of the scanner's batches. At a station without a scanner, these are the counts
     /// in the ballot box.
     pub(super) counted: CountsByConstituency,
+    /// The ballots as the voters marked them. Only the paper audit sees these.
+    pub(super) paper: CountsByConstituency,
     pub(super) counters: Counters,
     /// The machine protocol, which is built at closing and submitted when the embargo ends.
     pub(super) machine_protocol: Option<Protocol>,
@@ -53,6 +55,8 @@ pub(super) struct Ballot {
     pub(super) constituency: u32,
     pub(super) positions: usize,
     pub(super) choice: usize,
+    /// The position under which the station counts the ballot. It is `choice`, unless the station cheats.
+    pub(super) counted_as: usize,
     pub(super) own: bool,
     pub(super) spoiled_before: bool,
 }
@@ -64,6 +68,7 @@ impl Desk {
             builder: BatchBuilder::new(keys.unit_seed(number), definition)?,
             pending: CountsByConstituency::new(),
             counted: CountsByConstituency::new(),
+            paper: CountsByConstituency::new(),
             counters: Counters::default(),
             machine_protocol: None,
         };
@@ -90,11 +95,14 @@ impl Desk {
 
     pub(super) fn cast(&self, ballot: &Ballot) {
         let mut boxes = self.boxes();
-        let counts = if self.has_scanner { &mut boxes.pending } else { &mut boxes.counted };
-        let row = counts.entry(ballot.constituency).or_insert_with(|| vec![0; ballot.positions]);
-        if let Some(count) = row.get_mut(ballot.choice) {
-            *count += 1;
-        }
+        let add_to = |counts: &mut CountsByConstituency, position: usize| {
+            let row = counts.entry(ballot.constituency).or_insert_with(|| vec![0; ballot.positions]);
+            if let Some(count) = row.get_mut(position) {
+                *count += 1;
+            }
+        };
+        add_to(&mut boxes.paper, ballot.choice);
+        add_to(if self.has_scanner { &mut boxes.pending } else { &mut boxes.counted }, ballot.counted_as);
         let printed = 1 + u32::from(ballot.spoiled_before);
         let spoiled = u32::from(ballot.spoiled_before);
         let counters = &mut boxes.counters;

@@ -11,6 +11,7 @@
 mod commission;
 mod desk;
 mod organisations;
+mod paper_audit;
 mod station_records;
 
 pub use commission::Sums;
@@ -84,6 +85,8 @@ pub struct World {
     pub cell_papers_min: u64,
     /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
     organisations: Vec<SigningKey>,
+    /// Whether some stations report other counts than their ballots have.
+    is_falsified: bool,
     race_winners: Mutex<BTreeMap<Voter, u32>>,
     tags: TagKeys,
     clock: Arc<dyn Clock>,
@@ -124,6 +127,7 @@ impl World {
             cell_papers_min: u64::from(trust.election().cell_papers_min),
             form: form.cloned().ok_or(WorldError::Order("no protocol form"))?,
             organisations: Vec::new(),
+            is_falsified: false,
             race_winners: Mutex::default(),
             population,
             schedule,
@@ -217,10 +221,12 @@ impl World {
     /// Has an admitted voter mark a ballot and cast it.
     pub fn cast(&self, desk: &Desk, visit: &Visit) {
         let home = self.population.home(visit.voter);
+        let choice = self.population.choice(visit.voter);
         let ballot = desk::Ballot {
             constituency: home,
             positions: self.population.positions(home),
-            choice: self.population.choice(visit.voter),
+            choice,
+            counted_as: self.counted_choice(desk, home, choice),
             own: !visit.remote,
             spoiled_before: self.population.spoils(visit.voter),
         };

@@ -1,0 +1,106 @@
+//! The paper ballots, the scanners that may misread them on purpose, and the records of the paper audit.
+
+use super::{Desk, World, WorldError};
+use crate::population::hand_count;
+use crate::random::below;
+use ed25519_dalek::SigningKey;
+use serde::Serialize;
+use tamga_author::counting::{AuditCode, CountsByConstituency};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::PaperAudit;
+use tamga_ledger::submission::Submission;
+
+/// The number of dice that are rolled for the seed.
+const DICE: u64 = 20;
+
+/// The contents of the sealed bag with a station's ballots.
+#[derive(Serialize)]
+pub(crate) struct BallotBag {
+    unit: UnitId,
+    /// The ballots by constituency and ballot position.
+    counts: CountsByConstituency,
+    /// The number of voters who signed for a ballot.
+    signatures: u32,
+    audit_code: String,
+}
+
+impl World {
+    /// Makes two stations in three count every vote for their constituency's most popular candidate for the least
+    /// popular one. Scanners and hand protocols agree, so only the paper ballots show the fraud.
+    #[must_use]
+    pub(crate) const fn with_falsified_counts(mut self, is_falsified: bool) -> Self {
+        self.is_falsified = is_falsified;
+        self
+    }
+
+    pub(crate) const fn is_falsified(&self) -> bool {
+        self.is_falsified
+    }
+
+    /// Returns the ballot position under which a station counts a ballot that is marked for `choice`.
+    pub(super) fn counted_choice(&self, desk: &Desk, constituency: u32, choice: usize) -> usize {
+        if !self.is_falsified || desk.home != Some(constituency) || desk.unit.station.is_multiple_of(3) {
+            return choice;
+        }
+        match self.population.most_and_least_popular(constituency) {
+            Some((most, least)) if most == choice => least,
+            _ => choice,
+        }
+    }
+
+    fn audit_code(&self, desk: &Desk) -> AuditCode {
+        AuditCode::new(&self.keys.unit_seed(desk.unit.station), self.scribe.election(), desk.unit)
+    }
+
+    /// Returns a station's paper ballots as people read them, which can differ slightly from how a scanner does.
+    pub(crate) fn ballot_bag(&self, desk: &Desk) -> BallotBag {
+        let boxes = desk.boxes();
+        let mut counts = boxes.paper.clone();
+        let own = desk.home.and_then(|home| counts.get_mut(&home));
+        if let Some(own) = own.filter(|own| own.iter().sum::<u64>() >= self.cell_papers_min) {
+            *own = hand_count(self.population.randomness(), desk.unit.station, own);
+        }
+        let audit_code = self.audit_code(desk).to_text().to_string();
+        BallotBag { unit: desk.unit, counts, signatures: boxes.counters.signatures, audit_code }
+    }
+
+    /// Builds the plan of the paper audit, signed by all organisations.
+    pub(crate) fn audit_plan(&self, plan: &AuditPlan) -> Result<Submission, WorldError> {
+        Ok(self.scribe.write(Scope::Election, &self.organisations.iter().collect::<Vec<_>>(), plan)?)
+    }
+
+    /// Rolls the dice, and builds their record.
+    pub(crate) fn audit_seed(&self, plan: RecordId) -> Result<Submission, WorldError> {
+        let dice = (0..DICE).map(|die| below(self.population.randomness().fact("dice", die), 10).to_string()).collect();
+        let signers: Vec<&SigningKey> = self.organisations.iter().collect();
+        Ok(self.scribe.write(Scope::Election, &signers, &AuditSeed { plan, dice })?)
+    }
+
+    /// Counts a unit's paper ballots, and builds the count's record. The second and third organisations sign it.
+    pub(crate) fn audit_count(&self, audit: &PaperAudit, unit: UnitId) -> Result<Submission, WorldError> {
+        let found = self.desk(unit.station).zip(audit.frozen.units.get(&unit));
+        let (desk, frozen) = found.ok_or(WorldError::Order("a count of a unit that is not under audit"))?;
+        let bag = self.ballot_bag(desk);
+        let counts_of = |constituency: u32| {
+            bag.counts.get(&constituency).cloned().unwrap_or_else(|| vec![0; self.population.positions(constituency)])
+        };
+        let code = self.audit_code(desk);
+        let mut mismatches = Vec::new();
+        for cell in &frozen.cells {
+            if code.commit(cell.constituency, &counts_of(cell.constituency))?.to_bytes() != cell.commitment.0 {
+                mismatches.push(cell.constituency);
+            }
+        }
+        let count = AuditCount {
+            plan: audit.id,
+            condition: BallotCondition::Intact as u8,
+            counts: counts_of(frozen.shown),
+            mismatches,
+            line: tamga_paper_audit::majority_line(&self.definition).map_or(0, |_| bag.signatures.into()),
+        };
+        let board: Vec<&SigningKey> = self.organisations.iter().skip(1).take(2).collect();
+        Ok(self.scribe.write(Scope::Unit(unit), &board, &count)?)
+    }
+}
