@@ -1,9 +1,10 @@
 """python -m tamga_check vectors FOLDER | ledger FILE | shapes CDDL FOLDER | audit FOLDER DIGEST | court FILE DIGEST | evidence FILE DIGEST [FOLDER]
-| findings FOLDER
+| findings FOLDER | paper-audit FOLDER DIGEST
 
 DIGEST is the pinned one of the genesis record; FOLDER a copy of the ledger, for evidence that refers to one; for findings a folder of
 copies with planted errors (docs/AUDITORS.md)."""
 
+import json
 import sys
 from pathlib import Path
 
@@ -26,6 +27,8 @@ def main(arguments):
             return told(run_all(cddl, folder))
         case ["audit", folder, digest]:
             return audited(folder, bytes.fromhex(digest))
+        case ["paper-audit", folder, digest]:
+            return print_paper_audit(folder, digest)
         case ["findings", folder]:
             return findings(Path(folder))
         case ["court" | "evidence" as what, file, digest]:
@@ -82,6 +85,19 @@ def audited(folder, digest):
         f"{report.withheld} verdicts taken over, {report.stubs} stubs; {len(report.findings)} findings"
     )
     return 1 if report.findings else 0
+
+
+def print_paper_audit(folder: str, digest: str) -> int:
+    """Audits a copy, and prints the status of its paper audit as JSON."""
+    from .api import Election, VerificationError
+
+    try:
+        status = Election(digest).audit(folder).paper_audit()
+    except (VerificationError, OSError, ValueError) as error:
+        print(f"FOUND {error}")
+        return 1
+    print(json.dumps(status, indent=2))
+    return 0
 
 
 def findings(folder: Path) -> int:

@@ -5,14 +5,16 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from os import PathLike
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 from .. import Fault, shapes
 from ..audit import Ends, audit
 from ..history import Trust, prove, read_receipt
+from ..paper_audit import compute_status
 from ..record import Entry, shaped
 from ..rules import Judge
 from ..rules.sealing import RESULTS
+from ..rules4.state import State
 from . import rows
 from .errors import AuditError, Finding, ReceiptError, WrongElectionError
 
@@ -66,6 +68,13 @@ class AuditedLedger:
     def unit_results(self) -> list[rows.UnitRow]:
         """Returns the published hand counts that are part of the results, by unit and ballot position."""
         return rows.list_unit_results(self._state)
+
+    def paper_audit(self) -> dict[str, Any] | None:
+        """Returns the paper audit's sample, discrepancies and risk, or None if none is planned.
+
+        The result has the form of `paper_audit` in the output of `tamga audit --json`.
+        """
+        return compute_status(self._state) if isinstance(self._state, State) else None
 
 
 class Election:
