@@ -50,16 +50,18 @@ pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
 /// Renders the audit page, including the nodes' programs and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], &[], language))
 }
 
 /// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
 #[must_use]
 pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
     let programs = programs(state);
+    let paper_audit = tamga_paper_audit::status(state).filter(|_| about.report.ok);
     sheet(&about.title.ky, |language| {
         let result = if about.report.ok { summary_lines(certain, state.definition(), language) } else { Vec::new() };
-        section(about, &programs, state.steps_back(), &result, language)
+        let paper = paper_audit.as_ref().map(|status| super::paper_audit_summary(status, state.definition(), language));
+        section(about, &programs, state.steps_back(), &result, &paper.unwrap_or_default(), language)
     })
 }
 
@@ -93,6 +95,7 @@ fn section(
     programs: &[Program],
     steps_back: &[StepBack],
     result: &[String],
+    paper_audit: &[String],
     language: Language,
 ) -> Markup {
     let report = about.report;
@@ -114,6 +117,10 @@ fn section(
         @if !result.is_empty() {
             h2 { (language.say("Result")) }
             p.text { (result.join("\n")) }
+        }
+        @if !paper_audit.is_empty() {
+            h2 { (language.say("Paper audit")) }
+            p.text { (paper_audit.join("\n")) }
         }
         h2 { (language.say("What was checked")) }
         @let names = ["№", language.say("Class"), language.say("Check"), language.say("Findings")];

@@ -1,0 +1,80 @@
+//! Describes the paper audit in lines of text.
+
+use crate::report::outcome::candidate_names;
+use tamga_ledger::definition::Definition;
+use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit, words};
+use tamga_words::{Language, say};
+
+/// Summarises the paper audit: the decision, each constituency's sample and risk, and every discrepancy.
+#[must_use]
+pub fn paper_audit_summary(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
+    describe(status, definition, language, |audit| {
+        audit.discrepancies().map(|unit| describe_unit(unit, language)).collect()
+    })
+}
+
+/// Like [`paper_audit_summary`], but also gives the dice roll, the closest claim and every unit of the sample.
+#[must_use]
+pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
+    describe(status, definition, language, |audit| {
+        let mut lines = vec![match &audit.seed {
+            Some(dice) => say!(language, "Plan: entry {leaf}. Dice: {dice}", leaf = audit.plan_leaf, dice),
+            None => say!(language, "Plan: entry {leaf}. The dice roll is not recorded yet", leaf = audit.plan_leaf),
+        }];
+        if let Some((closest, known)) = audit.assertions.first().zip(definition.constituency(audit.constituency)) {
+            let name = |position| candidate_names(known, std::iter::once(position), language);
+            let claim = words::claim(language, closest.claim, &name);
+            lines.push(say!(language, "Smallest margin: {margin} ({claim})", margin = closest.margin, claim));
+        }
+        lines.extend(audit.sample.iter().map(|unit| describe_unit(unit, language)));
+        lines
+    })
+}
+
+fn describe(
+    status: &AuditStatus,
+    definition: &Definition,
+    language: Language,
+    details: impl Fn(&ConstituencyAudit) -> Vec<String>,
+) -> Vec<String> {
+    let decision = words::decision(language, status.decision);
+    let mut lines = vec![format!("{decision}. {}", words::explanation(language, status.decision))];
+    for audit in &status.constituencies {
+        let figures = say!(
+            language,
+            "Risk: {risk} (limit: {limit}). Draws: {draws}. Units counted: {counted} of {units}",
+            risk = words::risk(language, audit.risk_ppm),
+            limit = words::risk(language, audit.risk_limit_ppm),
+            draws = audit.draws,
+            counted = audit.units_counted,
+            units = audit.units
+        );
+        lines.push(if definition.constituencies().len() == 1 {
+            figures
+        } else {
+            let decision = words::decision(language, audit.decision);
+            format!("{} {}. {decision}. {figures}", language.say("Constituency"), audit.constituency)
+        });
+        lines.extend(details(audit).into_iter().map(|line| format!("  {line}")));
+    }
+    lines
+}
+
+fn describe_unit(sampled: &SampledUnit, language: Language) -> String {
+    let finding = words::finding(language, sampled.count.as_ref().map(|count| count.finding));
+    let line = format!("- {}: {finding}", sampled.unit);
+    let Some(count) = &sampled.count else { return line };
+    let positions = count.differences.len();
+    let label = |position: usize| match positions - position {
+        0 => language.say("Invalid ballots").to_owned(),
+        1 => language.say("Against all").to_owned(),
+        _ => say!(language, "Candidate {position}", position),
+    };
+    let differing = (1..).zip(&count.differences).filter(|(_, difference)| **difference != 0);
+    let mut parts: Vec<String> =
+        differing.map(|(position, difference)| format!("{}: {difference:+}", label(position))).collect();
+    if count.line_difference != 0 {
+        parts.push(format!("{}: {:+}", language.say("Voters who took part"), count.line_difference));
+    }
+    if parts.is_empty() { line } else { format!("{line} ({})", parts.join("; ")) }
+}
