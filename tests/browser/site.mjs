@@ -30,6 +30,7 @@ const PAGES = [
   ["president", "territories", ".map.placed"],
   ["president", "territories/1", ".ranking"],
   ["president", "stations/1", "#unit-1"],
+  ["president", "paper-audit", "#conclusion.good"],
   ["parliament-counting", "constituencies/1", ".causes"],
   ["parliament", "", ".chamber"],
   ["parliament", "elected", ".winners"],

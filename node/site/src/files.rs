@@ -42,7 +42,7 @@ const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
 const PAST_SECTIONS: [&str; 6] = ["", "results", "constituencies", "elected", "closest", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
-const STATIC_API_PATHS: [&str; 13] = [
+const STATIC_API_PATHS: [&str; 14] = [
     "/checkpoint",
     "/checkpoints/{size}",
     "/history",
@@ -52,6 +52,7 @@ const STATIC_API_PATHS: [&str; 13] = [
     "/api/v1/genesis",
     "/api/v1/territories",
     "/api/v1/totals",
+    "/api/v1/paper-audit",
     "/api/v1/admitted",
     "/admitted/index",
     "/admitted/leaves/{path}",
@@ -160,6 +161,8 @@ fn write<E>(
     let answers = [
         ("api/v1/territories", json::territories(latest, &supplement, &definition, None)),
         ("api/v1/totals", json::totals(latest, &supplement)),
+        // A static server ignores the query, so the file has the whole sample.
+        ("api/v1/paper-audit", json::paper_audit(latest, &supplement, 0, usize::MAX)),
     ];
     for (file, mut answer) in answers {
         let text = answer.to_string();

@@ -308,6 +308,7 @@ fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)>
     let optional = [
         has_seats.then_some(("constituencies", lang.phrase(words::CONSTITUENCIES))),
         (has_seats && !definition.needs_majority()).then_some(("closest", lang.language().say("Closest races"))),
+        has_rules_4(site).then_some(("paper-audit", lang.language().say("Paper audit"))),
         has_rules_4(site).then_some(("totals", lang.phrase(words::TOTALS))),
     ];
     optional.into_iter().flatten().chain(MORE.map(|(section, name)| (section, lang.phrase(name)))).collect()

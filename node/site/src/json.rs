@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tamga_ledger::definition::{Definition, Territory};
+use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit};
 
 use crate::view::Supplement;
 use crate::{CheckpointInfo, PublishedState};
@@ -50,5 +51,46 @@ pub fn totals(published: &PublishedState, supplement: &Supplement) -> Value {
         "holders": supplement.holders,
         "last_embargo_ms": supplement.last_embargo_ms,
         "totals": supplement.totals,
+    })
+}
+
+/// Returns the response of `/api/v1/paper-audit`, with up to `rows_max` rows of the sample, starting at row `from`.
+#[must_use]
+pub fn paper_audit(published: &PublishedState, supplement: &Supplement, from: usize, rows_max: usize) -> Value {
+    let status = supplement.paper_audit.as_deref();
+    let summary = |audit: &ConstituencyAudit| {
+        json!({
+            "constituency": audit.constituency,
+            "decision": audit.decision,
+            "plan_leaf": audit.plan_leaf,
+            "roll_ms": audit.roll_ms,
+            "seed": audit.seed,
+            "seed_leaf": audit.seed_leaf,
+            "outcome": audit.outcome,
+            "named": audit.named,
+            "risk_limit_ppm": audit.risk_limit_ppm,
+            "risk_ppm": audit.risk_ppm,
+            "units": audit.units,
+            "units_counted": audit.units_counted,
+            "draws": audit.draws,
+            "discrepancies": audit.discrepancies().count(),
+        })
+    };
+    let row = |(constituency, unit): (u32, &SampledUnit)| {
+        let mut row = json!(unit);
+        row["constituency"] = constituency.into();
+        row
+    };
+    let constituencies: Vec<Value> =
+        status.into_iter().flat_map(|status| &status.constituencies).map(summary).collect();
+    let mut rest = status.into_iter().flat_map(crate::paper_audit::sample).skip(from);
+    let sample: Vec<Value> = rest.by_ref().take(rows_max).map(row).collect();
+    json!({
+        "checkpoint": CheckpointInfo::new(published),
+        "decision": status.map(|status| status.decision),
+        "risk_ppm": status.map(AuditStatus::risk_ppm),
+        "constituencies": constituencies,
+        "next": rest.next().map(|_| from.saturating_add(sample.len())),
+        "sample": sample,
     })
 }

@@ -43,6 +43,7 @@
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
 //! | `names` | display and search forms of the names of places and people |
 //! | `paper` | compares a paper protocol with the one in the ledger |
+//! | `paper_audit` | the risk-limiting audit of the paper ballots |
 //! | `find` | one search field for numbers, places, candidates and printed codes |
 //! | `changes` | changes since a given moment |
 //! | `decisions` | acts in chronological order, cases and summary tables, and which of them concern a place |
@@ -91,6 +92,7 @@ pub mod moments;
 mod names;
 mod overview;
 mod paper;
+mod paper_audit;
 #[cfg(test)]
 mod promises;
 mod race;
@@ -176,7 +178,7 @@ pub const PAGES: [(&str, Page); 22] = [
 ];
 
 /// The remaining pages. They are listed separately because the length of [`PAGES`] is part of its public type.
-const MORE_PAGES: [(&str, Page); 7] = [
+const MORE_PAGES: [(&str, Page); 8] = [
     ("/{lang}/elected", elected::page),
     ("/{lang}/closest", closest::page),
     ("/{lang}/candidates/{number}/{position}", candidate::page),
@@ -184,6 +186,7 @@ const MORE_PAGES: [(&str, Page); 7] = [
     ("/{lang}/territories", territories::list),
     ("/{lang}/territories/{number}", territories::page),
     ("/{lang}/totals", totals::page),
+    ("/{lang}/paper-audit", paper_audit::page),
 ];
 
 /// Returns every page with its route.

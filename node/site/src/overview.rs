@@ -10,8 +10,8 @@ use tamga_words::say;
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{
-    Response, Scene, by_station, candidate, certain, closest, elected, embargo, find, lists, map, ranking, turnout,
-    words,
+    Response, Scene, by_station, candidate, certain, closest, elected, embargo, find, lists, map, paper_audit, ranking,
+    turnout, words,
 };
 
 /// The number of recent protocols listed on the home page.
@@ -213,7 +213,7 @@ pub(super) fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let results = &scene.view().results;
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
     html! {
-        (preliminary(scene))
+        div.notes { (preliminary(scene)) (paper_audit::notice(scene)) }
         @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
         @if second > 0 && !scene.is_single_office() {
             p { (scene.say("Constituencies that need a second round")) ": " (second) "." }

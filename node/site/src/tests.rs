@@ -3,6 +3,7 @@
 
 mod browser;
 mod national;
+mod paper_audit;
 mod results;
 mod version_4;
 

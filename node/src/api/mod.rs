@@ -12,7 +12,7 @@
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
-//! | `territories` | `/api/v1/territories`, `/api/v1/totals` |
+//! | `territories` | `/api/v1/territories`, `/api/v1/totals`, `/api/v1/paper-audit` |
 //! | `custody` | `/api/v1/custody/…`: equipment |
 //! | `decisions` | `/api/v1/acts`, `/api/v1/cases`, `/api/v1/tables` |
 //! | `catalogue` | the definition, stations, lists of records (`tamga_site::record_index`) |

@@ -1,4 +1,4 @@
-//! Results by territory, and the holders and releases of the totals of hidden cells.
+//! Results by territory, the holders and releases of the totals of hidden cells, and the paper audit.
 
 use std::sync::Arc;
 
@@ -10,6 +10,9 @@ use tamga_site::json;
 use super::catalogue::{lazy_figures, listed, small};
 use super::problem::Problem;
 use super::{SiteState, parameters};
+
+/// The number of rows of the paper audit's sample in one response.
+const SAMPLE_ROWS_MAX: usize = 500;
 
 /// `GET /api/v1/territories?territory=`.
 pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
@@ -25,4 +28,13 @@ pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: Heade
 pub(super) async fn totals(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.latest_published()?;
     Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published, &site.pages.supplement(&published))))
+}
+
+/// `GET /api/v1/paper-audit?from=`.
+pub(super) async fn paper_audit(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    let given = parameters(&uri, &["from"])?;
+    let from = given.get("from").map(|text| small("from", text)).transpose()?.unwrap_or(0) as usize;
+    let published = site.latest_published()?;
+    let answer = || json::paper_audit(&published, &site.pages.supplement(&published), from, SAMPLE_ROWS_MAX);
+    Ok(lazy_figures(&headers, &published, "paper-audit", answer))
 }

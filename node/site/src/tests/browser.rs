@@ -21,6 +21,7 @@ use tamga_test_election::version_4::{Plan4, members};
 use tamga_test_election::{World, bodies, device_key, id, member_key, registry_key, sign_genesis, tag, unit, voter};
 
 use super::build_site;
+use super::paper_audit::{plan_audit, recount, roll_dice};
 use super::results::counted_parliament;
 use super::version_4::parliamentary_evening;
 use crate::files::MirrorFiles;
@@ -195,7 +196,21 @@ fn write_presidential_mirrors(folder: &Path) {
     count(&mut world, (1..=STATIONS).filter(|station| station % 2 == 1 && *station < 19));
     write("president-counting", &world);
     count(&mut world, (1..=STATIONS).filter(|station| station % 2 == 0 || *station == 19));
+    audit_ballots(&mut world);
     write("president", &world);
+}
+
+/// Runs a paper audit, in which the first audit board finds that one vote was counted for the wrong candidate.
+fn audit_ballots(world: &mut World) {
+    plan_audit(world);
+    roll_dice(world);
+    let mut miscounted = 1;
+    while let Some(drawn) = tamga_paper_audit::status(&world.state).unwrap().units_to_count().first().copied() {
+        let mut found = counts(drawn.station);
+        found[2] -= miscounted;
+        found[3] += std::mem::take(&mut miscounted);
+        recount(world, drawn.station, &found, &[]);
+    }
 }
 
 fn find_program(name: &str) -> Option<PathBuf> {

@@ -316,13 +316,14 @@ fn a_saved_moment_keeps_its_supplement() {
 }
 
 /// Asserts that the OpenAPI document describes every field of the responses about this election.
-fn assert_json_is_documented(election: &Election) {
+pub(super) fn assert_json_is_documented(election: &Election) {
     let (site, latest) = election.site();
     let supplement = site.supplement(&latest);
     let mut answers = vec![
         ("Results", json::results(&latest, &supplement)),
         ("Territories", json::territories(&latest, &supplement, election.world.state.definition(), None)),
         ("Totals", json::totals(&latest, &supplement)),
+        ("PaperAudit", json::paper_audit(&latest, &supplement, 0, usize::MAX)),
     ];
     answers.extend(supplement.units.iter().map(|details| ("UnitDetails", serde_json::to_value(details).unwrap())));
     let document: Value = serde_json::from_str(OPENAPI).unwrap();

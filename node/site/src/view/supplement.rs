@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::kinds::Stage;
+use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certain_results_under, territory_results};
+use tamga_paper_audit::AuditStatus;
 
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
@@ -42,6 +43,10 @@ pub struct Supplement {
     /// Each constituency's turnout among the voters on its own roll, wherever they voted. It is empty until the Voting
     /// seal, because updating it live would reveal where each visitor lives, and empty before rules version 4.
     pub home_turnout: Vec<HomeTurnout>,
+    /// The status of the paper audit, once one is planned.
+    pub paper_audit: Option<Arc<AuditStatus>>,
+    /// The number of entries about the paper audit, which tells whether `paper_audit` has to be computed again.
+    audit_entries: u64,
 }
 
 /// The identified voters who are on the roll of one constituency.
@@ -132,8 +137,19 @@ impl Supplement {
             return Self { certain, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
+        let certain = compute_certain(state, legal);
+        let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
+        let audit_entries = [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount].iter().map(entries).sum();
+        let is_audit_current = audit_entries == previous.audit_entries && certain == previous.certain;
+        let paper_audit = if is_audit_current {
+            previous.paper_audit.clone()
+        } else {
+            tamga_paper_audit::status(state).map(Arc::new)
+        };
         Self {
-            certain: compute_certain(state, legal),
+            certain,
+            paper_audit,
+            audit_entries,
             territories: territory_results(state, legal),
             territorial_tables: check_territorial_tables(state, legal),
             holders: describe_holders(state),

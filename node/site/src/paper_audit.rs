@@ -1,0 +1,227 @@
+//! The page of the paper audit: its conclusion, risk, sample and discrepancies.
+
+use maud::{Markup, html};
+use tamga_ledger::kinds::Constituency;
+use tamga_paper_audit::{
+    AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, words as sentences,
+};
+
+use super::frame::{PageContent, not_found, organisation};
+use super::{Lang, Response, Scene, by_station, check, find, words};
+
+/// The number of sampled units on one page.
+const PAGE_ROWS: usize = 100;
+
+/// Serves `GET /{lang}/paper-audit?page=`.
+pub(super) fn page(scene: Scene) -> Response {
+    let status = scene.supplement.paper_audit.as_deref();
+    let mut rows: Vec<_> = status.into_iter().flat_map(sample).collect();
+    // Discrepancies first, then the units that the boards still have to count.
+    rows.sort_by_key(|(_, unit)| {
+        unit.count.as_ref().map_or(1, |count| if count.finding == Finding::Matches { 2 } else { 0 })
+    });
+    let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
+    let page = scene.parameter("page").map_or(Some(1), |page| page.parse().ok());
+    let Some(page) = page.filter(|page| (1..=pages).contains(page) && scene.has_rules_4()) else {
+        return not_found(&scene);
+    };
+    let path = |page: usize| if page == 1 { "paper-audit".to_owned() } else { format!("paper-audit?page={page}") };
+    let main = html! {
+        p {
+            (scene.say(
+                "Audit boards count the paper ballots of a random sample of stations and mobile boxes again. The \
+                 sample is drawn with dice rolled in public, after the protocols have been fixed."
+            ))
+        }
+        @if let Some(status) = status {
+            (conclusion(&scene, status))
+            (key_figures(&scene, status))
+            p.aside {
+                (scene.say(
+                    "If the announced outcome is wrong, the chance that this audit confirms it anyway is at most the \
+                     risk limit. The outcome is confirmed once the measured risk has fallen to that limit."
+                ))
+            }
+            (plans(&scene, status))
+            @if let Some(listed) = rows.chunks(PAGE_ROWS).nth(page - 1) {
+                (sample_section(&scene, listed))
+                (by_station::page_links(&scene, page, pages, |page| format!("{}#sample", scene.link(&path(page)))))
+            }
+            p { (scene.say("Anyone can recompute the sample and the risk from the ledger:")) }
+            pre tabindex="0" {
+                "tamga paper-audit status " (check::own_address(&scene))
+                " --genesis " (scene.site.core.trust().election_id())
+            }
+        } @else { p.note { (scene.say("No paper audit has been planned yet.")) } }
+    };
+    PageContent::new(&path(page), scene.say("Paper audit"), main).json("/api/v1/paper-audit").answer(&scene)
+}
+
+/// Returns the sampled units of all constituencies, each with the number of its constituency.
+pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &SampledUnit)> {
+    status.constituencies.iter().flat_map(|audit| audit.sample.iter().map(|unit| (audit.constituency, unit)))
+}
+
+/// Renders the audit's conclusion with a link to its page. It is empty until an audit is planned.
+pub(super) fn notice(scene: &Scene) -> Markup {
+    html! {
+        @if let Some(status) = &scene.supplement.paper_audit {
+            p class=(note_class(status.decision)) {
+                a href=(scene.link("paper-audit")) { (scene.say("Paper audit")) } ": "
+                (sentences::explanation(scene.lang.language(), status.decision))
+            }
+        }
+    }
+}
+
+const fn note_class(decision: Decision) -> &'static str {
+    match decision {
+        Decision::Confirmed => "note good",
+        Decision::Counting | Decision::AwaitingSeed => "note",
+        Decision::DrawMore | Decision::CountEverything | Decision::Restart | Decision::NotConfirmed => {
+            "note preliminary"
+        }
+    }
+}
+
+fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
+    let language = scene.lang.language();
+    html! {
+        p #conclusion class=(note_class(status.decision)) {
+            strong { (sentences::decision(language, status.decision)) } br;
+            (sentences::explanation(language, status.decision))
+        }
+    }
+}
+
+fn percentage(lang: Lang, ppm: u32) -> String {
+    sentences::risk(lang.language(), ppm)
+}
+
+fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
+    let lang = scene.lang;
+    let counted = status.units_counted().len() as u64;
+    let drawn = counted + status.units_to_count().len() as u64;
+    let mut discrepancies: Vec<_> =
+        status.constituencies.iter().flat_map(ConstituencyAudit::discrepancies).map(|one| one.unit).collect();
+    discrepancies.sort_unstable();
+    discrepancies.dedup();
+    let limit_ppm = status.constituencies.iter().map(|audit| audit.risk_limit_ppm).max().unwrap_or(0);
+    html! {
+        dl.figures {
+            div { dt { (scene.say("Risk")) } dd { strong { (percentage(lang, status.risk_ppm())) } } }
+            div { dt { (scene.say("Risk limit")) } dd { strong { (percentage(lang, limit_ppm)) } } }
+            div {
+                dt { (scene.say("Sample counted")) } dd { strong { (lang.number(counted)) } " / " (lang.number(drawn)) }
+            }
+            div { dt { (scene.say("Discrepancies")) } dd { strong { (lang.number(discrepancies.len() as u64)) } } }
+        }
+    }
+}
+
+/// Renders each audited constituency's plan and dice roll and, if there are several, its own conclusion.
+fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
+    let record = |leaf: u64| {
+        html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) " " (leaf) } }
+    };
+    html! {
+        h2 { (scene.say("Audit plan")) }
+        ol.races {
+            @for audit in &status.constituencies {
+                li.race {
+                    @if let Some(constituency) = named_constituency(scene, audit.constituency) {
+                        h3 {
+                            a href=(scene.constituency_link(constituency.number)) {
+                                (scene.lang.constituency(constituency))
+                            }
+                        }
+                        p {
+                            strong { (sentences::decision(scene.lang.language(), audit.decision)) } " · "
+                            (scene.say("Risk")) ": " (percentage(scene.lang, audit.risk_ppm)) " · "
+                            (scene.say("Risk limit")) ": " (percentage(scene.lang, audit.risk_limit_ppm))
+                        }
+                    }
+                    p { (scene.say("Audit plan")) ": " (record(audit.plan_leaf)) }
+                    p {
+                        (scene.say("Dice roll")) ": "
+                        @if let Some((dice, leaf)) = audit.seed.as_ref().zip(audit.seed_leaf) {
+                            (record(leaf)) br; code { (dice) }
+                        }
+                        @else { (scene.lang.time(audit.roll_ms)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns a constituency, unless the election is for a single office and pages therefore name none.
+fn named_constituency(scene: &Scene, number: u32) -> Option<&Constituency> {
+    scene.definition.constituency(number).filter(|_| !scene.is_single_office())
+}
+
+fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
+    let lang = scene.lang;
+    let [draws, ballots, finding, board] =
+        [scene.say("Times drawn"), scene.say("Ballots"), scene.say("Finding"), scene.say("Audit board")];
+    html! {
+        h2 #sample { (scene.say("Sample")) }
+        p.aside {
+            (scene.say(
+                "Rows with discrepancies come first. A difference is the audit board's count minus the protocol's. \
+                 Audit counts never replace a protocol."
+            ))
+        }
+        table.stack aria-labelledby="sample" {
+            thead {
+                tr {
+                    th scope="col" { (scene.t(words::STATION)) }
+                    th.n scope="col" { (draws) }
+                    th.n scope="col" { (ballots) }
+                    th scope="col" { (finding) }
+                    th scope="col" { (board) }
+                }
+            }
+            tbody {
+                @for (constituency, one) in rows {
+                    @let count = one.count.as_ref();
+                    tr {
+                        th scope="row" {
+                            a href=(scene.link(&format!("stations/{}", one.unit.station))) {
+                                (find::station(scene, one.unit.station))
+                            }
+                            @if one.unit.is_mobile() { ", " (scene.t(words::PART)) " " (one.unit.unit) }
+                            @if let Some(named) = named_constituency(scene, *constituency) {
+                                " " small { (lang.constituency(named)) }
+                            }
+                        }
+                        td.n data-of=(draws) { (one.draws) }
+                        td.n data-of=(ballots) { (lang.number(one.ballots)) }
+                        td.flag[count.is_some_and(|count| count.finding != Finding::Matches)] data-of=(finding) {
+                            (sentences::finding(lang.language(), count.map(|count| count.finding)))
+                            @if let Some(count) = count { (differences(scene, *constituency, count)) }
+                        }
+                        td.empty[count.is_none()] data-of=(board) {
+                            @if let Some(count) = count {
+                                @let names = count.board.iter().map(|name| organisation(&scene.site, lang, name));
+                                @let names = names.collect::<Vec<_>>();
+                                a href=(scene.link(&format!("records/{}", count.leaf))) { (names.join(", ")) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the ballot choices whose votes the board counted differently. A hidden cell has no such figures.
+fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
+    let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
+    let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
+    html! {
+        @for ((_, name), votes) in differing {
+            br; small { (name) ": " (if *votes < 0 { "−" } else { "+" }) (scene.lang.number(votes.unsigned_abs())) }
+        }
+    }
+}

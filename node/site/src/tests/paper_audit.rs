@@ -1,0 +1,82 @@
+//! Tests the paper audit's page and JSON, from the plan to the conclusion.
+
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition};
+use tamga_ledger::record::Scope;
+use tamga_paper_audit::{Decision, words};
+use tamga_test_election::{World, unit};
+use tamga_words::Language;
+
+use super::results::counted_parliament;
+use super::version_4::{Election, assert_json_is_documented};
+use crate::json;
+
+const DICE: &str = "31415626535162346264";
+
+/// Records a plan to audit constituency 1 with a risk limit of 5 %.
+pub(super) fn plan_audit(world: &mut World) {
+    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms: world.time_ms + 60_000 };
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
+}
+
+pub(super) fn roll_dice(world: &mut World) {
+    world.time_ms += 60_000;
+    let seed = AuditSeed { plan: world.state.paper_audits()[0].id, dice: DICE.to_owned() };
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &seed).is_accepted());
+}
+
+/// Records an audit board's count of a station's intact ballots.
+pub(super) fn recount(world: &mut World, station: u32, counts: &[u64], mismatches: &[u32]) {
+    let count = AuditCount {
+        plan: world.state.paper_audits()[0].id,
+        condition: BallotCondition::Intact as u8,
+        counts: counts.to_vec(),
+        mismatches: mismatches.to_vec(),
+        line: 0,
+    };
+    assert!(world.by_organisations(&[2, 3], Scope::Unit(unit(station)), &count).is_accepted());
+}
+
+#[track_caller]
+fn assert_decision(election: &Election, expected: Decision) {
+    let (site, latest) = election.site();
+    assert_eq!(json::paper_audit(&latest, &site.supplement(&latest), 0, 1)["decision"], expected.slug());
+    for address in ["", "paper-audit"] {
+        election.assert_page(address, &[words::explanation(Language::En, expected)], &[]);
+    }
+    assert_json_is_documented(election);
+}
+
+#[test]
+fn the_page_follows_an_audit_that_confirms_the_result() {
+    let mut election = counted_parliament();
+    election.assert_page("paper-audit", &["No paper audit has been planned yet."], &[]);
+    plan_audit(&mut election.world);
+    assert_decision(&election, Decision::AwaitingSeed);
+    roll_dice(&mut election.world);
+    election.assert_page("paper-audit", &[DICE, "<strong>5.00 %</strong>", "<strong>100.00 %</strong>"], &[]);
+    recount(&mut election.world, 1, &[2, 16, 2, 0, 0], &[]);
+    recount(&mut election.world, 2, &[2, 16, 1, 0, 1], &[]);
+    recount(&mut election.world, 4, &[], &[]);
+    assert_decision(&election, Decision::Confirmed);
+    election.assert_page("paper-audit", &["K: −1", "Invalid: +1"], &[]);
+
+    let (site, latest) = election.site();
+    let page = |from| json::paper_audit(&latest, &site.supplement(&latest), from, 2);
+    assert_eq!((page(0)["next"].as_u64(), page(2)["next"].as_u64()), (Some(2), None));
+    assert_eq!(page(2)["sample"].as_array().unwrap().len(), 1);
+    assert_eq!(page(usize::MAX)["constituencies"][0]["discrepancies"], 1);
+}
+
+#[test]
+fn a_hidden_mismatch_is_listed_first_and_without_figures() {
+    let mut election = counted_parliament();
+    plan_audit(&mut election.world);
+    roll_dice(&mut election.world);
+    recount(&mut election.world, 1, &[2, 16, 2, 0, 0], &[]);
+    recount(&mut election.world, 2, &[2, 17, 1, 0, 0], &[]);
+    recount(&mut election.world, 4, &[], &[1]);
+    assert_decision(&election, Decision::NotConfirmed);
+    let page = election.page("paper-audit");
+    let first = page.split_once("<tbody>").unwrap().1.split_once("</tr>").unwrap().0;
+    assert!(first.contains("/stations/4") && first.contains("class=\"flag\"") && !first.contains("K: "), "{first}");
+}
