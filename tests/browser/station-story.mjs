@@ -163,6 +163,12 @@ await day.signProtocol({
 for (const text of ["Төрага", "Председатель", "Мөөрдүн орду", "П-101, П-102", ...MEMBERS]) await reads(page, text, "#protocol");
 await expectOneSheet("protocol");
 await day.finishDay(station);
+expect((await page.locator("#audit-code").count()) === Number(isParliamentary), "only hidden counts need an audit code");
+if (isParliamentary) {
+  await press(page, "#audit-code");
+  expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(await page.innerText(".secret")), "the audit code is not on its sheet");
+  await day.inspect(station, "audit-code");
+}
 
 const readUnit = async () => (await (await fetch(`${world.url}/api/v1/stations/${HERE}`)).json()).units[0];
 await until("the published protocol", async () => Boolean((await readUnit()).hand));

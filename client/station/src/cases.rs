@@ -11,7 +11,7 @@ use tamga_ledger::kinds::{Case, CaseState};
 use tamga_ledger::sign::Signer;
 use tamga_platform::calendar::iso_utc;
 
-/// What a case is about.
+/// The subject of a case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub(crate) enum CaseKind {
@@ -48,7 +48,7 @@ impl CaseKind {
     }
 }
 
-/// What was entered about a case.
+/// The details that were entered about a case.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct CaseStatement {

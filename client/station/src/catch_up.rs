@@ -58,7 +58,7 @@ struct UnitSummary {
     papers: Option<u64>,
 }
 
-/// What a node reports about the ballot batches of this unit.
+/// A node's summary of this unit's ballot batches.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RecordedBatches {
     /// Whether the unit owes no further batch.

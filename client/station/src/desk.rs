@@ -125,7 +125,7 @@ pub struct Desk {
     pub(crate) has_read_ledger: AtomicBool,
     /// The election's legal acts, and how far the ledger has been searched for acts and Holders records.
     pub(crate) facts: Mutex<LedgerFacts>,
-    /// What a node last said about the unit's ballot batches.
+    /// The latest summary of the unit's ballot batches that a node has given.
     pub(crate) batches: Mutex<Option<RecordedBatches>>,
     /// Whether a hand protocol of this unit has been seen in the ledger, wherever it was signed.
     pub(crate) ledger_has_protocol: AtomicBool,

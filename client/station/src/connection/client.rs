@@ -70,7 +70,7 @@ impl RegistryClient {
     }
 
     /// Downloads the signed offline voter list for the device on `card`. The list is encrypted for that device, so the
-    /// request needs no signature. Read the result with [`VoterListFile::from_bytes`](crate::VoterListFile::from_bytes).
+    /// request needs no signature. Read the result with [`VoterListFile`](crate::VoterListFile).
     ///
     /// Returns `None` if this registry offers no lists, or the station has no voters.
     ///

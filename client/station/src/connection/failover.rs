@@ -168,7 +168,7 @@ mod tests {
     async fn ask(failover: &RegistryFailover) -> Behaviour {
         let request = AttestationRequest { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: 4 };
         let number = "10000000000001".parse().unwrap();
-        match tokio::time::timeout(Duration::from_secs(8), failover.attest(&number, request)).await {
+        match timeout(Duration::from_secs(8), failover.attest(&number, request)).await {
             Ok(Ok(Some(_))) => Attests,
             Ok(Ok(None)) => NotListed,
             Ok(Err(RegistryError::Refused)) => Refuses,

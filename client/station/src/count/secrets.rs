@@ -11,7 +11,7 @@
 
 use crate::Desk;
 use std::io;
-use tamga_author::counting::{ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
+use tamga_author::counting::{AuditCode, ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
 use tamga_platform::entropy::random_bytes;
 use zeroize::Zeroizing;
 
@@ -66,6 +66,17 @@ impl Desk {
             self.disk().replace(&self.folder().join(SEED), Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
         }
         Ok(UnitSeed::new(*bytes))
+    }
+
+    /// Whether the signed protocol has hidden ballots, which a paper audit can only check with the unit's audit code.
+    pub(crate) fn needs_audit_code(&self) -> bool {
+        let protocol = self.day().count.filter(|count| count.is_signed()).and_then(|count| count.protocol());
+        self.has_rules_4() && protocol.is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0))
+    }
+
+    /// Returns the unit's audit code, for printing. It reveals the hidden counts.
+    pub(crate) fn audit_code(&self) -> io::Result<Zeroizing<String>> {
+        Ok(AuditCode::new(&self.unit_seed(true)?, self.builder().election(), self.unit()).to_text())
     }
 
     /// Writes the secret file with the counts and blinding factors of a new draft protocol. The file is encrypted if

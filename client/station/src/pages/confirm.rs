@@ -128,12 +128,13 @@ fn render_question(voter: &PendingVoter, form: &FormData, language: Language) ->
             Confirmation::Retype => {
                 h1 { (language.say("Type the number a second time")) }
                 @if voter.is_out_of_guesses {
-                    (error_notice(language.say("The surname has failed to match too often, so it is no longer checked. Ask \
-                         another member to type the number from the document.")))
+                    (error_notice(language.say("The surname has failed to match too often, so it is no longer \
+                         checked. Ask another member to type the number from the document.")))
                 }
                 div.large {
                     (FormField::number("again", language.say("Personal number"))
-                        .hint(language.say("The name cannot be checked. Read the number from the document, not from memory."))
+                        .hint(language.say("The name cannot be checked. Read the number from the document, not from \
+                             memory."))
                         .state(form)
                         .autofocus())
                 }

@@ -78,7 +78,9 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
                 }
                 (render_warnings(site, &day, language))
                 (render_balance(site, &day, language))
-                @if day.before.is_some() && !day.is_closed() { (render_admitted_correction(site, &day, language, form)) }
+                @if day.before.is_some() && !day.is_closed() {
+                    (render_admitted_correction(site, &day, language, form))
+                }
                 @if !day.reports.is_empty() { (render_reports(&day, language)) }
             }
             div {
@@ -110,8 +112,8 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
         @if let Some(text) = elsewhere_notice(day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {
-                (language.say("There is no connection yet, so it is not known whether the polls were opened from the command \
-                     line or on another computer."))
+                (language.say("There is no connection yet, so it is not known whether the polls were opened from the \
+                     command line or on another computer."))
             }
         }
         @for conflict in &day.conflicts { p.conflict { (describe_conflict(conflict, language)) } }

@@ -2,6 +2,8 @@
 
 use super::kit::{FormData, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
+use super::paper::{in_paper_languages, render_print_button};
+use super::protocol::render_letterhead;
 use super::{PageState, scanner};
 use crate::checklist::EveningTask;
 use axum::Router;
@@ -17,6 +19,7 @@ use tamga_words::{Language, say};
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/finish", get(show))
+        .route("/{language}/finish/audit-code", get(show_audit_code))
         .route("/{language}/finish/part", get(download_part).post(confirm_part))
 }
 
@@ -46,7 +49,8 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                     li.done[is_done].todo[!is_done] {
                         strong { (title(task, language)) }
                         span.visually-hidden {
-                            ": " (if is_done { language.say_as("task", "done") } else { language.say_as("task", "not done") })
+                            ": " (if is_done { language.say_as("task", "done") } else { language.say_as("task",
+                                "not done") })
                         }
                         @if !is_done { br; (render_instructions(site, task, language)) }
                     }
@@ -116,17 +120,49 @@ fn render_reminders(site: &PageState, language: Language) -> Markup {
     let cases = desk.cases();
     let is_signed = desk.day().count.is_some_and(|count| count.is_signed() && count.refusal == 0);
     html! {
-        @if let Some(reason) = desk.scanner_count().rejection() { (error_notice(&scanner::describe_rejection(reason, language))) }
+        @if let Some(reason) = desk.scanner_count().rejection() {
+            (error_notice(&scanner::describe_rejection(reason, language)))
+        }
         @if cases.iter().any(|case| case.record.rejection.is_some()) {
             (error_notice(language.say("The ledger has rejected a case. Give its printout to the commission.")))
         }
         @if is_signed {
             a.button.quiet href=(url(language, "/protocol/print")) { (language.say("Print the protocol")) }
         }
+        @if desk.needs_audit_code() {
+            a.button.quiet id="audit-code" href=(url(language, "/finish/audit-code")) {
+                (language.say("Print the audit code, and seal it with the ballots"))
+            }
+        }
         @if !cases.is_empty() {
             a.button.quiet href=(url(language, "/cases")) { (language.say("Print the cases for the commission")) }
         }
     }
+}
+
+/// Renders the audit code on a sheet of its own, because the protocol is posted in public.
+async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
+    if !site.desk().needs_audit_code() {
+        return StatusCode::NOT_FOUND.into_response();
+    }
+    let main = match site.desk().audit_code() {
+        Err(error) => error_notice(&language.translate_error(&error)),
+        Ok(code) => html! {
+            (render_print_button(language))
+            article.paper.official {
+                (render_letterhead(&site, &in_paper_languages(language, |language| language.say("Audit code")),
+                    language))
+                p.notice.bad {
+                    (in_paper_languages(language, |language| {
+                        language.say("Seal this sheet in the bag with the ballots. Do not copy or photograph it: it \
+                             reveals the hidden counts.")
+                    }))
+                }
+                p.secret { (code.as_str()) }
+            }
+        },
+    };
+    render_page(&site, language, "/finish/audit-code", &main)
 }
 
 /// Serves the file that opens the hidden counts under rules versions 1 to 3.

@@ -82,10 +82,12 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
     };
     html! {
         @if is_idle && !day.has_begun() { (remind(language.say("The polls are not open yet."))) }
-        @if due > 0 { (remind(&format!("{}.", say!(language, "Voters admitted who have no ballot yet: {count}", count = due)))) }
+        @if due > 0 {
+            (remind(&format!("{}.", say!(language, "Voters admitted who have no ballot yet: {count}", count = due))))
+        }
         @if is_connection_back(site, &day) {
-            (remind(language.say("The connection seems to be back. To serve voters from other stations again, members must \
-                 sign “Connection restored”.")))
+            (remind(language.say("The connection seems to be back. To serve voters from other stations again, members \
+                 must sign “Connection restored”.")))
         }
     }
 }
@@ -105,7 +107,8 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
             BallotState::NotHandedOut => {
                 (render_label(logged, language))
                 p.notice.bad role="status" {
-                    (language.say("The ballot has not been handed out yet. When you can hand it out, type the same number again."))
+                    (language.say("The ballot has not been handed out yet. When you can hand it out, type the same \
+                         number again."))
                 }
             }
             BallotState::HandedOut if answer.is_ballot() => {
@@ -145,7 +148,8 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
 fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
         p.label {
-            (say!(language, "Answer {serial} at {time}", serial = logged.serial, time = format_time_of_day(logged.at_ms)))
+            (say!(language, "Answer {serial} at {time}", serial = logged.serial,
+                time = format_time_of_day(logged.at_ms)))
             @if !logged.last_digits.is_empty() {
                 " · " (say!(language, "number ending in {digits}", digits = logged.last_digits))
             }

@@ -45,14 +45,24 @@ pub(super) fn render_print_button(language: Language) -> Markup {
 async fn index(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     let main = html! {
         h1 { (language.say("Paper backup")) }
-        p { (language.say("Print these pages while the computer is working. If it fails, the station can continue on paper.")) }
+        p {
+            (language.say("Print these pages while the computer is working. If it fails, the station can continue on \
+                 paper."))
+        }
         ul {
-            li { p { a href=(url(language, "/paper/voters")) { (language.say("Voter list with admitted voters marked")) } } }
+            li {
+                p {
+                    a href=(url(language, "/paper/voters")) { (language.say("Voter list with admitted voters marked")) }
+                }
+            }
             li { p { a href=(url(language, "/paper/protocol")) { (language.say("Blank protocol")) } } }
         }
         @if site.desk().definition().constituencies().len() > 1 {
             form method="get" action=(url(language, "/paper/protocol")) autocomplete="off" {
-                p { (language.say("If the boxes may contain ballots for other constituencies, print a protocol that includes them:")) }
+                p {
+                    (language.say("If the boxes may contain ballots for other constituencies, print a protocol that \
+                         includes them:"))
+                }
                 (FormField::number("also", language.say("Constituency numbers, separated by spaces")))
                 button.quiet { (language.say("Blank protocol")) }
             }
@@ -89,14 +99,19 @@ async fn voters(State(site): State<Arc<PageState>>, PageLanguage(language): Page
             }
             @if listed.is_empty() {
                 p.notice.bad {
-                    (language.say("This device has no voter names. Ask the registry for an offline voter list with names, or \
-                         use the station's printed list."))
+                    (language.say("This device has no voter names. Ask the registry for an offline voter list with \
+                         names, or use the station's printed list."))
                 }
             } @else {
-                p { (language.say("A voter with no time shown here and no signature on any list signs and receives a ballot. No \
-                     time is shown for voters who came after this page was printed or were admitted elsewhere.")) }
+                p {
+                    (language.say("A voter with no time shown here and no signature on any list signs and receives a \
+                         ballot. No time is shown for voters who came after this page was printed or were admitted \
+                         elsewhere."))
+                }
                 @if nameless > 0 {
-                    p.notice.bad { (say!(language, "Voters on the roll whose names are missing here: {count}", count = nameless)) }
+                    p.notice.bad {
+                        (say!(language, "Voters on the roll whose names are missing here: {count}", count = nameless))
+                    }
                 }
                 table.list {
                     thead {

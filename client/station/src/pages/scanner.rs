@@ -78,10 +78,13 @@ pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: La
     html! {
         @for group in groups.unwrap_or_default() {
             (render_table(&group, &figures, language))
-            @let counted = group.fields.iter().filter_map(|(field, _)| figures.get(field)).map(|one| u64::from(*one)).sum::<u64>();
+            @let counted = group.fields.iter().filter_map(|(field,
+                _)| figures.get(field)).map(|one| u64::from(*one)).sum::<u64>();
             @let limit = issued.as_ref().map(|issued| issued.at_most(group.constituency));
             @if let Some(handed_out) = limit.filter(|limit| counted > u64::from(*limit)) {
-                p.waits { (say!(language, "Ballots counted: {counted}; handed out here: {handed_out}.", counted, handed_out)) }
+                p.waits {
+                    (say!(language, "Ballots counted: {counted}; handed out here: {handed_out}.", counted, handed_out))
+                }
             }
         }
     }
@@ -147,13 +150,17 @@ fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, languag
                 form method="post" action=(action) enctype="multipart/form-data" {
                     input type="hidden" name="step" value="file";
                     (FormField::file("file", language.say("Or read the scanner's file"))
-                        .hint(language.say("A table with the columns: batch, constituency, each candidate, against all, invalid."))
+                        .hint(language.say("A table with the columns: batch, constituency, each candidate, against \
+                             all, invalid."))
                         .state(form))
                     button.quiet id="upload" { (language.say("Read the file")) }
                 }
                 @if site.desk().definition().constituencies().len() > 1 {
                     form method="get" action=(action) autocomplete="off" {
-                        p { (language.say("If the scanner's report has other constituencies, add them before you type:")) }
+                        p {
+                            (language.say("If the scanner's report has other constituencies, add them before you \
+                                 type:"))
+                        }
                         (FormField::number("also", language.say("Constituency numbers, separated by spaces"))
                             .value(other_constituency_numbers(&sheet)))
                         button.quiet { (language.say("Add these constituencies")) }

@@ -65,14 +65,18 @@ fn render_cases(site: &PageState, form: &FormData, language: Language) -> Respon
         (form.render_errors(language))
         div.columns {
             form method="post" action=(url(language, "/cases")) autocomplete="off" {
-                (FormField::radios("kind", language.say("What is being filed?"), kinds.to_vec()).value(KINDS[0].name()).state(form))
+                (FormField::radios("kind", language.say("What is being filed?"), kinds.to_vec()).value(KINDS[0].name())
+                    .state(form))
                 (FormField::text("person", language.say("Full name of the person who brings the case")).state(form))
                 (FormField::textarea("text", language.say("What happened, and when?")).state(form))
                 (render_filing_fields(site, form, language))
             }
             div {
-                p { (language.say("The ledger records that the case exists and fixes its text, but does not publish the \
-                     text or any name. Print the case for the person who brings it, and for the territorial commission.")) }
+                p {
+                    (language.say("The ledger records that the case exists and fixes its text, but does not publish \
+                         the text or any name. Print the case for the person who brings it, and for the territorial \
+                         commission."))
+                }
                 p { (language.say("A member files their own dissenting opinion, before the protocol is signed.")) }
                 @if !cases.is_empty() {
                     table {
@@ -80,7 +84,11 @@ fn render_cases(site: &PageState, form: &FormData, language: Language) -> Respon
                         @for (index, case) in cases.iter().enumerate() {
                             tr {
                                 td { (format_time_of_day(case.at_ms)) }
-                                td { a href=(url(language, &slip_path(index))) { (kind_title(case.statement.kind, language)) } }
+                                td {
+                                    a href=(url(language, &slip_path(index))) {
+                                        (kind_title(case.statement.kind, language))
+                                    }
+                                }
                                 td { (case.statement.person) }
                                 td { (describe_status(case, language)) }
                             }
@@ -137,8 +145,10 @@ fn render_dispute(site: &PageState, form: &FormData, language: Language) -> Resp
         h1 { (kind_title(CaseKind::DisputedAdmission, language)) }
         (form.render_errors(language))
         p.notice { (logged.answer.reason(language)) }
-        p { (language.say("Do not hand out a ballot. File the case, and give the voter the printed slip, which says what \
-             happens next.")) }
+        p {
+            (language.say("Do not hand out a ballot. File the case, and give the voter the printed slip, which says \
+                 what happens next."))
+        }
         form method="post" action=(url(language, "/dispute")) autocomplete="off" {
             input type="hidden" name="answer" value=(logged.id);
             (FormField::text("person", language.say("The voter's full name"))

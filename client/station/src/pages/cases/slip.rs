@@ -31,7 +31,10 @@ pub(super) async fn show(
             @if case.record.rejection.is_some() {
                 (error_notice(language.say("The ledger has rejected a case. Give its printout to the commission.")))
             }
-            p { (language.say("Print two copies: one for the person who brought the case, and one for the territorial commission.")) }
+            p {
+                (language.say("Print two copies: one for the person who brought the case, and one for the territorial \
+                     commission."))
+            }
             (render_print_button(language))
             a.button.quiet id="next" href=(url(language, "?answer=")) { (language.say("Next voter")) }
             a href=(url(language, &format!("{path}/document"))) { (language.say("Save the file")) }
@@ -57,8 +60,10 @@ fn render_slip(site: &PageState, case: &FiledCase, number: usize, language: Lang
                 @if statement.kind == CaseKind::DisputedAdmission {
                     (row(|language| language.say("Personal number (write it by hand)"), &html! {}))
                 }
-                (row(|language| language.say_as("case", "Filed"), &html! { (time_in_words(case.at_ms)) ", " (statement.member) }))
-                (row(|language| language.say("In the ledger"), &in_paper_languages(language, |language| describe_status(case, language))))
+                (row(|language| language.say_as("case", "Filed"),
+                    &html! { (time_in_words(case.at_ms)) ", " (statement.member) }))
+                (row(|language| language.say("In the ledger"),
+                    &in_paper_languages(language, |language| describe_status(case, language))))
                 (row(|language| language.say("Record id"), &html! { span.digest { (case.record.id) } }))
             }
             @if !statement.text.is_empty() { p.statement { (statement.text) } }
@@ -83,11 +88,15 @@ fn render_next_steps(kind: CaseKind, language: Language) -> Markup {
             @if kind == CaseKind::DisputedAdmission {
                 li { (language.say("The records show that you were already admitted to vote, and you dispute this. The \
                      station cannot give you a ballot, because each voter is admitted only once.")) }
-                li { (language.say("Take this slip and your identity document to the territorial commission, today if you \
-                     can. It can check the signatures on the paper lists.")) }
+                li {
+                    (language.say("Take this slip and your identity document to the territorial commission, today if \
+                         you can. It can check the signatures on the paper lists."))
+                }
             }
-            li { (language.say("The territorial or the central commission examines the case. It stays open in the public \
-                 ledger until it is decided.")) }
+            li {
+                (language.say("The territorial or the central commission examines the case. It stays open in the \
+                     public ledger until it is decided."))
+            }
             li { (language.say("Keep this slip. The election's site lists the case without your name.")) }
             li { (language.say("If you disagree with the decision, you can appeal against it.")) }
         }

@@ -22,7 +22,7 @@ use tamga_words::Language;
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-/// What a browser's request must match.
+/// The address and the token that a browser's request must match.
 pub(super) struct Access {
     /// The address that the server listens on, as `127.0.0.1:PORT`.
     pub(super) host: String,

@@ -85,7 +85,10 @@ pub(super) fn render(
             }
         }
         @if !sheet.has_known_lines() {
-            p.waits { (language.say("This program does not recognise the lines of this form. Type in every figure from the paper.")) }
+            p.waits {
+                (language.say("This program does not recognise the lines of this form. Type in every figure from the \
+                     paper."))
+            }
         }
         form method="post" action=(url(language, "/protocol")) autocomplete="off" data-figures
             data-check=(url(language, "/protocol/check")) {
@@ -97,7 +100,8 @@ pub(super) fn render(
             (render_groups(site, sheet, count, form, language))
             button { (language.say("Finish typing")) }
         }
-        @if count.typed.is_empty() { (render_sheet_choices(site, sheet, form, language)) } @else { (render_restart(language)) }
+        @if count.typed.is_empty() { (render_sheet_choices(site, sheet, form,
+            language)) } @else { (render_restart(language)) }
         script src="/protocol.js" defer {}
     }
 }
@@ -125,7 +129,9 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
             fieldset data-handed-out=[handed_out.filter(|_| group.is_remote)] {
                 legend {
                     (group.title)
-                    @if let Some(count) = handed_out { span.hint { " · " (say!(language, "handed out here: {count}", count)) } }
+                    @if let Some(count) = handed_out {
+                        span.hint { " · " (say!(language, "handed out here: {count}", count)) }
+                    }
                 }
                 @for (field, title) in &group.fields {
                     @let row = FigureRow {
@@ -162,7 +168,9 @@ fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, la
                 form method="post" action=(url(language, "/protocol")) autocomplete="off" {
                     input type="hidden" name="step" value="show";
                     @if form.has("closed") { input type="hidden" name="closed" value="yes"; }
-                    @if forms.len() > 1 { (FormField::select("form", language.say("Form"), forms).value(&sheet.form.code)) }
+                    @if forms.len() > 1 {
+                        (FormField::select("form", language.say("Form"), forms).value(&sheet.form.code))
+                    }
                     (FormField::number("also", language.say("Constituency numbers, separated by spaces"))
                         .value(other_constituency_numbers(sheet)))
                     button.quiet { (language.say("Add these constituencies")) }

@@ -57,8 +57,15 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
         @match &sheet(site, form) {
             None => p { (language.say("This election has no protocol form.")) },
             Some(_) if !is_closed && count.typed.is_empty() => {
-                p { (language.say("Fill in the protocol after the polls have closed and the ballots have been counted.")) }
-                p { a href="?closed=yes" { (language.say("The polls were closed elsewhere: fill in the protocol here")) } }
+                p {
+                    (language.say("Fill in the protocol after the polls have closed and the ballots have been \
+                         counted."))
+                }
+                p {
+                    a href="?closed=yes" {
+                        (language.say("The polls were closed elsewhere: fill in the protocol here"))
+                    }
+                }
             }
             Some(sheet) if count.typed.len() < 2 => (entry::render(site, sheet, &count, form, language)),
             Some(sheet) if count.record().is_some() => (signing::render(site, sheet, &count, form, language)),

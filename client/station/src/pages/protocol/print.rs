@@ -162,7 +162,9 @@ fn render_signatures(site: &PageState, protocol: Option<&Protocol>, language: La
                         small { (in_paper_languages(language, |language| role.title(language))) }
                         (member.name)
                         @if site.public_key(member).is_ok_and(|key| dissenting.contains(&key.id())) {
-                            small { (in_paper_languages(language, |language| language.say("with a dissenting opinion"))) }
+                            small {
+                                (in_paper_languages(language, |language| language.say("with a dissenting opinion")))
+                            }
                         }
                     }
                     span.blank-line {}
@@ -193,9 +195,17 @@ fn render_verification(site: &PageState, count: &Count, language: Language) -> M
             (render_stamp_place(language))
             div {
                 @if let Some(signed_ms) = count.signed_ms {
-                    p { (in_paper_languages(language, |language| language.say_as("protocol", "Signed"))) ": " (time_in_words(signed_ms)) }
+                    p {
+                        (in_paper_languages(language,
+                            |language| language.say_as("protocol", "Signed"))) ": " (time_in_words(signed_ms))
+                    }
                 }
-                p { (in_paper_languages(language, |language| language.say("Code on the paper protocol"))) ": " strong.code { (code) } }
+                p {
+                    (in_paper_languages(language,
+                        |language| language.say("Code on the paper protocol"))) ": " strong.code {
+                        (code)
+                    }
+                }
                 p { (in_paper_languages(language, status)) }
                 @if let Some(address) = &address { p { (address) } }
             }

@@ -42,7 +42,8 @@ pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language:
                     input type="hidden" name="proofs" value=(count.attachment_count());
                     p {
                         @if is_needed {
-                            (language.say("These ballots are left out of all totals until the members sign a new proof."))
+                            (language.say("These ballots are left out of all totals until the members sign a new \
+                                 proof."))
                         } @else {
                             (language.say("Only do this if a holder or the commission asks for it."))
                         }

@@ -72,7 +72,9 @@ fn render_recheck(
     let both_versions = |field: &Field| {
         html! {
             @if count.figure(*field).is_none() {
-                @for typed in &count.typed { span.typed { (typed.by) ": " (typed.figures.get(field).copied().unwrap_or(0)) } }
+                @for typed in &count.typed {
+                    span.typed { (typed.by) ": " (typed.figures.get(field).copied().unwrap_or(0)) }
+                }
             }
         }
     };
@@ -113,7 +115,8 @@ fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
         form id="draft" method="post" action=(url(language, "/protocol")) autocomplete="off" {
             input type="hidden" name="step" value="draft";
             @if needs_confirmation(site, sheet, &figures) {
-                (FormField::checkbox(RECOUNTED, language.say("We have counted again and this is correct. Sign anyway.")).state(sent))
+                (FormField::checkbox(RECOUNTED,
+                    language.say("We have counted again and this is correct. Sign anyway.")).state(sent))
             }
             @if form.has_errors() { (seals) } @else { (seals.autofocus()) }
             (members::render_signer_choice(site, language, sent))

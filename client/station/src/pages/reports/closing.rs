@@ -28,8 +28,10 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
         language.say("Close the polls"),
         is_next,
         &html! {
-            p { (language.say("After closing time, the polls cannot be reopened. First serve everyone who is waiting and may still \
-                 vote.")) }
+            p {
+                (language.say("After closing time, the polls cannot be reopened. First serve everyone who is waiting \
+                     and may still vote."))
+            }
             (render_scanner_counts(sheet, &count))
             @if day.is_box_out() { p.waits { (language.say("The mobile box has not been returned yet.")) } }
             (render_uncollected_ballots(sheet, day))
@@ -73,8 +75,10 @@ fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if !due.is_empty() {
             p.waits { (say!(language, "Voters admitted who have no ballot yet: {count}", count = due.len())) }
-            p { (language.say("If one of them did receive a ballot, say so first, under the table of voters. By signing \
-                 the closing report, you confirm that the others left without one.")) }
+            p {
+                (language.say("If one of them did receive a ballot, say so first, under the table of voters. By \
+                     signing the closing report, you confirm that the others left without one."))
+            }
             input type="hidden" name="left" value=(identifications.join(" "));
             @for (visit, identification) in &due {
                 @let name = sheet.site.desk().name_of(visit).map(|name| format!(", {name}")).unwrap_or_default();
@@ -85,14 +89,14 @@ fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     }
 }
 
-/// What must be signed before the closing report.
-pub(super) struct Closing {
+/// The records that must be signed before the closing report.
+pub(super) struct ClosingRecords {
     /// The voters who left without a ballot.
     left: Vec<(RecordId, VoidedBallot)>,
     scanner: Option<ScannerCount>,
 }
 
-impl Closing {
+impl ClosingRecords {
     /// Checks the closing form, and adds an error for everything that the ledger would flag.
     pub(super) async fn check(
         site: &PageState,

@@ -36,7 +36,9 @@ pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
     html! {
         div.figures {
             @for (name, label) in fields { (sheet.number(name, label, None::<u32>)) }
-            @if sheet.site.desk().has_scanner() { (sheet.number(SCANNED, language.say("Ballots in the scanner"), scanned)) }
+            @if sheet.site.desk().has_scanner() {
+                (sheet.number(SCANNED, language.say("Ballots in the scanner"), scanned))
+            }
         }
     }
 }

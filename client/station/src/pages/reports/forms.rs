@@ -43,7 +43,8 @@ impl<'a> ReportForm<'a> {
                     @if self.sent.has(WARNED) || self.sent.has(SIGN_ANYWAY) {
                         (self.field(FormField::checkbox, SIGN_ANYWAY, anyway))
                     }
-                    (members::render_signature_fields(self.site, self.language, &(self.phase as u8).to_string(), self.sent))
+                    (members::render_signature_fields(self.site, self.language, &(self.phase as u8).to_string(),
+                        self.sent))
                     button { (title) }
                 }
             }
@@ -53,7 +54,9 @@ impl<'a> ReportForm<'a> {
     /// Renders the checkbox for signing ahead of time, once the members have been told that it is too early.
     pub(super) fn render_early(&self, label: &str) -> Markup {
         html! {
-            @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() { (self.field(FormField::checkbox, EARLY, label)) }
+            @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() {
+                (self.field(FormField::checkbox, EARLY, label))
+            }
         }
     }
 }
@@ -93,13 +96,15 @@ pub(in crate::pages) fn render_report_forms(
         } @else {
             (render_balance(&sheet(Phase::Balance)))
             @if can_follow(Phase::OfflineEnd, day) {
-                (plain(Phase::OfflineEnd, language.say("Connection restored"), language.say("Saved records are sent first.")))
+                (plain(Phase::OfflineEnd, language.say("Connection restored"),
+                    language.say("Saved records are sent first.")))
             }
             @if day.is_open() && !day.is_offline() {
                 (plain(
                     Phase::OfflineStart,
                     language.say("Work offline"),
-                    language.say("Until the connection is restored, only voters on this station's roll can be identified.")
+                    language.say("Until the connection is restored, only voters on this station's roll can be \
+                         identified.")
                 ))
             }
             @if day.is_box_out() {
@@ -112,8 +117,8 @@ pub(in crate::pages) fn render_report_forms(
                 (with_seals(
                     Phase::BoxOut,
                     language.say("Mobile box taken out"),
-                    language.say("For voters who cannot come to the station. Each voter must be identified before receiving a \
-                         ballot.")
+                    language.say("For voters who cannot come to the station. Each voter must be identified before \
+                         receiving a ballot.")
                 ))
             }
             @if day.is_open() {
@@ -166,8 +171,10 @@ fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> 
         false,
         &html! {
             @if this_machine {
-                p { (language.say("The polls are open, and the computer used until now has failed. Count the signatures on the \
-                     paper list.")) }
+                p {
+                    (language.say("The polls are open, and the computer used until now has failed. Count the \
+                         signatures on the paper list."))
+                }
                 (sheet.number("list_total", language.say("Voters on the paper list"), listed))
                 (render_admitted_fields(sheet, day, None))
             }

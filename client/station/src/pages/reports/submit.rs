@@ -3,7 +3,7 @@
 //! Everything that the ledger would flag is pointed out first, beside its field, so that an honest typo is never
 //! signed.
 
-use super::closing::Closing;
+use super::closing::ClosingRecords;
 use super::{EARLY, can_follow, counters, describe_outcome, phase_name, warn};
 use crate::pages::PageState;
 use crate::pages::kit::FormData;
@@ -34,7 +34,7 @@ pub(in crate::pages) async fn sign_report(
     match kind {
         Phase::Open => check_opening(site, &body, form, language),
         Phase::Balance => counters::check(&body.counters, &day, 0, form, language),
-        Phase::Close => closing = Some(Closing::check(site, &body.counters, &day, form, language).await),
+        Phase::Close => closing = Some(ClosingRecords::check(site, &body.counters, &day, form, language).await),
         _ => {}
     }
     if form.has_errors() {
@@ -54,7 +54,7 @@ pub(in crate::pages) async fn sign_report(
 async fn send(
     site: &PageState,
     (kind, body): (Phase, &StationPhase),
-    closing: Option<Closing>,
+    closing: Option<ClosingRecords>,
     form: &FormData,
     signers: &[&dyn Signer],
     language: Language,
