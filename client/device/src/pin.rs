@@ -1,12 +1,14 @@
 //! TLS to a node whose public key is pinned in the genesis record. Certificate authorities are not used.
 
+use rustls::client::WantsClientCert;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, DistinguishedName, Error, ServerConfig, SignatureScheme,
+    CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, DistinguishedName, Error, ServerConfig,
+    SignatureScheme,
 };
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
@@ -19,10 +21,15 @@ pub const SERVER_NAME: &str = "tamga-node";
 /// Accepts only certificates whose SubjectPublicKeyInfo has the pinned SHA-256. Dates and names are ignored, since the
 /// pin is a stronger check. The handshake signature is still verified, which proves that the server has the private
 /// key.
-#[derive(Debug)]
 struct PinnedKey {
-    spki_sha256: Digest,
+    is_pinned: Box<dyn Fn(&Digest) -> bool + Send + Sync>,
     provider: Arc<CryptoProvider>,
+}
+
+impl std::fmt::Debug for PinnedKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("PinnedKey")
+    }
 }
 
 /// Creates a TLS 1.3 client configuration that only accepts the server with this key.
@@ -30,15 +37,31 @@ struct PinnedKey {
 /// # Errors
 /// Returns an error if the crypto provider lacks TLS 1.3, which cannot happen in a correct build.
 pub fn client_config(spki_sha256: Digest, alpn: &[&[u8]]) -> Result<ClientConfig, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let verifier = PinnedKey { spki_sha256, provider: Arc::clone(&provider) };
-    let mut config = ClientConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13])?
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(verifier))
-        .with_no_client_auth();
+    let mut config = matching_client_config(move |found| *found == spki_sha256)?;
     config.alpn_protocols = alpn.iter().map(|name| name.to_vec()).collect();
     Ok(config)
+}
+
+/// Like [`client_config`], but `is_pinned` decides whether the SHA-256 of the server's key is the right one. Use it
+/// when the pin is a commitment to the digest rather than the digest itself.
+///
+/// # Errors
+/// The same as for [`client_config`].
+pub fn matching_client_config(
+    is_pinned: impl Fn(&Digest) -> bool + Send + Sync + 'static,
+) -> Result<ClientConfig, Error> {
+    Ok(pinning_builder(is_pinned)?.with_no_client_auth())
+}
+
+fn pinning_builder(
+    is_pinned: impl Fn(&Digest) -> bool + Send + Sync + 'static,
+) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, Error> {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let verifier = PinnedKey { is_pinned: Box::new(is_pinned), provider: Arc::clone(&provider) };
+    Ok(ClientConfig::builder_with_provider(provider)
+        .with_protocol_versions(&[&rustls::version::TLS13])?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier)))
 }
 
 /// Like [`client_config`], but also presents a client certificate, for a server that pins its clients' keys.
@@ -50,13 +73,7 @@ pub fn mutual_client_config(
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
 ) -> Result<ClientConfig, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let verifier = PinnedKey { spki_sha256, provider: Arc::clone(&provider) };
-    ClientConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13])?
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(verifier))
-        .with_client_auth_cert(chain, key)
+    pinning_builder(move |found| *found == spki_sha256)?.with_client_auth_cert(chain, key)
 }
 
 /// Creates a TLS 1.3 server configuration that only accepts clients with the `known` keys.
@@ -151,7 +168,7 @@ impl ServerCertVerifier for PinnedKey {
     ) -> Result<ServerCertVerified, Error> {
         let certificate = ParsedCertificate::try_from(end_entity)?;
         let found: [u8; 32] = Sha256::digest(certificate.subject_public_key_info()).into();
-        if found == self.spki_sha256.0 {
+        if (self.is_pinned)(&Digest(found)) {
             Ok(ServerCertVerified::assertion())
         } else {
             Err(Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure))

@@ -34,7 +34,8 @@ impl RegisteredKey {
 }
 
 /// Returns the keys that an accepted record registers, if any.
-pub(crate) fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
+#[doc(hidden)]
+pub fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
     let registration = (record.kind == Kind::Key as u16).then(|| KeyRegistration::from_bytes(&record.body).ok());
     let register = |KeyGrant { key, class, scope, valid_from_ms, valid_until_ms, .. }| {
         Some(RegisteredKey { key, class: HolderClass::from_number(class)?, scope, valid_from_ms, valid_until_ms })
@@ -44,7 +45,8 @@ pub(crate) fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
 
 /// Returns the keys that an accepted record revokes, if any. This includes replaced keys, and revocations copied from
 /// the first round.
-pub(crate) fn revoked_keys(record: &Record) -> Vec<KeyId> {
+#[doc(hidden)]
+pub fn revoked_keys(record: &Record) -> Vec<KeyId> {
     KeyRevocation::from_record(record).map(|revocation| revocation.keys).unwrap_or_default()
 }
 
@@ -171,7 +173,8 @@ fn visit_accepted<T>(
 ///
 /// A node can list records by kind, so only the entry bundles that contain them are fetched. A local copy or a mirror
 /// has no such lists and is read in full.
-pub(crate) fn scan_accepted(
+#[doc(hidden)]
+pub fn scan_accepted(
     opened: &VerifiedSource<'_>,
     kinds: &[Kind],
     from: u64,

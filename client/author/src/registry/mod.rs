@@ -31,7 +31,7 @@ pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
 pub use attest::{AttestationSigner, Registry};
 pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
 #[doc(hidden)]
-pub use ledger_keys::RegisteredKey;
+pub use ledger_keys::{RegisteredKey, granted_keys, revoked_keys, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};

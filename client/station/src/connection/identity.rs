@@ -1,10 +1,12 @@
 //! A key used only for TLS. Its certificate's contents are irrelevant, because the other side pins the key.
 
 use rcgen::{CertificateParams, KeyPair, PublicKeyData as _};
+use rustls::ServerConfig;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use tamga_keys::{EncryptError, Passphrase, decode_text, is_encrypted, protect_pem, unprotect_pem};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
@@ -95,6 +97,17 @@ impl TlsIdentity {
     #[must_use]
     pub fn spki_sha256(&self) -> Digest {
         Digest(Sha256::digest(self.key.subject_public_key_info()).into())
+    }
+
+    /// Returns a TLS 1.3 server configuration that presents this key and asks clients for no certificate.
+    ///
+    /// # Errors
+    /// Fails if the key cannot be used.
+    pub fn server_config(&self) -> Result<ServerConfig, rustls::Error> {
+        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+            .with_protocol_versions(&[&rustls::version::TLS13])?
+            .with_no_client_auth()
+            .with_single_cert(self.chain(), self.private_key()?)
     }
 
     pub(super) fn chain(&self) -> Vec<CertificateDer<'static>> {
