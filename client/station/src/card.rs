@@ -59,8 +59,12 @@ impl StationCard {
     /// [`CardInvalid`] if the format or the signature is wrong.
     pub fn from_json(bytes: &[u8]) -> Result<Self, CardInvalid> {
         let card: Self = serde_json::from_slice(bytes).map_err(|_| CardInvalid)?;
-        let signed = sign::verify(&card.record_key, Domain::Card, card.text().as_bytes(), &card.proof);
-        if signed && card.format == Self::FORMAT { Ok(card) } else { Err(CardInvalid) }
+        if card.is_valid() { Ok(card) } else { Err(CardInvalid) }
+    }
+
+    /// Whether the card has the right format and is signed with its own record key.
+    pub(crate) fn is_valid(&self) -> bool {
+        self.format == Self::FORMAT && sign::verify(&self.record_key, Domain::Card, self.text().as_bytes(), &self.proof)
     }
 
     /// Returns the device's unit.

@@ -1,0 +1,174 @@
+//! What the service sends to a station, and how the station verifies it against the genesis digest.
+
+use super::code::EnrolmentCode;
+use super::error::EnrolmentError;
+use super::messages::{HexBytes, to_json};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use tamga_author::registry::granted_keys;
+use tamga_ledger::definition::{Definition, part_digest};
+use tamga_ledger::history::History;
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
+use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, KeyReplacement, Kind};
+use tamga_ledger::receipt::Receipt;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::trust::Trust;
+
+/// The parts of an election that never change. They can be verified without a ledger.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ElectionData {
+    /// The genesis digest.
+    pub id: ElectionId,
+    /// The genesis entry.
+    pub genesis: HexBytes,
+    /// The bodies of the definition's parts, in the order in which the genesis record lists them.
+    pub parts: Vec<HexBytes>,
+}
+
+/// An election that matches its genesis digest.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct VerifiedElection {
+    /// The keys and the trust policy at genesis.
+    pub trust: Trust,
+    /// The election's definition.
+    pub definition: Definition,
+}
+
+impl ElectionData {
+    /// Verifies the genesis entry and the definition against `pinned`.
+    ///
+    /// # Errors
+    /// [`EnrolmentError::AnswerInvalid`] if anything differs.
+    pub fn verify(&self, pinned: &ElectionId) -> Result<VerifiedElection, EnrolmentError> {
+        let verify = || {
+            let trust = Trust::from_entry(&self.genesis.0, pinned).ok()?;
+            if !self.parts.iter().map(|part| part_digest(&part.0)).eq(trust.election().parts.iter().copied()) {
+                return None;
+            }
+            let mut definition = Definition::default();
+            for part in &self.parts {
+                definition.add(&DefinitionPart::from_bytes(&part.0).ok()?).ok()?;
+            }
+            Some(VerifiedElection { trust, definition })
+        };
+        verify().ok_or(EnrolmentError::AnswerInvalid)
+    }
+}
+
+/// The servers that a station talks to. The ledger pins the nodes' keys, so their addresses need no trust.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Addresses {
+    /// Each node's id and `HOST:PORT`.
+    pub nodes: Vec<(u32, String)>,
+    /// Each registry instance's `HOST:PORT`, and the SHA-256 of its TLS key.
+    pub registries: Vec<(String, Digest)>,
+    /// The public site, for the QR code on the printed protocol.
+    pub site: Option<String>,
+}
+
+/// What a computer needs once its keys are in the ledger.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Answer {
+    /// The servers to use.
+    pub addresses: Addresses,
+    /// The organisations' governance decisions, with their proofs.
+    pub history: HexBytes,
+    /// The receipts of the records that registered the station's keys and the registry's.
+    pub receipts: Vec<HexBytes>,
+    /// The election, for a computer that does not have it yet.
+    pub election: Option<ElectionData>,
+}
+
+/// The keys whose registration an [`Answer`] proves.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ProvenKeys {
+    /// The keys of every class.
+    pub all: BTreeSet<PublicKey>,
+    /// The keys that may sign an offline voter list.
+    pub registry: BTreeSet<PublicKey>,
+}
+
+impl VerifiedElection {
+    /// Returns the trust policy after the decisions in `history`.
+    pub(super) fn follow(&self, history: &HexBytes) -> Result<Trust, EnrolmentError> {
+        let followed = History::from_bytes(&history.0).and_then(|history| self.trust.follow(&history));
+        followed.map_err(|_| EnrolmentError::AnswerInvalid)
+    }
+}
+
+impl Answer {
+    /// Verifies the receipts, and returns the keys that they register.
+    ///
+    /// # Errors
+    /// [`EnrolmentError::AnswerInvalid`] if a receipt is invalid, or its record was rejected.
+    pub fn verify(&self, election: &VerifiedElection) -> Result<ProvenKeys, EnrolmentError> {
+        let trust = election.follow(&self.history)?;
+        let mut keys = ProvenKeys::default();
+        let carried = election.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
+        keys.registry.extend(carried.filter(|key| key.class == HolderClass::Registry).map(|key| key.key));
+        for receipt in &self.receipts {
+            let receipt = Receipt::from_bytes(&receipt.0).and_then(|receipt| receipt.verify(&trust)).ok();
+            let accepted = receipt.filter(|receipt| receipt.entry().verdict.is_accepted());
+            let record =
+                accepted.and_then(|receipt| record_of(receipt.entry())).ok_or(EnrolmentError::AnswerInvalid)?;
+            for granted in granted_keys(&record) {
+                keys.all.insert(granted.key);
+                if granted.class == HolderClass::Registry {
+                    keys.registry.insert(granted.key);
+                }
+            }
+            if record.kind == Kind::KeyReplacement as u16
+                && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
+            {
+                keys.all.extend(replacement.keys.iter().map(|replaced| replaced.key));
+            }
+        }
+        Ok(keys)
+    }
+}
+
+/// The file that is carried to a station without a connection.
+///
+/// It has a section for each of the station's computers. A MAC under the sheet's code protects the registry's address,
+/// which nothing else authenticates.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct AnswerFile {
+    sections: Vec<(String, Digest)>,
+}
+
+/// One computer's section of an [`AnswerFile`].
+#[derive(Serialize, Deserialize)]
+pub(super) struct CarriedAnswer {
+    device: PublicKey,
+    pub(super) answer: Answer,
+    pub(super) voter_list: Option<HexBytes>,
+}
+
+impl AnswerFile {
+    /// Adds the section for the computer that has the key `device` and enrolled with `code`.
+    pub fn add(&mut self, code: &EnrolmentCode, device: PublicKey, answer: Answer, voter_list: Option<Vec<u8>>) {
+        let text = to_json(&CarriedAnswer { device, answer, voter_list: voter_list.map(HexBytes) });
+        let mac = code.prove(text.as_bytes());
+        self.sections.push((text, mac));
+    }
+
+    /// Encodes the file.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        to_json(self).into_bytes()
+    }
+
+    /// Returns the authentic section for one computer.
+    pub(super) fn read(
+        bytes: &[u8],
+        code: &EnrolmentCode,
+        device: &PublicKey,
+    ) -> Result<CarriedAnswer, EnrolmentError> {
+        let file: Self = serde_json::from_slice(bytes).unwrap_or_default();
+        let authentic = file.sections.iter().filter(|(text, mac)| code.verify(text.as_bytes(), mac));
+        let mut sections = authentic.filter_map(|(text, _)| serde_json::from_str::<CarriedAnswer>(text).ok());
+        sections.find(|section| section.device == *device).ok_or(EnrolmentError::AnswerInvalid)
+    }
+}

@@ -1,0 +1,312 @@
+//! The program that a station runs all day: first the enrolment pages, then the desk, on one port and in one tab.
+
+use super::answer::AnswerFile;
+use super::error::EnrolmentError;
+use super::folder::{Folder, SettingsFile};
+use super::messages::Role;
+use super::session::Session;
+use super::{pages, sync};
+use crate::connection::RegistryFailover;
+use crate::pages::kit::{LocalServer, ServerHandle};
+use crate::pages::{MemberRole, SigningMember, SitePlan, StationPages};
+use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList, PATIENCE};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, TcpDial, Transport};
+use tamga_platform::clock::Clock;
+use tamga_platform::disk::{Disk, LockGuard};
+use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_words::Language;
+use tokio::time::timeout;
+
+/// How long the desk waits for the nodes before it opens. Voters may be queuing.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
+/// How long a desk that has no offline voter list waits for one before it opens.
+const VOTER_LIST_WITHIN: Duration = Duration::from_secs(8);
+const LOCK_FILE: &str = "enrolment.lock";
+/// The file from which an identification device on this computer reads its token.
+const DEVICE_TOKEN_FILE: &str = "device.token";
+
+/// The settings and dependencies of a station's computer.
+#[derive(Debug)]
+pub struct StationPlan {
+    /// The folder that holds the keys, the settings and the desk's files. It is created if it is missing.
+    pub folder: PathBuf,
+    /// The loopback port for the pages, or 0 for any free one.
+    pub port: u16,
+    /// The language of the first page.
+    pub language: Language,
+    /// The computer's disk.
+    pub disk: Arc<dyn Disk>,
+    /// The computer's clock.
+    pub clock: Arc<dyn Clock>,
+    /// The computer's source of randomness.
+    pub entropy: Arc<dyn Entropy>,
+}
+
+/// A station's local web server. It enrols the computer if necessary, and then serves the desk.
+pub struct StationApp {
+    server: LocalServer,
+    app: Arc<App>,
+    _lock: Option<LockGuard>,
+}
+
+impl StationApp {
+    /// Locks the folder, reads its settings and listens on the loopback address. Needs no connection.
+    ///
+    /// # Errors
+    /// [`EnrolmentError`] if the folder is in use or unreadable, or the port cannot be bound.
+    pub async fn listen(plan: StationPlan) -> Result<Self, EnrolmentError> {
+        let StationPlan { folder: path, port, language, disk, clock, entropy } = plan;
+        disk.create_dir_all(&path).map_err(EnrolmentError::in_file(&path))?;
+        let lock = match disk.lock(&path.join(LOCK_FILE)) {
+            Ok(lock) => Some(lock),
+            Err(error) if error.kind() == io::ErrorKind::Unsupported => None,
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(EnrolmentError::InUse(path)),
+            Err(error) => return Err(EnrolmentError::File { path, error }),
+        };
+        let server = LocalServer::bind(port, new_token(&*entropy), language).await?;
+        let folder = Folder { path, disk, entropy };
+        let stage = folder.read_settings()?.map_or(Stage::New, |file| Stage::Locked(Box::new(file)));
+        let app = Arc::new(App {
+            folder,
+            clock,
+            language,
+            server: server.handle(),
+            stage: Mutex::new(stage),
+            problem: Mutex::default(),
+            desk: OnceLock::new(),
+            opening: tokio::sync::Mutex::default(),
+        });
+        app.server.mount(pages::setup_routes(&app));
+        Ok(Self { server, app, _lock: lock })
+    }
+
+    /// Returns the URL to open in a browser on this computer. Keep it secret: anyone who has it can use the desk.
+    #[must_use]
+    pub fn address(&self) -> String {
+        self.app.server.address()
+    }
+
+    /// Returns the base URL for an identification device on this computer. It works once the desk is open.
+    #[must_use]
+    pub fn device_address(&self) -> String {
+        self.app.server.device_address()
+    }
+
+    /// Serves the pages and talks to the commission's service until the program ends.
+    ///
+    /// # Errors
+    /// Any I/O error from the server.
+    pub async fn serve(self) -> io::Result<()> {
+        let Self { server, app, _lock } = self;
+        let reporting = tokio::spawn(sync::keep_reporting(Arc::clone(&app)));
+        let fetching = tokio::spawn(sync::keep_voter_list_current(app));
+        let served = server.serve().await;
+        reporting.abort();
+        fetching.abort();
+        served
+    }
+}
+
+/// How far the computer has got since the program started.
+#[derive(Clone)]
+pub(super) enum Stage {
+    /// The folder has no keys.
+    New,
+    /// The folder has keys, and no member has entered a passphrase yet.
+    Locked(Box<SettingsFile>),
+    Unlocked(Box<Session>),
+}
+
+/// The state that the pages and the background tasks share.
+pub(super) struct App {
+    pub(super) folder: Folder,
+    clock: Arc<dyn Clock>,
+    language: Language,
+    server: ServerHandle,
+    stage: Mutex<Stage>,
+    /// Why the last exchange with the service failed, if it did.
+    problem: Mutex<Option<Arc<EnrolmentError>>>,
+    desk: OnceLock<StationPages>,
+    /// Held while the desk is being opened, which must happen only once.
+    opening: tokio::sync::Mutex<()>,
+}
+
+impl App {
+    pub(super) fn stage(&self) -> MutexGuard<'_, Stage> {
+        self.stage.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn problem(&self) -> MutexGuard<'_, Option<Arc<EnrolmentError>>> {
+        self.problem.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn desk(&self) -> Option<&StationPages> {
+        self.desk.get()
+    }
+
+    /// Returns a copy of the session, or `None` unless the computer is unlocked.
+    pub(super) fn session(&self) -> Option<Session> {
+        match &*self.stage() {
+            Stage::Unlocked(session) => Some((**session).clone()),
+            Stage::New | Stage::Locked(_) => None,
+        }
+    }
+
+    /// Changes the session, and tells the desk who can sign now. Does nothing unless the computer is unlocked.
+    pub(super) fn change(
+        &self,
+        change: impl FnOnce(&mut Session) -> Result<(), EnrolmentError>,
+    ) -> Result<(), EnrolmentError> {
+        let mut stage = self.stage();
+        let Stage::Unlocked(session) = &mut *stage else { return Ok(()) };
+        let changed = change(session);
+        if let Some(pages) = self.desk() {
+            set_signers(pages, session);
+        }
+        changed
+    }
+
+    /// Applies the file that was carried from the commission.
+    pub(super) fn apply_answer_file(&self, bytes: &[u8]) -> Result<(), EnrolmentError> {
+        let Some(session) = self.session() else { return Ok(()) };
+        let carried = AnswerFile::read(bytes, &session.settings.code, &session.settings.device)?;
+        self.change(|session| session.apply_answer(carried.answer))?;
+        carried.voter_list.map_or(Ok(()), |list| self.install_voter_list(&list.0))
+    }
+
+    /// Whether a new offline voter list may be used. The journal refers to voters by their place in one list, so the
+    /// list does not change once the polls have opened.
+    pub(super) fn wants_voter_list(&self) -> bool {
+        self.desk().is_none_or(|pages| pages.desk().listed().is_none() || !pages.desk().day().has_begun())
+    }
+
+    /// Verifies an offline voter list, saves it, and gives it to the desk.
+    pub(super) fn install_voter_list(&self, bytes: &[u8]) -> Result<(), EnrolmentError> {
+        self.change(|session| {
+            let list = session.open_voter_list(bytes)?;
+            if self.wants_voter_list() {
+                self.folder.write_voter_list(bytes)?;
+                if let Some(pages) = self.desk() {
+                    pages.desk().set_voter_list(list);
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// Replaces the enrolment pages with the desk, if enough keys are registered and that has not happened yet.
+    pub(super) async fn open_desk(self: &Arc<Self>) -> Result<(), EnrolmentError> {
+        let _opening = self.opening.lock().await;
+        let Some(session) = self.session().filter(|session| session.can_open_desk() && self.desk().is_none()) else {
+            return Ok(());
+        };
+        if self.saved_voter_list(&session).is_none() {
+            // If this fails, the list is fetched in the background.
+            let _ = timeout(VOTER_LIST_WITHIN, sync::await_voter_list(self)).await;
+        }
+        let Some(plan) = self.plan_desk(&session)? else { return Ok(()) };
+        let desk = Arc::new(Desk::open(&self.folder.path, plan)?);
+        let device_token = new_token(&*self.folder.entropy);
+        self.folder.write(DEVICE_TOKEN_FILE, device_token.as_bytes())?;
+        // If no node answers, the desk catches up later.
+        let _ = timeout(CATCH_UP_WITHIN, desk.catch_up()).await;
+        let station = StationPages::new(SitePlan {
+            desk: Arc::clone(&desk),
+            members: Vec::new(),
+            quorum: session.quorum(),
+            disk: Arc::clone(&self.folder.disk),
+            language: self.language,
+            site: session.settings.registration.as_ref().and_then(|known| known.addresses.site.clone()),
+            browser_token: String::new(),
+            device_token,
+            rehearsal: session.is_rehearsal(),
+        });
+        station.add_link(pages::MEMBERS_PATH, |language| language.say("Members"));
+        // The stage stays locked, so that no change of members is missed and no page sees a half-open desk.
+        if let Stage::Unlocked(session) = &*self.stage() {
+            set_signers(&station, session);
+            station.mount(&self.server, pages::desk_routes(self));
+            self.desk.get_or_init(|| station);
+        }
+        tokio::spawn(async move { desk.keep_delivering().await });
+        Ok(())
+    }
+
+    /// Returns the saved list. A damaged one counts as missing, so that it is fetched again.
+    fn saved_voter_list(&self, session: &Session) -> Option<OfflineVoterList> {
+        session.open_voter_list(&self.folder.read_voter_list().ok()??).ok()
+    }
+
+    fn plan_desk(&self, session: &Session) -> Result<Option<DeskPlan>, EnrolmentError> {
+        let Some((election, known)) = session.election.as_ref().zip(session.settings.registration.as_ref()) else {
+            return Ok(None);
+        };
+        let trust = election.follow(&known.history)?;
+        let station = session.settings.unit.station;
+        let nodes = known.addresses.nodes.iter().filter(|(id, _)| trust.registry().member(*id).is_some());
+        let endpoint = |(node, address): &(u32, String)| NodeEndpoint {
+            node: *node,
+            address: address.clone(),
+            transport: Transport::Tls,
+        };
+        let endpoints = rotate_for(station, nodes.map(endpoint).collect());
+        let entropy = Arc::clone(&self.folder.entropy);
+        let client = DeviceClient::new(Arc::new(trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
+        let mut registries: Vec<Arc<dyn Attestor>> = Vec::new();
+        for registry in &known.addresses.registries {
+            let client = sync::registry_client(registry, &session.identity)?;
+            let clock = Arc::clone(&self.clock);
+            registries.push(Arc::new(client.with_signing_key(
+                session.settings.election,
+                session.device.clone(),
+                clock,
+            )));
+        }
+        let failover = || Arc::new(RegistryFailover::new(rotate_for(station, registries.clone()))) as Arc<dyn Attestor>;
+        Ok(Some(DeskPlan {
+            unit: session.settings.unit,
+            definition: election.definition.clone(),
+            key: session.device.clone(),
+            client: client.map_err(|error| DeskError::from(DeliveryError::from(error)))?,
+            attestor: (!registries.is_empty()).then(failover),
+            pack: self.saved_voter_list(session),
+            disk: Arc::clone(&self.folder.disk),
+            clock: Arc::clone(&self.clock),
+            entropy,
+        }))
+    }
+}
+
+/// Rotates a list of servers by the station's number, so that the country's stations spread over all of them.
+fn rotate_for<T>(station: u32, mut servers: Vec<T>) -> Vec<T> {
+    let first = (station as usize).checked_rem(servers.len()).unwrap_or(0);
+    servers.rotate_left(first);
+    servers
+}
+
+/// Offers every member with a registered key as a signer.
+fn set_signers(pages: &StationPages, session: &Session) {
+    let mut members = Vec::new();
+    let mut roles = Vec::new();
+    for key in session.settings.members.iter().filter_map(|member| member.current.as_ref()) {
+        let path = session.folder.key_path(&key.public.key);
+        let role = match key.public.seat.role {
+            Role::Chair => MemberRole::Chair,
+            Role::Deputy => MemberRole::DeputyChair,
+            Role::Secretary => MemberRole::Secretary,
+            Role::Member => MemberRole::Member,
+        };
+        members.push(SigningMember { name: key.public.seat.name.clone(), key: path.clone() });
+        roles.push((path, role));
+    }
+    pages.set_members(members);
+    pages.set_roles(roles);
+}
+
+fn new_token(entropy: &dyn Entropy) -> String {
+    hex::encode(random_bytes::<32>(entropy))
+}

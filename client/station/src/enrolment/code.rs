@@ -1,0 +1,176 @@
+//! The codes that people copy from paper, in Crockford's base 32.
+//!
+//! ```text
+//! sheet's code = secret (8 bytes) ‖ hash of the service's TLS key (8) ‖ hash of the genesis digest (7) ‖ checksum (2)
+//! ```
+//!
+//! The code lets the station authenticate the service and the election before it reveals anything. Both hashes are
+//! salted with the secret, so only someone who has a station's sheet can start to search for a second preimage.
+
+use std::fmt;
+use std::ops::Range;
+use tamga_keys::grouped;
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
+
+const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const CODE_BYTES: usize = 25;
+const SECRET: Range<usize> = 0..8;
+const SERVICE: Range<usize> = 8..16;
+const ELECTION: Range<usize> = 16..23;
+const CHECKSUM: Range<usize> = 23..CODE_BYTES;
+/// A form code has 100 bits, so that nobody can make keys that match the form of any of thousands of stations.
+const FORM_CODE_DIGITS: usize = 20;
+const GROUP_DIGITS: usize = 5;
+
+/// The one-time code on a station's sheet. It lets a computer ask to be enrolled, and registers nothing by itself.
+#[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct EnrolmentCode([u8; CODE_BYTES]);
+
+impl EnrolmentCode {
+    /// Creates a station's code for the service whose TLS key has the SHA-256 `service`.
+    #[must_use]
+    pub fn new(secret: [u8; 8], station: u32, service: &Digest, election: &ElectionId) -> Self {
+        let mut code = Self([0; CODE_BYTES]);
+        code.0[SECRET].copy_from_slice(&secret);
+        for (part, value) in
+            [(SERVICE, &service.0[..]), (ELECTION, &election.0[..]), (CHECKSUM, &station.to_be_bytes())]
+        {
+            let hash = code.hash_for(&part, value);
+            code.0[part.clone()].copy_from_slice(&hash[..part.len()]);
+        }
+        code
+    }
+
+    /// Parses a typed code. Returns `None` if it is mistyped or belongs to another station.
+    #[must_use]
+    pub fn parse(text: &str, station: u32) -> Option<Self> {
+        let digits: [u8; CODE_BYTES * 8 / 5] = parse_digits(text)?;
+        let mut code = Self([0; CODE_BYTES]);
+        for bit in 0..CODE_BYTES * 8 {
+            code.0[bit / 8] |= (digits[bit / 5] >> (4 - bit % 5) & 1) << (7 - bit % 8);
+        }
+        code.has_part(CHECKSUM, &station.to_be_bytes()).then_some(code)
+    }
+
+    pub(super) fn names_service(&self, spki_sha256: &Digest) -> bool {
+        self.has_part(SERVICE, &spki_sha256.0)
+    }
+
+    pub(super) fn names_election(&self, election: &ElectionId) -> bool {
+        self.has_part(ELECTION, &election.0)
+    }
+
+    /// Returns a MAC of `message`, which only someone who knows the code can compute.
+    #[must_use]
+    pub fn prove(&self, message: &[u8]) -> Digest {
+        let key = blake3::derive_key("tamga 2025 enrolment code proof v1", &self.0);
+        Digest(blake3::keyed_hash(&key, message).into())
+    }
+
+    /// Checks the output of [`prove`](Self::prove) in constant time.
+    #[must_use]
+    pub fn verify(&self, message: &[u8], proof: &Digest) -> bool {
+        blake3::Hash::from(self.prove(message).0) == proof.0
+    }
+
+    /// Hashes `value` together with all bytes before `part`.
+    fn hash_for(&self, part: &Range<usize>, value: &[u8]) -> [u8; 32] {
+        blake3::derive_key("tamga 2025 enrolment code v1", &[&self.0[..part.start], value].concat())
+    }
+
+    fn has_part(&self, part: Range<usize>, value: &[u8]) -> bool {
+        self.hash_for(&part, value).starts_with(&self.0[part])
+    }
+}
+
+impl fmt::Display for EnrolmentCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_digits(f, &to_digits::<{ CODE_BYTES * 8 / 5 }>(&self.0))
+    }
+}
+
+impl fmt::Debug for EnrolmentCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("EnrolmentCode(secret)")
+    }
+}
+
+/// The code on a printed key form: a digest of all the names and keys that the members signed for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FormCode([u8; FORM_CODE_DIGITS]);
+
+impl FormCode {
+    pub(super) fn from_content(content: &[u8]) -> Self {
+        Self(to_digits(&blake3::derive_key("tamga 2025 enrolment form code v1", content)))
+    }
+
+    /// Parses a typed form code, ignoring case, spaces and hyphens.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        parse_digits(text).map(Self)
+    }
+}
+
+impl fmt::Display for FormCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_digits(f, &self.0)
+    }
+}
+
+/// Returns a key's fingerprint as the key form prints it: the first half of its id on the ledger.
+#[must_use]
+pub fn fingerprint(key: &PublicKey) -> String {
+    grouped(&hex::encode(&key.id().0[..8]))
+}
+
+/// Returns the first `N` five-bit groups of `bytes`, which must be long enough.
+fn to_digits<const N: usize>(bytes: &[u8]) -> [u8; N] {
+    let bit = |index: usize| bytes[index / 8] >> (7 - index % 8) & 1;
+    std::array::from_fn(|digit| (digit * 5..digit * 5 + 5).fold(0, |value, index| value << 1 | bit(index)))
+}
+
+fn write_digits(f: &mut fmt::Formatter<'_>, digits: &[u8]) -> fmt::Result {
+    let letter = |digit: &u8| char::from(ALPHABET[usize::from(*digit)]);
+    let groups: Vec<String> = digits.chunks(GROUP_DIGITS).map(|group| group.iter().map(letter).collect()).collect();
+    f.write_str(&groups.join("-"))
+}
+
+/// Parses exactly `N` digits. The alphabet has no O, I or L, so those are read as the digits that they resemble.
+fn parse_digits<const N: usize>(text: &str) -> Option<[u8; N]> {
+    let digit = |letter: char| {
+        let letter = match letter.to_ascii_uppercase() {
+            'O' => '0',
+            'I' | 'L' => '1',
+            other => other,
+        };
+        ALPHABET.iter().position(|known| char::from(*known) == letter).map(|digit| digit as u8)
+    };
+    let letters = text.chars().filter(|letter| !letter.is_whitespace() && !matches!(letter, '-' | '–' | '—'));
+    letters.take(N + 1).map(digit).collect::<Option<Vec<u8>>>()?.try_into().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_code_survives_retyping_and_names_one_station_service_and_election() {
+        let service = Digest([2; 32]);
+        let election = ElectionId([3; 32]);
+        let code = EnrolmentCode::new([0; 8], 14, &service, &election);
+        let printed = code.to_string();
+        let retyped = printed.to_lowercase().replace('-', " ").replace('0', "o");
+        assert_eq!(EnrolmentCode::parse(&retyped, 14), Some(code.clone()));
+        assert_eq!(EnrolmentCode::parse(&printed, 15), None);
+        assert!(code.names_service(&service) && !code.names_service(&Digest([4; 32])));
+        assert!(code.names_election(&election) && !code.names_election(&ElectionId([4; 32])));
+        for (index, letter) in printed.char_indices().filter(|(_, letter)| *letter != '-') {
+            let mut mistyped = printed.clone();
+            mistyped.replace_range(index..=index, if letter == 'X' { "Y" } else { "X" });
+            assert_eq!(EnrolmentCode::parse(&mistyped, 14), None, "{mistyped}");
+        }
+        for text in ["", &printed[1..], &format!("{printed}0"), &"Ж".repeat(40)] {
+            assert_eq!(EnrolmentCode::parse(text, 14), None, "{text}");
+        }
+    }
+}

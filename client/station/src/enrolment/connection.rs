@@ -1,0 +1,150 @@
+//! The client's side of a connection to the enrolment service: JSON over HTTP/1.1 and TLS 1.3, with the key pinned.
+
+use super::code::EnrolmentCode;
+use super::error::{EnrolmentError, Rejection};
+use super::messages::{Poll, Progress, STATION_PATH, Signed, StationCall, Welcome, to_json};
+use super::request::EnrolmentRequest;
+use axum::body::{Body, Bytes};
+use http::{StatusCode, header};
+use hyper_util::rt::TokioIo;
+use rustls::pki_types::ServerName;
+use serde::de::DeserializeOwned;
+use std::fmt::{self, Display};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_device::pin;
+use tamga_ledger::ids::Digest;
+use tamga_ledger::record::UnitId;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+
+/// The maximum size of a response. It fits the waiting requests of a whole country.
+pub const RESPONSE_BYTES_MAX: usize = 64 << 20;
+const CONNECT_WITHIN: Duration = Duration::from_secs(10);
+/// The timeout for a whole exchange. It allows for a national definition on a slow mobile connection.
+const EXCHANGE_WITHIN: Duration = Duration::from_secs(120);
+
+/// A client for the enrolment service. Each call opens a new connection.
+#[derive(Clone)]
+pub struct ServiceConnection {
+    address: String,
+    tls: TlsConnector,
+}
+
+impl fmt::Debug for ServiceConnection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ServiceConnection({})", self.address)
+    }
+}
+
+impl ServiceConnection {
+    /// Creates a client for the service at `HOST:PORT`, whose TLS key must have this SHA-256.
+    ///
+    /// # Errors
+    /// Fails if TLS 1.3 is unavailable, which cannot happen in a correct build.
+    pub fn with_key(address: &str, spki_sha256: Digest) -> Result<Self, EnrolmentError> {
+        Self::new(address, move |found| *found == spki_sha256)
+    }
+
+    /// Creates a client for the service at `HOST:PORT`, which must be the one that issued `code`.
+    ///
+    /// # Errors
+    /// The same as for [`with_key`](Self::with_key).
+    pub fn with_code(address: &str, code: &EnrolmentCode) -> Result<Self, EnrolmentError> {
+        let code = code.clone();
+        Self::new(address, move |found| code.names_service(found))
+    }
+
+    fn new(address: &str, is_pinned: impl Fn(&Digest) -> bool + Send + Sync + 'static) -> Result<Self, EnrolmentError> {
+        let config = pin::matching_client_config(is_pinned).map_err(unreachable)?;
+        Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)) })
+    }
+
+    /// Asks for the election and the station's members.
+    ///
+    /// # Errors
+    /// The same as for [`call`](Self::call).
+    pub async fn hello(&self, unit: UnitId, code: &EnrolmentCode) -> Result<Welcome, EnrolmentError> {
+        self.call(STATION_PATH, None, to_json(&StationCall::Hello { unit, code_proof: code.prove(&[]) })).await
+    }
+
+    /// Submits or revises a computer's request.
+    ///
+    /// # Errors
+    /// The same as for [`call`](Self::call).
+    pub async fn enrol(&self, request: Signed<EnrolmentRequest>) -> Result<(), EnrolmentError> {
+        self.call(STATION_PATH, None, to_json(&StationCall::Enrol(request))).await
+    }
+
+    /// Sends a heartbeat, and asks whether the computer's keys are in the ledger.
+    ///
+    /// # Errors
+    /// The same as for [`call`](Self::call).
+    pub async fn poll(&self, poll: Signed<Poll>) -> Result<Progress, EnrolmentError> {
+        self.call(STATION_PATH, None, to_json(&StationCall::Poll(poll))).await
+    }
+
+    /// Posts `json` to `path`, with `token` as the bearer token, and decodes the result.
+    ///
+    /// # Errors
+    /// [`EnrolmentError::Rejected`] if the service refuses, [`EnrolmentError::OtherService`] if the server has another
+    /// key, and [`EnrolmentError::Unreachable`] if there is no usable response in time.
+    pub async fn call<R: DeserializeOwned>(
+        &self,
+        path: &str,
+        token: Option<&str>,
+        json: String,
+    ) -> Result<R, EnrolmentError> {
+        let stream = timeout(CONNECT_WITHIN, self.connect()).await.map_err(|_| timed_out())??;
+        let body = timeout(EXCHANGE_WITHIN, self.post(stream, path, token, json)).await.map_err(|_| timed_out())??;
+        Ok(serde_json::from_slice::<Result<R, Rejection>>(&body).map_err(unreachable)??)
+    }
+
+    async fn connect(&self) -> Result<TlsStream<TcpStream>, EnrolmentError> {
+        let name = ServerName::try_from(pin::SERVER_NAME).map_err(unreachable)?;
+        let stream = TcpStream::connect(&self.address).await.map_err(unreachable)?;
+        stream.set_nodelay(true).map_err(unreachable)?;
+        self.tls.connect(name, stream).await.map_err(|error| {
+            match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
+                Some(rustls::Error::InvalidCertificate(_)) => EnrolmentError::OtherService,
+                _ => unreachable(error),
+            }
+        })
+    }
+
+    async fn post(
+        &self,
+        stream: TlsStream<TcpStream>,
+        path: &str,
+        token: Option<&str>,
+        json: String,
+    ) -> Result<Bytes, EnrolmentError> {
+        let (mut sender, connection) =
+            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unreachable)?;
+        // The task ends when the sender is dropped.
+        tokio::spawn(connection);
+        let mut request = http::Request::post(path)
+            .header(header::HOST, &self.address)
+            .header(header::CONTENT_TYPE, "application/json");
+        if let Some(token) = token {
+            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+        }
+        let response = sender.send_request(request.body(Body::from(json)).map_err(unreachable)?).await;
+        let (head, body) = response.map_err(unreachable)?.into_parts();
+        if head.status != StatusCode::OK {
+            return Err(unreachable(head.status));
+        }
+        axum::body::to_bytes(Body::new(body), RESPONSE_BYTES_MAX).await.map_err(unreachable)
+    }
+}
+
+fn unreachable(error: impl Display) -> EnrolmentError {
+    EnrolmentError::Unreachable(error.to_string())
+}
+
+fn timed_out() -> EnrolmentError {
+    unreachable(io::Error::from(io::ErrorKind::TimedOut))
+}

@@ -1,0 +1,198 @@
+//! The messages between a station and the enrolment service.
+//!
+//! Every call is `POST /v1/station` with a [`StationCall`] in JSON. The response is `{"Ok": …}` or `{"Err": …}` with a
+//! [`Rejection`]. All calls can be repeated safely.
+
+use super::answer::{Answer, ElectionData};
+use super::error::Rejection;
+use super::request::EnrolmentRequest;
+use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::marker::PhantomData;
+use std::time::Duration;
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign;
+use tamga_words::Language;
+
+/// The path to which stations send their calls.
+pub const STATION_PATH: &str = "/v1/station";
+/// The interval between a working station's heartbeats. A change of state is reported at once.
+pub const HEARTBEAT_EVERY: Duration = Duration::from_secs(30);
+const DOMAIN: &[u8] = b"tamga/enrolment/v1\n";
+
+/// A station's call to the service.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StationCall {
+    /// Asks for the election and the appointed members. The response is a [`Welcome`].
+    Hello {
+        /// The unit that the computer will serve.
+        unit: UnitId,
+        /// The code's MAC of the empty message.
+        code_proof: Digest,
+    },
+    /// Submits or revises a request. The response is empty.
+    Enrol(Signed<EnrolmentRequest>),
+    /// Sends a heartbeat and asks about the request. The response is a [`Progress`].
+    Poll(Signed<Poll>),
+}
+
+/// What the holder of a valid code is told. It has no phone numbers.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Welcome {
+    /// The genesis entry and the definition.
+    pub election: ElectionData,
+    /// The station's appointed members, in the order of the sheet.
+    pub seats: Vec<Seat>,
+}
+
+/// An appointed member's name and role.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Seat {
+    /// The member's full name.
+    pub name: String,
+    /// The member's role.
+    pub role: Role,
+}
+
+/// A member's role in a station's commission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// The chair.
+    Chair,
+    /// The deputy chair.
+    Deputy,
+    /// The secretary.
+    Secretary,
+    /// Any other member.
+    Member,
+}
+
+impl Role {
+    pub(super) const ALL: [Self; 4] = [Self::Chair, Self::Deputy, Self::Secretary, Self::Member];
+
+    /// Returns the role's name.
+    #[must_use]
+    pub const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::Chair => language.say("Chair"),
+            Self::Deputy => language.say("Deputy chair"),
+            Self::Secretary => language.say("Secretary"),
+            Self::Member => language.say("Commission member"),
+        }
+    }
+}
+
+/// A computer's periodic call.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Poll {
+    /// The unit that the computer serves.
+    pub unit: UnitId,
+    /// The revision of the computer's latest request.
+    pub revision: u64,
+    /// The state of the desk, once it is open.
+    pub heartbeat: Option<Heartbeat>,
+    /// Whether the computer needs an [`Answer`].
+    pub wants_answer: bool,
+    /// Whether that answer must include the election, because the computer was set up without a connection.
+    pub wants_election: bool,
+}
+
+/// The state of a computer's request.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Progress {
+    /// The service does not have this revision. The computer must send it.
+    Missing,
+    /// The computer's key is not in the ledger yet.
+    Waiting,
+    /// The computer's key is in the ledger. The answer is present if it was asked for.
+    Registered(Option<Box<Answer>>),
+}
+
+/// The state of a desk, for the commission's board. It has no figures about voters or ballots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Heartbeat {
+    /// How far the day has progressed.
+    pub stage: DayStage,
+    /// Whether the members have declared that they work offline.
+    pub is_offline: bool,
+    /// The number of records that no node has accepted yet.
+    pub not_sent: u32,
+    /// Whether the desk has its offline voter list.
+    pub has_voter_list: bool,
+}
+
+/// A unit's phase, according to its own desk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DayStage {
+    /// The polls have not opened yet.
+    NotOpened,
+    /// The polls are open.
+    Open,
+    /// Voting is suspended.
+    Suspended,
+    /// The polls have closed.
+    Closed,
+}
+
+/// A message that is signed with a computer's device key. It is kept as JSON text, so that the signed bytes are exact.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Signed<T> {
+    device: PublicKey,
+    text: String,
+    signature: Signature,
+    #[serde(skip)]
+    content: PhantomData<T>,
+}
+
+impl<T: Serialize + DeserializeOwned> Signed<T> {
+    /// Signs `content` for one election.
+    #[must_use]
+    pub fn new(content: &T, election: &ElectionId, device: &SigningKey) -> Self {
+        let text = to_json(content);
+        let signature = Signature(device.sign(&signed_bytes(election, &text)).to_bytes());
+        Self { device: sign::public_key(device), text, signature, content: PhantomData }
+    }
+
+    /// Verifies the signature, and returns the signer and the content.
+    ///
+    /// # Errors
+    /// [`Rejection::RequestInvalid`] if the signature or the content is invalid.
+    pub fn verify(&self, election: &ElectionId) -> Result<(PublicKey, T), Rejection> {
+        let signature = ed25519_dalek::Signature::from_bytes(&self.signature.0);
+        let key = VerifyingKey::from_bytes(&self.device.0);
+        let verified = key.and_then(|key| key.verify_strict(&signed_bytes(election, &self.text), &signature));
+        let content = verified.ok().and_then(|()| serde_json::from_str(&self.text).ok());
+        Ok((self.device, content.ok_or(Rejection::RequestInvalid)?))
+    }
+}
+
+fn signed_bytes(election: &ElectionId, text: &str) -> Vec<u8> {
+    [DOMAIN, election.as_ref(), text.as_bytes()].concat()
+}
+
+/// Encodes one of this module's types. They have no map with non-string keys, so encoding cannot fail.
+pub(super) fn to_json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default()
+}
+
+/// Bytes that are written in hexadecimal in JSON.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct HexBytes(pub Vec<u8>);
+
+impl Serialize for HexBytes {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&hex::encode(&self.0))
+    }
+}
+
+impl<'de> Deserialize<'de> for HexBytes {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        hex::decode(String::deserialize(deserializer)?).map(Self).map_err(serde::de::Error::custom)
+    }
+}

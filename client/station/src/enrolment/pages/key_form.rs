@@ -1,0 +1,180 @@
+//! The key form that the members sign on paper, the status of the request, and the files that replace a connection.
+
+use super::setup::read_invitation;
+use super::{MEMBERS_PATH, Shared, action, describe, finish_step};
+use crate::enrolment::app::App;
+use crate::enrolment::code::fingerprint;
+use crate::enrolment::connection::RESPONSE_BYTES_MAX;
+use crate::enrolment::error::{EnrolmentError, Rejection};
+use crate::enrolment::messages::to_json;
+use crate::enrolment::session::Session;
+use crate::pages::kit::{FormData, FormField, PageLanguage, redirect, url};
+use axum::extract::{DefaultBodyLimit, State};
+use axum::http::header;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use maud::{Markup, html};
+use serde::Serialize;
+use std::sync::Arc;
+use tamga_keys::grouped;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Router<Arc<App>> {
+    Router::new()
+        .route("/{language}/enrolment/status", get(report_status))
+        .route("/{language}/enrolment/request", get(download_request))
+        .route("/{language}/enrolment/answer", post(upload_answer).layer(DefaultBodyLimit::max(RESPONSE_BYTES_MAX)))
+        .route("/{language}/enrolment/code", post(change_code))
+}
+
+/// Renders the page of a computer whose request waits for approval.
+pub(super) fn render_waiting(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+    html! {
+        h1.screen { (language.say("Sign the key form")) }
+        (form.render_errors(language))
+        (render(app, session, language, form))
+    }
+}
+
+/// Renders the instructions, the status and the printable form.
+pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+    let status = read_status(app, language);
+    html! {
+        div.screen {
+            p { (language.say("Print this form. Each member checks their own fingerprint and signs beside it. Then deliver it to your territorial commission.")) }
+            p.notice #status role="status" data-url=(action(language, "status")) data-step=(status.step)
+                data-next=(url(language, if app.desk().is_some() { MEMBERS_PATH } else { "" })) { (status.text) }
+            button #print type="button" data-print autofocus[!form.has_errors()] { (language.say("Print")) }
+        }
+        (render_without_status(session, language, form))
+        script src="/enrolment.js" defer {}
+    }
+}
+
+/// Renders the printable form, followed by the forms for files and for a new code.
+pub(super) fn render_without_status(session: &Session, language: Language, form: &FormData) -> Markup {
+    html! {
+        (render_sheet(session, language))
+        div.screen.enrolment {
+            (render_files(language, form))
+            (render_new_code(session, language, form))
+        }
+    }
+}
+
+fn render_sheet(session: &Session, language: Language) -> Markup {
+    let request = session.request();
+    let election = &session.settings.election;
+    let unit = session.settings.unit;
+    html! {
+        section.key-form {
+            h2 { (say!(language, "Key form of station {station}, unit {unit}", station = unit.station, unit = unit.unit)) }
+            p {
+                (language.say("Form code")) ": " strong.code #form-code { (request.form_code(election)) }
+            }
+            p { (language.say("By signing, I confirm that I created the key beside my name, and that only I know its passphrase.")) }
+            table {
+                tr {
+                    @for heading in [language.say("Full name"), language.say("Role"), language.say("Key fingerprint"), language.say("Signature")] {
+                        th scope="col" { (heading) }
+                    }
+                }
+                @for member in &request.members {
+                    tr {
+                        td { (member.seat.name) }
+                        td { (member.seat.role.title(language)) }
+                        td.fingerprint { (fingerprint(&member.key)) }
+                        td.signature {}
+                    }
+                }
+            }
+            p { (language.say("Computer's fingerprint")) ": " span.fingerprint { (fingerprint(&request.card.record_key)) } }
+            p { (language.say("Genesis digest")) ": " (grouped(&election.to_string())) }
+        }
+    }
+}
+
+fn render_files(language: Language, form: &FormData) -> Markup {
+    html! {
+        details #files open[form.error("answer").is_some()] {
+            summary { (language.say("This station has no connection")) }
+            p { (language.say("Take the request file to the commission with the signed form. The commission gives you an answer file.")) }
+            p { a.button #request-file href=(action(language, "request")) download { (language.say("Save the request file")) } }
+            form method="post" action=(action(language, "answer")) enctype="multipart/form-data" {
+                (FormField::file("answer", language.say("Answer file")).state(form))
+                button #load-answer { (language.say("Load the answer")) }
+            }
+        }
+    }
+}
+
+fn render_new_code(session: &Session, language: Language, form: &FormData) -> Markup {
+    html! {
+        details #new-code open[form.has("code")] {
+            summary { (language.say("The commission has given us a new code")) }
+            form method="post" action=(action(language, "code")) autocomplete="off" {
+                (FormField::text("address", language.say("Service address")).value(&session.settings.service).state(form))
+                (FormField::text("code", language.say("One-time code")).state(form))
+                button { (language.say("Continue")) }
+            }
+        }
+    }
+}
+
+/// The request's status, for the script that keeps the page current.
+#[derive(Serialize)]
+struct Status {
+    /// A value that changes when the page has to be loaded again.
+    step: String,
+    text: String,
+}
+
+fn read_status(app: &App, language: Language) -> Status {
+    let session = app.session();
+    let pending =
+        session.iter().flat_map(|session| &session.settings.members).filter(|member| member.pending.is_some());
+    // Before the desk opens, a page that was loaded again would look the same.
+    let step = if app.desk().is_some() { format!("desk-{}", pending.count()) } else { "setup".to_owned() };
+    let text = match app.problem().as_deref() {
+        None => language.say("Waiting for the commission's approval. This page continues by itself.").to_owned(),
+        Some(EnrolmentError::Unreachable(_)) => {
+            language.say("There is no connection to the commission's service. The computer keeps trying.").to_owned()
+        }
+        Some(error) => describe(error, language),
+    };
+    Status { step, text }
+}
+
+async fn report_status(State(app): Shared, PageLanguage(language): PageLanguage) -> Response {
+    Json(read_status(&app, language)).into_response()
+}
+
+async fn download_request(State(app): Shared, PageLanguage(language): PageLanguage) -> Response {
+    let Some(session) = app.session().filter(Session::is_sent) else { return redirect(language, "") };
+    let unit = session.settings.unit;
+    let name = format!("attachment; filename=\"station-{}-{}.request\"", unit.station, unit.unit);
+    let headers = [(header::CONTENT_TYPE, "application/octet-stream".to_owned()), (header::CONTENT_DISPOSITION, name)];
+    (headers, to_json(&session.signed_request())).into_response()
+}
+
+async fn upload_answer(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    if let Err(error) = app.apply_answer_file(form.file("answer").unwrap_or_default()) {
+        form.reject("answer", describe(&error, language));
+    }
+    let outcome = app.open_desk().await;
+    finish_step(&app, language, form, outcome)
+}
+
+/// Switches to a new code and keeps all keys, so that the signed form stays valid.
+async fn change_code(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    let outcome = app.change(|session| match read_invitation(&mut form, session.settings.unit, language) {
+        Some(sheet) if !sheet.code.names_election(&session.settings.election) => Err(Rejection::RequestInvalid.into()),
+        Some(sheet) => session.revise(|settings| {
+            settings.service = sheet.service;
+            settings.code = sheet.code;
+        }),
+        None => Ok(()),
+    });
+    finish_step(&app, language, form, outcome)
+}

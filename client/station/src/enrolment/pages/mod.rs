@@ -1,0 +1,144 @@
+//! The pages of enrolment.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `setup` | from the sheet's code to the request |
+//! | `key_form` | the printed key form, the request's status, and the files for a station without a connection |
+//! | `unlock` | the first page after a restart |
+//! | `members` | replacing a member or a forgotten passphrase, at the desk |
+
+mod key_form;
+mod members;
+mod setup;
+mod unlock;
+
+use super::app::{App, Stage};
+use super::error::EnrolmentError;
+use super::messages::{Role, Seat};
+use super::request::NAME_BYTES_MAX;
+use crate::pages::kit::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase};
+use tamga_tables::read::plain;
+use tamga_words::{Language, ToMessage, say};
+
+/// The page of the desk that lists and replaces members.
+pub(super) const MEMBERS_PATH: &str = "/members";
+
+type Shared = State<Arc<App>>;
+
+/// Returns the routes that are served until the desk opens.
+pub(super) fn setup_routes(app: &Arc<App>) -> Router {
+    let first = Router::new().route("/{language}", get(show_step));
+    first.merge(setup::routes()).merge(unlock::routes()).merge(common_routes()).with_state(Arc::clone(app))
+}
+
+/// Returns the routes that are served beside the desk's own.
+pub(super) fn desk_routes(app: &Arc<App>) -> Router {
+    members::routes().merge(common_routes()).with_state(Arc::clone(app))
+}
+
+fn common_routes() -> Router<Arc<App>> {
+    key_form::routes()
+        .route("/enrolment.js", get(async || script(include_str!("status.js"))))
+        .route("/enrolment.css", get(async || stylesheet(include_str!("enrolment.css"))))
+}
+
+async fn show_step(State(app): Shared, PageLanguage(language): PageLanguage) -> Response {
+    render_step(&app, language, &FormData::default())
+}
+
+/// Renders the page for the computer's current step. `form` holds a failed submission, if any.
+fn render_step(app: &App, language: Language, form: &FormData) -> Response {
+    if let Some(desk) = app.desk() {
+        return members::render(app, desk, language, form);
+    }
+    let stage = app.stage().clone();
+    let (main, unit, is_rehearsal) = match &stage {
+        Stage::New => (setup::render_start(language, form), None, false),
+        Stage::Locked(file) => (unlock::render(&file.settings, language, form), Some(file.settings.unit), false),
+        Stage::Unlocked(session) => {
+            let main = if session.is_sent() {
+                key_form::render_waiting(app, session, language, form)
+            } else {
+                setup::render(session, language, form)
+            };
+            (main, Some(session.settings.unit), session.is_rehearsal())
+        }
+    };
+    let title = language.say("Station enrolment");
+    let place =
+        unit.map(|unit| say!(language, "Station {station}, unit {unit}", station = unit.station, unit = unit.unit));
+    let layout = Layout::new(language, "", title).place(html! { strong { (place.as_deref().unwrap_or(title)) } });
+    layout.rehearsal(is_rehearsal).stylesheet("/enrolment.css").render(&main)
+}
+
+/// Shows the next step, or the same one again if the form has errors or `outcome` is one.
+fn finish_step(app: &App, language: Language, mut form: FormData, outcome: Result<(), EnrolmentError>) -> Response {
+    if let Err(error) = outcome {
+        form.reject("", describe(&error, language));
+    }
+    if form.has_errors() { render_step(app, language, &form) } else { redirect(language, "") }
+}
+
+/// Returns the URL to which a form of these pages is posted.
+fn action(language: Language, name: &str) -> String {
+    url(language, &format!("/enrolment/{name}"))
+}
+
+/// Words an error as a sentence.
+fn describe(error: &impl ToMessage, language: Language) -> String {
+    let text = language.translate_error(error);
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
+}
+
+/// Renders the two fields for a new passphrase.
+fn render_new_passphrase(language: Language, form: &FormData, takes_focus: bool) -> Markup {
+    let hint = say!(
+        language,
+        "At least {length} characters, such as four unrelated words. Tell it to nobody: it is your signature.",
+        length = PASSPHRASE_CHARACTERS_MIN
+    );
+    let first = FormField::password("passphrase", language.say("New passphrase")).hint(&hint).state(form);
+    html! {
+        (if takes_focus { first.autofocus() } else { first })
+        (FormField::password("passphrase-again", language.say("Repeat the passphrase")).state(form))
+    }
+}
+
+fn read_new_passphrase(form: &mut FormData, language: Language) -> Option<Passphrase> {
+    let passphrase = Passphrase::new(form.get("passphrase").unwrap_or_default());
+    if passphrase.as_str().chars().count() < PASSPHRASE_CHARACTERS_MIN {
+        let length = PASSPHRASE_CHARACTERS_MIN;
+        form.reject("passphrase", say!(language, "The passphrase needs at least {length} characters.", length));
+    } else if form.get("passphrase") != form.get("passphrase-again") {
+        form.reject("passphrase", language.say("The two passphrases differ. Type both again."));
+    } else {
+        return Some(passphrase);
+    }
+    None
+}
+
+/// Renders the choice of a role.
+fn render_role(language: Language, form: &FormData, default: Role) -> Markup {
+    let options = Role::ALL.map(|role| ((role as u8).to_string(), role.title(language).to_owned()));
+    html! { (FormField::select("role", language.say("Role"), options.to_vec()).value(default as u8).state(form)) }
+}
+
+/// Reads the fields `name` and `role`.
+fn read_seat(form: &mut FormData, language: Language) -> Option<Seat> {
+    let name = plain(&form.required("name", language)?);
+    if !Seat::is_valid_name(&name) {
+        let length = NAME_BYTES_MAX / 2;
+        form.reject("name", say!(language, "Type a name of at most {length} letters.", length));
+        return None;
+    }
+    let role = Role::ALL.into_iter().find(|role| (*role as u8).to_string() == form.text("role"));
+    Some(Seat { name, role: role.unwrap_or(Role::Member) })
+}

@@ -1,0 +1,301 @@
+//! The first steps on a new computer: the sheet's code, the election, and each member's passphrase.
+
+use super::{
+    Shared, action, describe, finish_step, read_new_passphrase, read_seat, render_new_passphrase, render_role,
+};
+use crate::enrolment::app::{App, Stage};
+use crate::enrolment::code::{EnrolmentCode, fingerprint};
+use crate::enrolment::connection::ServiceConnection;
+use crate::enrolment::error::{EnrolmentError, Rejection};
+use crate::enrolment::messages::Role;
+use crate::enrolment::request::MEMBERS_MAX;
+use crate::enrolment::session::{Invitation, Session};
+use crate::pages::kit::{FormData, FormField, PageLanguage};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::post;
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_keys::grouped;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::record::UnitId;
+use tamga_words::{Language, say};
+
+/// The form value that reveals the field for the genesis digest, after the service could not be reached.
+const OFFLINE: &str = "offline";
+
+pub(super) fn routes() -> Router<Arc<App>> {
+    Router::new()
+        .route("/{language}/enrolment/start", post(start))
+        .route("/{language}/enrolment/confirm", post(confirm))
+        .route("/{language}/enrolment/member", post(add_member))
+        .route("/{language}/enrolment/absent", post(mark_absent))
+        .route("/{language}/enrolment/send", post(send))
+        .route("/{language}/enrolment/restart", post(restart))
+}
+
+pub(super) fn render_start(language: Language, form: &FormData) -> Markup {
+    let hint = language.say("Leave this empty for the computer in the polling room.");
+    html! {
+        h1 { (language.say("Enrol this computer")) }
+        p { (language.say("Copy these details from your station's enrolment sheet, in Latin letters.")) }
+        form.enrolment method="post" action=(action(language, "start")) autocomplete="off" {
+            (form.render_errors(language))
+            div.columns {
+                div { (FormField::text("address", language.say("Service address")).state(form).autofocus()) }
+                div { (FormField::number("station", language.say("Station number")).state(form)) }
+            }
+            (FormField::text("code", language.say("One-time code")).state(form))
+            details open[!form.text("unit").is_empty()] {
+                summary { (language.say("This computer is for a mobile box")) }
+                (FormField::number("unit", language.say("Mobile box number")).hint(hint).state(form))
+            }
+            @if form.has(OFFLINE) {
+                input type="hidden" name=(OFFLINE) value="yes";
+                @let hint = language.say(
+                    "To enrol without a connection, type it from the sheet. You will then carry one file to the commission and one back.",
+                );
+                (FormField::text("genesis", language.say("Genesis digest")).hint(hint).state(form))
+            }
+            button { (language.say("Continue")) }
+        }
+    }
+}
+
+/// Reads the fields `address` and `code`.
+pub(super) fn read_invitation(form: &mut FormData, unit: UnitId, language: Language) -> Option<Invitation> {
+    let service = form.required("address", language);
+    let service = service.map(|address| address.split_whitespace().collect::<String>());
+    let has_port = |address: &String| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    if service.as_ref().is_some_and(|address| !address.is_ascii() || !has_port(address)) {
+        form.reject("address", language.say("Type the whole address, with the colon and the number after it."));
+    }
+    let code = EnrolmentCode::parse(form.text("code"), unit.station);
+    if code.is_none() {
+        form.reject("code", language.say("The code is mistyped, or belongs to another station."));
+    }
+    Some(Invitation { unit, service: service?, code: code? }).filter(|_| !form.has_errors())
+}
+
+async fn start(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    let station = form.number("station", language);
+    let unit = if form.text("unit").is_empty() { Some(1) } else { form.number("unit", language) };
+    let unit = station.zip(unit).map(|(station, unit)| UnitId { station, unit });
+    let is_new = matches!(*app.stage(), Stage::New);
+    let Some(sheet) = unit.filter(|_| is_new).and_then(|unit| read_invitation(&mut form, unit, language)) else {
+        return finish_step(&app, language, form, Ok(()));
+    };
+    let session = if form.text("genesis").is_empty() {
+        start_online(&app, sheet).await
+    } else if let Some(id) = form.text("genesis").parse::<ElectionId>().ok().filter(|id| sheet.code.names_election(id))
+    {
+        Session::from_digest(app.folder.clone(), sheet, id)
+    } else {
+        form.reject("genesis", language.say("The digest is mistyped. Compare it with the sheet."));
+        return finish_step(&app, language, form, Ok(()));
+    };
+    match session {
+        Ok(session) => {
+            let mut stage = app.stage();
+            if matches!(*stage, Stage::New) {
+                *stage = Stage::Unlocked(Box::new(session));
+            }
+        }
+        Err(error) => {
+            let field = match error {
+                EnrolmentError::Unreachable(_) | EnrolmentError::OtherService => "address",
+                EnrolmentError::Rejected(Rejection::CodeInvalid | Rejection::CodeUsed) => "code",
+                EnrolmentError::Rejected(Rejection::UnknownUnit) => "unit",
+                _ => "",
+            };
+            if field == "address" {
+                form.set(OFFLINE, "yes");
+            }
+            form.reject(field, describe(&error, language));
+        }
+    }
+    finish_step(&app, language, form, Ok(()))
+}
+
+async fn start_online(app: &App, sheet: Invitation) -> Result<Session, EnrolmentError> {
+    let welcome = ServiceConnection::with_code(&sheet.service, &sheet.code)?.hello(sheet.unit, &sheet.code).await?;
+    Session::from_welcome(app.folder.clone(), sheet, welcome)
+}
+
+/// Renders the step after the code: the election, a member's passphrase, or the button that sends the request.
+pub(super) fn render(session: &Session, language: Language, form: &FormData) -> Markup {
+    if !session.is_confirmed {
+        return render_election(session, language);
+    }
+    let members = &session.settings.members;
+    let keys = members.iter().filter(|member| member.newest_key().is_some()).count();
+    html! {
+        h1 { (language.say("Create the members' keys")) }
+        (form.render_errors(language))
+        div.columns.enrolment {
+            div {
+                @if let Some(index) = session.next_member() {
+                    (render_member(session, index, language, form))
+                } @else {
+                    @if session.election.is_none() && members.len() < MEMBERS_MAX {
+                        (render_unlisted_member(members.len(), language, form))
+                    } @else {
+                        p { (language.say("Each member writes down their fingerprint, to check it on the key form.")) }
+                    }
+                    @if keys > 0 {
+                        form method="post" action=(action(language, "send")) {
+                            button #send autofocus[session.election.is_some()] {
+                                (language.say("Finish and show the key form"))
+                            }
+                        }
+                    }
+                }
+            }
+            div {
+                (render_progress(session, language))
+                (render_restart(language.say("Delete these keys and start again"), language))
+            }
+        }
+    }
+}
+
+fn render_election(session: &Session, language: Language) -> Markup {
+    let station = session.settings.unit.station;
+    html! {
+        h1 { (language.say("Check the election")) }
+        @if let Some(election) = &session.election {
+            @let title = &election.trust.election().title;
+            p { strong { (language.select(&title.ky, &title.ru, &title.en)) } }
+            p { (station) ". " (election.definition.station(station).map_or("", |station| station.title.as_str())) }
+        }
+        p { (language.say("Compare this genesis digest with the one on the sheet and in the official announcement.")) }
+        p.digest #digest { (grouped(&session.settings.election.to_string())) }
+        form method="post" action=(action(language, "confirm")) {
+            button #confirm-election autofocus { (language.say("The digest is the same")) }
+        }
+        (render_restart(language.say("The digest differs: start again"), language))
+    }
+}
+
+fn render_restart(label: &str, language: Language) -> Markup {
+    html! {
+        details {
+            summary { (label) }
+            form method="post" action=(action(language, "restart")) { button.quiet #restart { (language.say("Start again")) } }
+        }
+    }
+}
+
+fn render_member(session: &Session, index: usize, language: Language, form: &FormData) -> Markup {
+    let seat = &session.settings.members[index].appointed;
+    html! {
+        h2 #member-name { (seat.name) }
+        p { (say!(language, "{role}. Type your own passphrase while the others look away.", role = seat.role.title(language))) }
+        form method="post" action=(action(language, "member")) autocomplete="off" {
+            input type="hidden" name="index" value=(index);
+            (render_new_passphrase(language, form, true))
+            button { (language.say("Create my key")) }
+            " "
+            button.quiet #absent formaction=(action(language, "absent")) formnovalidate {
+                (language.say("This member is absent"))
+            }
+        }
+    }
+}
+
+/// Renders the form for a member on a computer that could not fetch the list of members.
+fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> Markup {
+    html! {
+        p { (language.say("Add the members one at a time, with their names as on the sheet.")) }
+        form method="post" action=(action(language, "member")) autocomplete="off" {
+            input type="hidden" name="index" value=(index);
+            (FormField::text("name", language.say("Full name")).state(form).autofocus())
+            (render_role(language, form, if index == 0 { Role::Chair } else { Role::Member }))
+            (render_new_passphrase(language, form, false))
+            button { (language.say("Create my key")) }
+        }
+    }
+}
+
+fn render_progress(session: &Session, language: Language) -> Markup {
+    html! {
+        @if !session.settings.members.is_empty() {
+            table #progress {
+                tr { th scope="col" { (language.say("Full name")) } th scope="col" { (language.say("Key fingerprint")) } }
+                @for (index, member) in session.settings.members.iter().enumerate() {
+                    tr {
+                        td { (member.seat().name) }
+                        td {
+                            @if let Some(key) = member.newest_key() {
+                                span.fingerprint { (fingerprint(&key.public.key)) }
+                            } @else if member.is_absent {
+                                form method="post" action=(action(language, "absent")) {
+                                    input type="hidden" name="index" value=(index);
+                                    button.quiet name="arrived" value="yes" { (language.say("Has arrived")) }
+                                }
+                            } @else {
+                                "–"
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+async fn confirm(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    let outcome = app.change(|session| {
+        session.is_confirmed = true;
+        Ok(())
+    });
+    finish_step(&app, language, form, outcome)
+}
+
+async fn add_member(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    let index = form.text("index").parse().unwrap_or(usize::MAX);
+    let outcome = app.change(|session| {
+        let members = &session.settings.members;
+        let is_additional = session.election.is_none() && index == members.len() && index < MEMBERS_MAX;
+        // Anything else is a form that was submitted twice. It must not create the next member's key.
+        let seat = match members.get(index) {
+            _ if !session.is_confirmed || session.is_sent() => None,
+            Some(member) => member.newest_key().is_none().then(|| member.appointed.clone()),
+            None => is_additional.then(|| read_seat(&mut form, language)).flatten(),
+        };
+        match seat.and_then(|seat| Some((seat, read_new_passphrase(&mut form, language)?))) {
+            Some((seat, passphrase)) => session.create_key(index, seat, &passphrase),
+            None => Ok(()),
+        }
+    });
+    finish_step(&app, language, form, outcome)
+}
+
+async fn mark_absent(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    let outcome = app.change(|session| {
+        session.update(|settings| {
+            if let Some(member) =
+                form.text("index").parse().ok().and_then(|index: usize| settings.members.get_mut(index))
+            {
+                member.is_absent = !form.has("arrived");
+            }
+        })
+    });
+    finish_step(&app, language, form, outcome)
+}
+
+async fn send(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    finish_step(&app, language, form, app.change(Session::send))
+}
+
+/// Forgets the keys. This is only possible before the request is sent, because afterwards they may be registered.
+async fn restart(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    let mut stage = app.stage();
+    let outcome = match &*stage {
+        Stage::Unlocked(session) if !session.is_sent() => app.folder.remove_settings().map(|()| *stage = Stage::New),
+        _ => Ok(()),
+    };
+    drop(stage);
+    finish_step(&app, language, form, outcome)
+}

@@ -1,0 +1,15 @@
+// Keeps the status of the request current, and moves on once the commission has registered the keys.
+const notice = document.getElementById("status");
+setInterval(async () => {
+  try {
+    const { step, text } = await (await fetch(notice.dataset.url)).json();
+    if (step !== notice.dataset.step) {
+      notice.dataset.step = step;
+      location.assign(notice.dataset.next);
+    } else if (text !== notice.textContent) {
+      notice.textContent = text;
+    }
+  } catch {
+    // The program has stopped. It opens a new tab when it starts again.
+  }
+}, 1000);

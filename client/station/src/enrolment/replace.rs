@@ -1,0 +1,53 @@
+//! Replaces a member's key with the signatures of the remaining members (rules version 4).
+//!
+//! The new key is saved as pending before the record is signed. After a crash at any point, it is either registered by
+//! the spooled record or shown to the commission as a request, so the station never loses both keys.
+
+use super::app::App;
+use super::error::EnrolmentError;
+use super::folder::Member;
+use super::request::member_scope;
+use crate::{Desk, DeskError, ReportOutcome};
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::sign::Signer;
+
+impl App {
+    /// Signs and sends the record that puts the pending key of the member at `index` in the place of their current one.
+    /// Returns `None` if the member does not have both.
+    ///
+    /// Offline, the new key is used at once. Records are delivered in order, so the ledger learns of it first.
+    pub(super) async fn replace_member(
+        &self,
+        desk: &Desk,
+        index: usize,
+        signers: &[&dyn Signer],
+    ) -> Result<Option<ReportOutcome>, EnrolmentError> {
+        let member = self.session().and_then(|session| session.settings.members.get(index).cloned());
+        let Some(Member { current: Some(old), pending: Some(new), .. }) = member else { return Ok(None) };
+        let reason = if old.public.seat == new.public.seat { RotationReason::Lost } else { RotationReason::Routine };
+        let sign = || -> Result<_, DeskError> {
+            let keys: Vec<PublicKey> = signers.iter().map(|signer| signer.public_key()).collect();
+            desk.resume_author(&keys, false)?;
+            let pair = (old.public.key.id(), new.public.grant(desk.unit()));
+            let draft = desk.builder().replace_keys(&keys, member_scope(desk.unit()), &[pair], reason)?;
+            let shares = signers.iter().map(|signer| draft.share_with(*signer)).collect::<Result<Vec<_>, _>>()?;
+            let submission = draft.merge(&shares)?;
+            desk.device().keep(&submission)?;
+            Ok(submission)
+        };
+        let submission = sign()?;
+        let is_offline = desk.day().is_offline();
+        let outcome = if is_offline { ReportOutcome::Kept } else { desk.submit_signed(&submission).await? };
+        let is_accepted = matches!(outcome, ReportOutcome::Recorded(_) | ReportOutcome::Kept);
+        self.change(|session| {
+            session.revise(|settings| {
+                if let Some(member) = settings.members.get_mut(index) {
+                    member.pending = None;
+                    member.current = Some(if is_accepted { new } else { old });
+                }
+            })
+        })?;
+        Ok(Some(outcome))
+    }
+}

@@ -1,0 +1,142 @@
+//! A computer's request to have its own key and its members' keys registered.
+
+use super::code::{EnrolmentCode, FormCode};
+use super::messages::Seat;
+use crate::StationCard;
+use ed25519_dalek::SigningKey;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use tamga_author::author::{Grant, check_grant, kinds_of};
+use tamga_ledger::codec;
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
+use tamga_ledger::kinds::{HolderClass, KeyGrant};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::sign;
+
+/// The maximum number of members of one station. All keys of a station fit into one record.
+pub const MEMBERS_MAX: usize = 32;
+/// The maximum length of a member's name.
+pub const NAME_BYTES_MAX: usize = 200;
+/// The maximum size of a station's call or request file.
+pub const REQUEST_BYTES_MAX: usize = 64 << 10;
+
+/// The public keys of one computer and of the members who sign on it. It states no permissions: the approver derives
+/// them from the unit.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnrolmentRequest {
+    /// The computer's unit and public keys.
+    pub card: StationCard,
+    /// The proof of possession of the computer's key.
+    pub possession: Signature,
+    /// The members who have created a key.
+    pub members: Vec<RequestedMember>,
+    /// A counter that rises with each change. The service keeps only a computer's highest revision.
+    pub revision: u64,
+    /// The code's MAC of the computer's key.
+    pub code_proof: Digest,
+}
+
+/// One member's public key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestedMember {
+    /// The member's name and role.
+    pub seat: Seat,
+    /// The member's public key.
+    pub key: PublicKey,
+    /// The proof of possession of that key.
+    pub possession: Signature,
+}
+
+impl RequestedMember {
+    /// Proves possession of a member's key.
+    #[must_use]
+    pub fn new(seat: Seat, key: &SigningKey, election: &ElectionId, unit: UnitId) -> Self {
+        let grant = Grant::new(HolderClass::Member, member_scope(unit)).possess(election, key);
+        Self { seat, key: grant.key, possession: grant.possession }
+    }
+
+    pub(super) fn grant(&self, unit: UnitId) -> KeyGrant {
+        standard_grant(HolderClass::Member, member_scope(unit), self.key, self.possession)
+    }
+}
+
+/// Returns a grant that never expires, with the usual permissions of its class.
+fn standard_grant(class: HolderClass, scope: Scope, key: PublicKey, possession: Signature) -> KeyGrant {
+    let kinds = kinds_of(class).iter().map(|kind| *kind as u16).collect();
+    KeyGrant { key, class: class as u8, scope, kinds, valid_from_ms: 0, valid_until_ms: codec::INTEGER_MAX, possession }
+}
+
+/// Returns the scope of the members' keys on a unit's computer. In the polling room it is the whole station, because
+/// the members also declare unused mobile boxes there.
+#[must_use]
+pub const fn member_scope(unit: UnitId) -> Scope {
+    if unit.is_mobile() { Scope::Unit(unit) } else { Scope::Station(unit.station) }
+}
+
+impl EnrolmentRequest {
+    /// Creates the request of the computer that has `card` and the key `device`.
+    #[must_use]
+    pub fn new(
+        election: &ElectionId,
+        code: &EnrolmentCode,
+        device: &SigningKey,
+        card: StationCard,
+        members: Vec<RequestedMember>,
+        revision: u64,
+    ) -> Self {
+        let grant = Grant::new(HolderClass::Device, Scope::Unit(card.unit_id())).possess(election, device);
+        Self { card, possession: grant.possession, members, revision, code_proof: code.prove(&grant.key.0) }
+    }
+
+    /// Returns the unit that the computer serves.
+    #[must_use]
+    pub const fn unit(&self) -> UnitId {
+        self.card.unit_id()
+    }
+
+    /// Whether the request was made with this code.
+    #[must_use]
+    pub fn has_code(&self, code: &EnrolmentCode) -> bool {
+        code.verify(&self.card.record_key.0, &self.code_proof)
+    }
+
+    /// Iterates over the computer's key and then the members' keys.
+    pub fn keys(&self) -> impl Iterator<Item = PublicKey> + '_ {
+        std::iter::once(self.card.record_key).chain(self.members.iter().map(|member| member.key))
+    }
+
+    /// Returns the grants to register, in the order of [`keys`](Self::keys).
+    #[must_use]
+    pub fn grants(&self) -> Vec<KeyGrant> {
+        let device =
+            standard_grant(HolderClass::Device, Scope::Unit(self.unit()), self.card.record_key, self.possession);
+        std::iter::once(device).chain(self.members.iter().map(|member| member.grant(self.unit()))).collect()
+    }
+
+    /// Whether the names are printable, the keys are distinct, and the ledger would accept every proof of possession.
+    #[must_use]
+    pub fn is_valid(&self, election: &ElectionId) -> bool {
+        let is_registrable = |grant: &KeyGrant| sign::is_acceptable(&grant.key) && check_grant(election, grant).is_ok();
+        self.members.len() <= MEMBERS_MAX
+            && self.members.iter().all(|member| Seat::is_valid_name(&member.seat.name))
+            && self.keys().collect::<BTreeSet<_>>().len() == self.members.len() + 1
+            && self.card.is_valid()
+            && self.grants().iter().all(is_registrable)
+    }
+
+    /// Returns the code of the key form. It changes with any name, role or key, but not with the sheet's code.
+    #[must_use]
+    pub fn form_code(&self, election: &ElectionId) -> FormCode {
+        let members = self.members.iter().map(|member| (&member.seat.name, member.seat.role as u8, member.key));
+        let computer = (self.unit(), self.card.record_key, self.card.opening_key);
+        FormCode::from_content(&codec::encode(&(election, computer, members.collect::<Vec<_>>())))
+    }
+}
+
+impl Seat {
+    /// Whether `name` is not empty, is within [`NAME_BYTES_MAX`], and has no control characters.
+    #[must_use]
+    pub fn is_valid_name(name: &str) -> bool {
+        (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
+    }
+}

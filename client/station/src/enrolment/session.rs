@@ -1,0 +1,192 @@
+//! The steps of enrolment on an unlocked computer. Each step is saved before it takes effect.
+
+use super::answer::{Answer, VerifiedElection};
+use super::code::EnrolmentCode;
+use super::error::{EnrolmentError, Rejection};
+use super::folder::{Folder, Member, Registration, Settings};
+use super::messages::{Seat, Signed, Welcome};
+use super::request::EnrolmentRequest;
+use crate::connection::TlsIdentity;
+use crate::{OfflineVoterList, StationCard, VoterListError, VoterListFile};
+use ed25519_dalek::SigningKey;
+use std::sync::Arc;
+use tamga_keys::Passphrase;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign;
+
+/// The number of keys that a computer needs while it does not know the election's quorum.
+const QUORUM_ASSUMED: usize = 2;
+
+/// What was typed from the sheet.
+pub(super) struct Invitation {
+    pub(super) unit: UnitId,
+    pub(super) service: String,
+    pub(super) code: EnrolmentCode,
+}
+
+/// An unlocked computer.
+#[derive(Clone)]
+pub(super) struct Session {
+    pub(super) folder: Folder,
+    pub(super) device: SigningKey,
+    pub(super) identity: Arc<TlsIdentity>,
+    pub(super) settings: Settings,
+    /// `None` on a computer without a connection, until it has read its answer file.
+    pub(super) election: Option<Arc<VerifiedElection>>,
+    /// Whether someone has compared the genesis digest with the sheet.
+    pub(super) is_confirmed: bool,
+}
+
+impl Session {
+    /// Resumes from the saved settings.
+    pub(super) fn new(folder: Folder, settings: Settings, device: SigningKey) -> Result<Self, EnrolmentError> {
+        let identity = Arc::new(TlsIdentity::open(&*folder.disk, &folder.path)?);
+        let election = folder.read_election(&settings.election).map(Arc::new);
+        Ok(Self { folder, device, identity, settings, election, is_confirmed: true })
+    }
+
+    /// Starts to enrol with the election and the members that the service sent.
+    pub(super) fn from_welcome(folder: Folder, sheet: Invitation, welcome: Welcome) -> Result<Self, EnrolmentError> {
+        let id = welcome.election.id;
+        if !sheet.code.names_election(&id) {
+            return Err(EnrolmentError::AnswerInvalid);
+        }
+        welcome.election.verify(&id)?;
+        folder.write_election(&welcome.election)?;
+        let mut session = Self::from_digest(folder, sheet, id)?;
+        session.settings.members = welcome.seats.into_iter().map(Member::new).collect();
+        Ok(Self { is_confirmed: false, ..session })
+    }
+
+    /// Starts to enrol without a connection, from a typed genesis digest.
+    pub(super) fn from_digest(folder: Folder, sheet: Invitation, election: ElectionId) -> Result<Self, EnrolmentError> {
+        let Invitation { unit, service, code } = sheet;
+        let key = folder.generate_key();
+        let device = sign::public_key(&key);
+        let settings =
+            Settings { unit, election, service, code, device, members: Vec::new(), revision: 0, registration: None };
+        Self::new(folder, settings, key)
+    }
+
+    /// Changes the settings and saves them. They stay unchanged if that fails.
+    pub(super) fn update(&mut self, change: impl FnOnce(&mut Settings)) -> Result<(), EnrolmentError> {
+        let mut settings = self.settings.clone();
+        change(&mut settings);
+        // Until a member has a key, nobody could decrypt the device key after a restart.
+        if settings != self.settings && settings.members.iter().any(|member| member.newest_key().is_some()) {
+            self.folder.write_settings(&settings, &self.device)?;
+        }
+        self.settings = settings;
+        Ok(())
+    }
+
+    /// Like [`update`](Self::update), for a change that the service must learn about.
+    pub(super) fn revise(&mut self, change: impl FnOnce(&mut Settings)) -> Result<(), EnrolmentError> {
+        self.update(|settings| {
+            change(settings);
+            settings.revision += u64::from(settings.revision > 0);
+        })
+    }
+
+    pub(super) const fn is_sent(&self) -> bool {
+        self.settings.revision > 0
+    }
+
+    pub(super) fn quorum(&self) -> usize {
+        self.election.as_ref().map_or(QUORUM_ASSUMED, |election| election.trust.election().member_quorum as usize)
+    }
+
+    pub(super) fn is_rehearsal(&self) -> bool {
+        self.election.as_ref().is_some_and(|election| election.trust.election().real != 1)
+    }
+
+    /// Returns the index of the next member who has to choose a passphrase.
+    pub(super) fn next_member(&self) -> Option<usize> {
+        self.settings.members.iter().position(|member| !member.is_absent && member.newest_key().is_none())
+    }
+
+    /// Creates a key for the member at `index`, or for an additional member if there is none at that index.
+    pub(super) fn create_key(
+        &mut self,
+        index: usize,
+        seat: Seat,
+        passphrase: &Passphrase,
+    ) -> Result<(), EnrolmentError> {
+        let key = self.folder.create_member_key(seat.clone(), passphrase, &self.settings, &self.device)?;
+        self.revise(|settings| match settings.members.get_mut(index) {
+            Some(member) => member.pending = Some(key),
+            None => settings.members.push(Member { pending: Some(key), ..Member::new(seat) }),
+        })
+    }
+
+    /// Releases the request, so that it is sent to the service or can be saved as a file.
+    pub(super) fn send(&mut self) -> Result<(), EnrolmentError> {
+        if self.settings.members.iter().filter_map(Member::newest_key).count() < self.quorum() {
+            return Err(Rejection::NoQuorum { quorum: self.quorum() as u32 }.into());
+        }
+        self.update(|settings| settings.revision = settings.revision.max(1))
+    }
+
+    pub(super) fn card(&self) -> StationCard {
+        StationCard::make(self.settings.unit, &self.device, self.identity.spki_sha256())
+    }
+
+    pub(super) fn request(&self) -> EnrolmentRequest {
+        let Settings { election, code, members, revision, .. } = &self.settings;
+        let members = members.iter().filter_map(Member::newest_key).map(|key| key.public.clone()).collect();
+        EnrolmentRequest::new(election, code, &self.device, self.card(), members, *revision)
+    }
+
+    pub(super) fn signed_request(&self) -> Signed<EnrolmentRequest> {
+        Signed::new(&self.request(), &self.settings.election, &self.device)
+    }
+
+    /// Whether any key of this computer waits for registration.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.settings.registration.is_none() || self.settings.members.iter().any(|member| member.pending.is_some())
+    }
+
+    /// Whether the computer's key and a quorum of members' keys are registered.
+    pub(super) fn can_open_desk(&self) -> bool {
+        let signers = self.settings.members.iter().filter(|member| member.current.is_some()).count();
+        self.election.is_some() && self.settings.registration.is_some() && signers >= self.quorum()
+    }
+
+    /// Verifies an answer, saves its addresses, and starts to use every key whose registration it proves.
+    pub(super) fn apply_answer(&mut self, answer: Answer) -> Result<(), EnrolmentError> {
+        if let Some(data) = answer.election.as_ref().filter(|_| self.election.is_none()) {
+            let election = data.verify(&self.settings.election)?;
+            self.folder.write_election(data)?;
+            self.election = Some(Arc::new(election));
+        }
+        let keys = answer.verify(self.election.as_ref().ok_or(EnrolmentError::DefinitionMissing)?)?;
+        if !keys.all.contains(&self.settings.device) || answer.addresses.nodes.is_empty() {
+            return Err(EnrolmentError::AnswerInvalid);
+        }
+        self.update(|settings| {
+            for member in &mut settings.members {
+                if let Some(key) = member.pending.take_if(|key| keys.all.contains(&key.public.key)) {
+                    member.current = Some(key);
+                }
+            }
+            // A registry key is never dropped: the saved voter list may carry its signature.
+            let mut registry_keys = keys.registry;
+            registry_keys.extend(settings.registration.take().into_iter().flat_map(|known| known.registry_keys));
+            let Answer { addresses, history, .. } = answer;
+            settings.registration = Some(Registration { addresses, history, registry_keys });
+        })
+    }
+
+    /// Decrypts an offline voter list, provided that a registry key of the ledger has signed it.
+    pub(super) fn open_voter_list(&self, bytes: &[u8]) -> Result<OfflineVoterList, VoterListError> {
+        let Settings { election, unit, registration, .. } = &self.settings;
+        let file = VoterListFile::from_bytes(bytes, election)?;
+        match file.signer().zip(registration.as_ref()) {
+            Some((signer, known)) if known.registry_keys.contains(&signer) => {
+                OfflineVoterList::open(file.encrypted(), &self.device, election, unit.station)
+            }
+            _ => Err(VoterListError::NotOpened),
+        }
+    }
+}

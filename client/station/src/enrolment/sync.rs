@@ -1,0 +1,156 @@
+//! A station's background traffic: requests and heartbeats to the commission's service, and the offline voter list from
+//! the registry. The desk never waits for any of it.
+
+use super::app::App;
+use super::connection::ServiceConnection;
+use super::error::EnrolmentError;
+use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, Signed};
+use crate::Desk;
+use crate::connection::{RegistryClient, TlsIdentity};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_author::registry::RegistryError;
+use tamga_ledger::ids::Digest;
+use tokio::time::{Instant, sleep, timeout};
+
+/// How often the desk's state is compared with the last one that was reported.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
+/// The interval between the first polls after a request. Approval may take days, so the interval then grows.
+const POLL_EVERY_MIN: Duration = Duration::from_secs(2);
+/// How often the addresses and the registry's keys are fetched again.
+const REFRESH_EVERY: Duration = Duration::from_secs(600);
+/// How often the offline voter list is fetched again until the polls open.
+const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
+const DOWNLOAD_WITHIN: Duration = Duration::from_secs(60);
+
+/// Creates a client for the registry instance with this `HOST:PORT` and TLS key.
+///
+/// # Errors
+/// Fails if the caller's own TLS key is unusable.
+pub fn registry_client(registry: &(String, Digest), own: &TlsIdentity) -> Result<RegistryClient, EnrolmentError> {
+    Ok(RegistryClient::new(&registry.0, registry.1, own).map_err(io::Error::other)?)
+}
+
+/// Sends the request, polls for its approval, and sends heartbeats, until the program ends.
+pub(super) async fn keep_reporting(app: Arc<App>) {
+    let mut reported = None;
+    let mut changed_at = Instant::now();
+    let mut due_at = Instant::now();
+    let mut refresh_at = Instant::now();
+    loop {
+        sleep(CHECK_EVERY).await;
+        let Some(session) = app.session().filter(|session| session.is_sent()) else { continue };
+        // The number of unsent records changes with every voter, so it waits for the next regular heartbeat.
+        let heartbeat = app.desk().map(|pages| Heartbeat { not_sent: 0, ..read_heartbeat(pages.desk()) });
+        let state = Some((session.settings.revision, heartbeat));
+        if state != reported {
+            changed_at = Instant::now();
+        } else if Instant::now() < due_at {
+            continue;
+        }
+        reported = state;
+        let wants_answer = session.is_waiting() || Instant::now() >= refresh_at;
+        let exchanged = exchange(&app, wants_answer).await;
+        if wants_answer && exchanged.is_ok() {
+            refresh_at = Instant::now() + REFRESH_EVERY;
+        }
+        let outcome = app.open_desk().await.and(exchanged);
+        let is_urgent = session.is_waiting() || outcome.is_err();
+        let backoff = (changed_at.elapsed() / 20).clamp(POLL_EVERY_MIN, HEARTBEAT_EVERY);
+        due_at = Instant::now() + if is_urgent { backoff } else { HEARTBEAT_EVERY };
+        *app.problem() = outcome.err().map(Arc::new);
+    }
+}
+
+/// Polls the service once, and sends it the request if it does not have the latest revision.
+pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), EnrolmentError> {
+    let Some(session) = app.session().filter(|session| session.is_sent()) else { return Ok(()) };
+    let settings = &session.settings;
+    let service = ServiceConnection::with_code(&settings.service, &settings.code)?;
+    let poll = Poll {
+        unit: settings.unit,
+        revision: settings.revision,
+        heartbeat: app.desk().map(|pages| read_heartbeat(pages.desk())),
+        wants_answer: wants_answer || session.election.is_none(),
+        wants_election: session.election.is_none(),
+    };
+    let poll = Signed::new(&poll, &settings.election, &session.device);
+    let mut progress = service.poll(poll.clone()).await?;
+    if matches!(progress, Progress::Missing) {
+        service.enrol(session.signed_request()).await?;
+        progress = service.poll(poll).await?;
+    }
+    match progress {
+        Progress::Registered(Some(answer)) => app.change(|session| session.apply_answer(*answer)),
+        Progress::Missing | Progress::Waiting | Progress::Registered(None) => Ok(()),
+    }
+}
+
+fn read_heartbeat(desk: &Desk) -> Heartbeat {
+    let day = desk.day();
+    let stage = if day.is_closed() {
+        DayStage::Closed
+    } else if day.is_open() {
+        DayStage::Open
+    } else if day.has_begun() {
+        DayStage::Suspended
+    } else {
+        DayStage::NotOpened
+    };
+    Heartbeat {
+        stage,
+        is_offline: day.is_offline(),
+        not_sent: u32::try_from(desk.not_sent()).unwrap_or(u32::MAX),
+        has_voter_list: desk.listed().is_some(),
+    }
+}
+
+/// The outcome of asking every registry instance for the offline voter list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Download {
+    /// No instance offers a list for this station.
+    NotOffered,
+    Failed,
+    /// An instance has not read the computer's key from the ledger yet.
+    TooEarly,
+    Installed,
+}
+
+async fn download_voter_list(app: &App) -> Download {
+    let Some(session) = app.session() else { return Download::Failed };
+    let card = session.card();
+    let mut best = Download::NotOffered;
+    for registry in session.settings.registration.iter().flat_map(|known| &known.addresses.registries) {
+        let Ok(client) = registry_client(registry, &session.identity) else { continue };
+        best = best.max(match timeout(DOWNLOAD_WITHIN, client.download_voter_list(&card)).await {
+            Ok(Ok(Some(bytes))) if app.install_voter_list(&bytes).is_ok() => return Download::Installed,
+            Ok(Ok(None)) => Download::NotOffered,
+            Ok(Err(RegistryError::Refused)) => Download::TooEarly,
+            _ => Download::Failed,
+        });
+    }
+    best
+}
+
+/// Fetches the offline voter list just after registration, when the registry may not know the computer yet.
+pub(super) async fn await_voter_list(app: &App) {
+    while download_voter_list(app).await == Download::TooEarly {
+        sleep(CHECK_EVERY).await;
+    }
+}
+
+/// Fetches the offline voter list until the desk has one, and then refreshes it until the polls open.
+pub(super) async fn keep_voter_list_current(app: Arc<App>) {
+    loop {
+        sleep(POLL_EVERY_MIN).await;
+        if app.desk().is_some() && app.wants_voter_list() {
+            sleep(match download_voter_list(&app).await {
+                Download::Installed => VOTER_LIST_EVERY,
+                Download::NotOffered => REFRESH_EVERY,
+                Download::Failed | Download::TooEarly => HEARTBEAT_EVERY,
+            })
+            .await;
+        }
+    }
+}
