@@ -1,1 +1,52 @@
-//! The service that receives stations' enrolment requests and heartbeats.
+//! The enrolment service, and the client with which a commission uses it (docs/guides/enrolment.md).
+//!
+//! ```text
+//! stations ── requests, heartbeats ──► service ◄── table, sheets, board ── console ── signed records ──► ledger
+//!     ▲                                   │  ▲                                                             │
+//!     └──────── receipts, addresses ──────┘  └────────────────────── registered keys ──────────────────────┘
+//! ```
+//!
+//! The service holds no signing key and has no "approved" state. A commission approves a request by typing the code of
+//! the signed paper form into [`approve`], on its own machine, and the service then sees the keys in the ledger. So
+//! neither a stolen sheet nor a dishonest service can get a key registered.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `member_table` | reads the table of appointed members |
+//! | `sheets` | the printed sheet of each station |
+//! | `approval` | turns confirmed requests into record bodies |
+//! | `calls` | a commission's calls and their results |
+//! | `client` | [`ServiceClient`] |
+//! | `access` | access files, which say who may call and for which territory |
+//! | `server` | [`EnrolmentService`]: startup, the listener and its limits |
+//! | `for_stations`, `for_commissions` | the answers to each side's calls |
+//! | `store` | the service's folder |
+//! | `key_index` | the keys that the ledger has registered, with their receipts |
+//! | `mailbox` | passes drafts between signers |
+
+mod access;
+mod approval;
+mod calls;
+mod client;
+mod for_commissions;
+mod for_stations;
+mod key_index;
+mod mailbox;
+mod member_table;
+mod server;
+mod sheets;
+mod store;
+#[cfg(test)]
+mod tests;
+
+pub use access::{ACCESS_BYTES_MAX, CENTRAL_ACCESS_FILE, Party, UnknownParty, issue_access_file};
+pub use approval::{Approval, ApprovalProblem, PendingRequest, RequestRow, approve};
+pub use calls::{Board, Contact, EnrolmentState, StationStatus};
+pub use client::ServiceClient;
+pub use mailbox::LETTER_BYTES_MAX;
+pub use member_table::{Appointee, MemberTable, TABLE_BYTES_MAX, TableProblem};
+pub use server::{EnrolmentService, ServicePlan};
+pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
+pub use tamga_station::enrolment::{
+    Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, Rejection, Role, fingerprint,
+};

@@ -1,0 +1,145 @@
+//! Access files, which let a commission or an organisation call the service.
+//!
+//! A file has the service's address and TLS key, and a random token. The service keeps only the token's hash, in one
+//! file for each party, and reads it at every call. A new access file therefore works at once, and withdraws the
+//! party's earlier one.
+
+use super::store::{ServiceSettings, read_json, write_json};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::path::{Path, PathBuf};
+use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_station::enrolment::EnrolmentError;
+
+/// The maximum size of an access file.
+pub const ACCESS_BYTES_MAX: u64 = 4_096;
+/// The central commission's access file, which the service writes into its folder when it first starts.
+pub const CENTRAL_ACCESS_FILE: &str = "central.access";
+/// The length of the part of a token that says whose it is.
+const PARTY_ID_DIGITS: usize = 32;
+
+/// Somebody who may call the service.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Party {
+    /// The central commission, which sees every station.
+    Central,
+    /// The commission of this territory, which sees only its own stations.
+    Territory(u32),
+    /// The organisation with this name. It may only send and receive drafts.
+    Organisation(String),
+}
+
+/// The error for a party that the election does not have.
+#[derive(Debug, Clone, Copy, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("unknown_party")]
+#[error("the election has no such territory or organisation")]
+pub struct UnknownParty;
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Token(pub(super) String);
+
+impl fmt::Debug for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Token(secret)")
+    }
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct AccessFile {
+    pub(super) address: String,
+    pub(super) service_key: Digest,
+    pub(super) election: ElectionId,
+    pub(super) party: Party,
+    pub(super) token: Token,
+}
+
+impl AccessFile {
+    pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        serde_json::from_str(&tamga_keys::decode_text(bytes)?).ok()
+    }
+}
+
+/// What the service keeps of an access file.
+#[derive(Serialize, Deserialize)]
+struct AccessGrant {
+    party: Party,
+    token_hash: Digest,
+}
+
+fn party_id(party: &Party) -> String {
+    let name = match party {
+        Party::Central => "central".to_owned(),
+        Party::Territory(number) => format!("territory {number}"),
+        Party::Organisation(name) => format!("organisation {name}"),
+    };
+    blake3::hash(name.as_bytes()).to_hex()[..PARTY_ID_DIGITS].to_owned()
+}
+
+fn grant_path(folder: &Path, party_id: &str) -> PathBuf {
+    folder.join("access").join(party_id)
+}
+
+/// Writes a new access file for `party` to `out`, and withdraws the party's earlier one. `folder` is the folder of a
+/// service that has been started at least once; it may be running.
+///
+/// # Errors
+/// The outer error is for files that cannot be read or written, and the inner one for an unknown party.
+pub fn issue_access_file(
+    disk: &dyn Disk,
+    folder: &Path,
+    party: &Party,
+    out: &Path,
+    entropy: &dyn Entropy,
+) -> Result<Result<(), UnknownParty>, EnrolmentError> {
+    let settings = ServiceSettings::read_existing(disk, folder)?;
+    if !settings.parties.contains(party) {
+        return Ok(Err(UnknownParty));
+    }
+    issue(disk, folder, &settings, party, out, entropy).map(Ok)
+}
+
+fn issue(
+    disk: &dyn Disk,
+    folder: &Path,
+    settings: &ServiceSettings,
+    party: &Party,
+    out: &Path,
+    entropy: &dyn Entropy,
+) -> Result<(), EnrolmentError> {
+    let id = party_id(party);
+    let token = Token(format!("{id}{}", hex::encode(random_bytes::<32>(entropy))));
+    let grant = AccessGrant { party: party.clone(), token_hash: Digest(blake3::hash(token.0.as_bytes()).into()) };
+    let ServiceSettings { address, service_key, election, .. } = settings.clone();
+    // The file comes first, so that a mistyped path does not withdraw a working access file.
+    write_json(disk, out, &AccessFile { address, service_key, election, party: party.clone(), token })?;
+    let grants = folder.join("access");
+    disk.create_dir_all(&grants).map_err(EnrolmentError::in_file(&grants))?;
+    write_json(disk, &grant_path(folder, &id), &grant)
+}
+
+/// Writes the central commission's access file at the first start, and keeps its address current at later ones.
+pub(super) fn prepare_central_access(
+    disk: &dyn Disk,
+    folder: &Path,
+    settings: &ServiceSettings,
+    entropy: &dyn Entropy,
+) -> Result<(), EnrolmentError> {
+    let path = folder.join(CENTRAL_ACCESS_FILE);
+    if read_json::<AccessGrant>(disk, &grant_path(folder, &party_id(&Party::Central)))?.is_none() {
+        return issue(disk, folder, settings, &Party::Central, &path, entropy);
+    }
+    match read_json::<AccessFile>(disk, &path)? {
+        Some(file) => write_json(disk, &path, &AccessFile { address: settings.address.clone(), ..file }),
+        None => Ok(()),
+    }
+}
+
+/// Returns the party whose current token this is.
+pub(super) fn authenticate(disk: &dyn Disk, folder: &Path, token: &str) -> Option<Party> {
+    let id = token.get(..PARTY_ID_DIGITS).filter(|id| id.bytes().all(|digit| digit.is_ascii_hexdigit()))?;
+    let grant: AccessGrant = read_json(disk, &grant_path(folder, id)).ok()??;
+    (blake3::hash(token.as_bytes()) == grant.token_hash.0).then_some(grant.party)
+}

@@ -1,0 +1,225 @@
+//! Turns the requests whose key forms have arrived on paper into key registrations and replacements.
+//!
+//! This runs at the commission, and trusts nothing that the service sent. A request is approved only if its own content
+//! hashes to a form code that somebody has typed, so the signed paper vouches for every name and key in it.
+
+use super::member_table::Appointee;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_author::author::with_version_4_kinds;
+use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
+use tamga_ledger::kinds::{
+    GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey, RotationReason,
+};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_station::enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
+use tamga_tables::read::same;
+
+/// A computer's request that has keys which are not in the ledger yet.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PendingRequest {
+    /// The station's number.
+    pub station: u32,
+    /// The unit that the computer serves: 1 for the polling room, and more for a mobile box.
+    pub unit: u32,
+    /// When the service received the request, in Unix milliseconds.
+    pub received_ms: u64,
+    pub(super) request: EnrolmentRequest,
+    pub(super) appointed: Vec<Appointee>,
+    /// The request's keys that the ledger already has.
+    pub(super) registered: Vec<PublicKey>,
+    /// The valid key of another enrolled computer of the same unit.
+    pub(super) old_device: Option<KeyId>,
+    /// The valid keys of the unit's enrolled members that the request no longer has.
+    pub(super) old_members: Vec<KeyId>,
+}
+
+/// An appointed member beside the key that a request has for them. Either side may be missing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RequestRow {
+    /// The row of the commission's table.
+    pub appointed: Option<Appointee>,
+    /// The name in the request, or `None` if the member was absent.
+    pub name: Option<String>,
+    /// The fingerprint of the member's key.
+    pub fingerprint: Option<String>,
+    /// Whether the ledger already has that key.
+    pub is_registered: bool,
+}
+
+impl RequestRow {
+    /// Whether the request has a key for somebody whom the table does not list.
+    #[must_use]
+    pub const fn name_differs(&self) -> bool {
+        self.appointed.is_none()
+    }
+}
+
+impl PendingRequest {
+    /// Matches the request's members with the table by name. Members whom the table does not list come last.
+    #[must_use]
+    pub fn rows(&self) -> Vec<RequestRow> {
+        let row = |appointed: Option<&Appointee>, member: Option<&RequestedMember>| RequestRow {
+            appointed: appointed.cloned(),
+            name: member.map(|member| member.seat.name.clone()),
+            fingerprint: member.map(|member| fingerprint(&member.key)),
+            is_registered: member.is_some_and(|member| self.registered.contains(&member.key)),
+        };
+        let mut unmatched: Vec<&RequestedMember> = self.request.members.iter().collect();
+        let mut rows = Vec::new();
+        for appointed in &self.appointed {
+            let exact = unmatched.iter().position(|member| member.seat.name == appointed.name);
+            let found =
+                exact.or_else(|| unmatched.iter().position(|member| same(&member.seat.name) == same(&appointed.name)));
+            rows.push(row(Some(appointed), found.map(|index| unmatched.remove(index))));
+        }
+        rows.extend(unmatched.into_iter().map(|member| row(None, Some(member))));
+        rows
+    }
+
+    /// Returns the fingerprint of the computer's own key.
+    #[must_use]
+    pub fn machine_fingerprint(&self) -> String {
+        fingerprint(&self.request.card.record_key)
+    }
+
+    /// Whether approving the request revokes the key of the computer that serves the unit now.
+    #[must_use]
+    pub const fn replaces_machine(&self) -> bool {
+        self.old_device.is_some()
+    }
+
+    /// Whether approving the request revokes any key.
+    #[must_use]
+    pub const fn is_replacement(&self) -> bool {
+        self.replaces_machine() || !self.old_members.is_empty()
+    }
+
+    /// Splits the new keys into those that take an old key's place and those that are simply added.
+    fn split_new_keys(&self) -> (Vec<ReplacementKey>, Vec<KeyGrant>) {
+        let own: Vec<KeyId> = self.request.keys().map(|key| key.id()).collect();
+        let mut old_members = self.old_members.iter().copied().filter(|old| !own.contains(old));
+        let mut replaced = Vec::new();
+        let mut added = Vec::new();
+        for grant in self.request.grants().into_iter().filter(|grant| !self.registered.contains(&grant.key)) {
+            // All members' keys have the same permissions, so it does not matter which replaces which.
+            match if grant.class == HolderClass::Device as u8 { self.old_device } else { old_members.next() } {
+                Some(old) => {
+                    let KeyGrant { key, class, scope, possession, .. } = grant;
+                    replaced.push(ReplacementKey { old, key, class, scope, possession });
+                }
+                None => added.push(grant),
+            }
+        }
+        replaced.sort_by_key(|key| key.old);
+        (replaced, added)
+    }
+}
+
+/// The reason a typed line approves nothing.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("approval")]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum ApprovalProblem {
+    #[error("line {line}: a form code has 20 Latin letters and digits")]
+    Malformed { line: usize },
+    #[error("line {line}: no waiting request has this form code")]
+    NoSuchRequest { line: usize },
+    #[error("line {line}: another form of station {station} is already in this list")]
+    SecondForm { line: usize, station: u32 },
+    #[error("line {line}: the keys of station {station} are already waiting for signatures")]
+    AlreadyQueued { line: usize, station: u32 },
+    #[error("line {line}: station {station} asks for more keys than it has appointed members")]
+    TooManyKeys { line: usize, station: u32 },
+    #[error("line {line}: the request of station {station} has an invalid key")]
+    InvalidKey { line: usize, station: u32 },
+}
+
+/// The records that register the confirmed requests.
+#[derive(Debug, Clone, Default)]
+pub struct Approval {
+    /// The stations whose requests were approved, in the order in which they were typed.
+    pub stations: Vec<u32>,
+    /// One problem for each line that approved nothing.
+    pub problems: Vec<ApprovalProblem>,
+    /// The bodies of Key records for the whole election. One computer's keys are never split between two of them.
+    pub registrations: Vec<KeyRegistration>,
+    /// The bodies of KeyReplacement records, with their scopes.
+    pub replacements: Vec<(Scope, KeyReplacement)>,
+}
+
+/// Approves the requests whose form codes are in `typed`, one on each line.
+///
+/// `is_queued` says whether a key is in a record that already waits for signatures. Before rules version 4 there is no
+/// replacement record, so new keys are only added, and the old ones must be revoked separately.
+#[must_use]
+pub fn approve(
+    election: &ElectionId,
+    rules_version: u32,
+    requests: &[PendingRequest],
+    typed: &str,
+    is_queued: impl Fn(&PublicKey) -> bool,
+) -> Approval {
+    let by_code: BTreeMap<FormCode, &PendingRequest> =
+        requests.iter().map(|pending| (pending.request.form_code(election), pending)).collect();
+    let mut approval = Approval::default();
+    let mut units = BTreeSet::new();
+    for (line, text) in (1..).zip(typed.lines()).filter(|(_, text)| !text.trim().is_empty()) {
+        let code = FormCode::parse(text).ok_or(ApprovalProblem::Malformed { line });
+        let found = code.and_then(|code| by_code.get(&code).copied().ok_or(ApprovalProblem::NoSuchRequest { line }));
+        match found.and_then(|pending| check(pending, line, election, &units, &is_queued).map(|()| pending)) {
+            Ok(pending) => {
+                units.insert(pending.request.unit());
+                approval.add(pending, rules_version);
+            }
+            Err(problem) => approval.problems.push(problem),
+        }
+    }
+    approval
+}
+
+fn check(
+    pending: &PendingRequest,
+    line: usize,
+    election: &ElectionId,
+    approved: &BTreeSet<UnitId>,
+    is_queued: &impl Fn(&PublicKey) -> bool,
+) -> Result<(), ApprovalProblem> {
+    let request = &pending.request;
+    let station = request.unit().station;
+    if approved.contains(&request.unit()) {
+        Err(ApprovalProblem::SecondForm { line, station })
+    } else if request.keys().any(|key| !pending.registered.contains(&key) && is_queued(&key)) {
+        Err(ApprovalProblem::AlreadyQueued { line, station })
+    } else if request.members.len() > pending.appointed.len() {
+        Err(ApprovalProblem::TooManyKeys { line, station })
+    } else if !request.is_valid(election) {
+        // One invalid proof would make the ledger reject the other stations in the same record.
+        Err(ApprovalProblem::InvalidKey { line, station })
+    } else {
+        Ok(())
+    }
+}
+
+impl Approval {
+    fn add(&mut self, pending: &PendingRequest, rules_version: u32) {
+        let station = pending.request.unit().station;
+        self.stations.push(station);
+        let grants: Vec<KeyGrant> = if rules_version < 4 {
+            pending.request.grants().into_iter().filter(|grant| !pending.registered.contains(&grant.key)).collect()
+        } else {
+            let (keys, added) = pending.split_new_keys();
+            if !keys.is_empty() {
+                let replacement = KeyReplacement { keys, reason: RotationReason::Lost as u8 };
+                self.replacements.push((Scope::Station(station), replacement));
+            }
+            added.into_iter().map(with_version_4_kinds).collect()
+        };
+        match self.registrations.last_mut() {
+            Some(last) if last.grants.len() + grants.len() <= GRANTS_MAX => last.grants.extend(grants),
+            _ if grants.is_empty() => {}
+            _ => self.registrations.push(KeyRegistration { grants }),
+        }
+    }
+}

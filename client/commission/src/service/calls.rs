@@ -1,0 +1,73 @@
+//! The calls that a commission makes to the service, and the data of its board.
+//!
+//! Every call is `POST /v1/commission` with a bearer token and a [`CommissionCall`] in JSON.
+
+use super::access::Party;
+use super::member_table::{Appointee, MemberTable};
+use serde::{Deserialize, Serialize};
+use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, Signed};
+
+pub(super) const COMMISSION_PATH: &str = "/v1/commission";
+
+/// A call, named after the method of [`ServiceClient`](super::ServiceClient) that makes it.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum CommissionCall {
+    Board,
+    Members(u32),
+    ImportMembers(MemberTable),
+    Sheets(Option<u32>),
+    Reissue(u32),
+    Requests,
+    UploadRequest(Signed<EnrolmentRequest>),
+    AnswerFile(u32),
+    SendLetter(Party, HexBytes),
+    TakeLetter,
+}
+
+/// What the service knows about the stations in a commission's territory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Board {
+    /// The time on the service's clock, in Unix milliseconds.
+    pub now_ms: u64,
+    /// The stations in ascending order.
+    pub stations: Vec<StationStatus>,
+}
+
+/// One station's row on the board. It describes the computer in the polling room.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StationStatus {
+    /// The station's number.
+    pub station: u32,
+    /// How far enrolment has got.
+    pub state: EnrolmentState,
+    /// The number of requests that wait for approval, including those of mobile boxes.
+    pub waiting_requests: u32,
+    /// The chair, according to the table of members.
+    pub chair: Option<Appointee>,
+    /// The last heartbeat of the registered computer.
+    pub contact: Option<Contact>,
+}
+
+/// How far a station's enrolment has got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum EnrolmentState {
+    /// The table of members has no rows for the station.
+    NoMembers,
+    /// No computer has sent a request.
+    NotStarted,
+    /// A request waits for approval.
+    Waiting,
+    /// The ledger has the key of a computer that enrolled.
+    Enrolled,
+}
+
+/// A heartbeat and the time of its arrival.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Contact {
+    /// When the heartbeat arrived, by the service's clock, in Unix milliseconds.
+    pub at_ms: u64,
+    /// What the station reported.
+    pub heartbeat: Heartbeat,
+}

@@ -1,0 +1,110 @@
+//! A commission's client for the enrolment service.
+
+use super::access::{AccessFile, Party};
+use super::approval::PendingRequest;
+use super::calls::{Board, COMMISSION_PATH, CommissionCall};
+use super::mailbox::LETTER_BYTES_MAX;
+use super::member_table::{Appointee, MemberTable};
+use super::sheets::Sheet;
+use serde::de::DeserializeOwned;
+use tamga_ledger::ids::ElectionId;
+use tamga_station::enrolment::{AnswerFile, EnrolmentError, HexBytes, REQUEST_BYTES_MAX, Rejection, ServiceConnection};
+
+/// A client that acts for one commission or organisation. The service limits every answer to that party's territory.
+///
+/// Each method fails with [`EnrolmentError::Rejected`] if the service refuses the call, and with
+/// [`EnrolmentError::Unreachable`] if it does not answer in time.
+#[derive(Debug, Clone)]
+pub struct ServiceClient {
+    connection: ServiceConnection,
+    access: AccessFile,
+}
+
+impl ServiceClient {
+    /// Creates a client from the contents of an access file.
+    ///
+    /// # Errors
+    /// [`EnrolmentError::AccessFileInvalid`] for any other file.
+    pub fn from_access_file(bytes: &[u8]) -> Result<Self, EnrolmentError> {
+        let access = AccessFile::from_bytes(bytes).ok_or(EnrolmentError::AccessFileInvalid)?;
+        Ok(Self { connection: ServiceConnection::with_key(&access.address, access.service_key)?, access })
+    }
+
+    /// Returns the election that the service enrols stations for.
+    #[must_use]
+    pub const fn election(&self) -> &ElectionId {
+        &self.access.election
+    }
+
+    /// Returns the party for whom the access file was issued.
+    #[must_use]
+    pub fn party(&self) -> Party {
+        self.access.party.clone()
+    }
+
+    /// Returns the territory, if the party is a territorial commission.
+    #[must_use]
+    pub const fn territory(&self) -> Option<u32> {
+        if let Party::Territory(number) = self.access.party { Some(number) } else { None }
+    }
+
+    /// Returns the state and the last heartbeat of every station.
+    pub async fn board(&self) -> Result<Board, EnrolmentError> {
+        self.call(&CommissionCall::Board).await
+    }
+
+    /// Returns a station's appointed members.
+    pub async fn members(&self, station: u32) -> Result<Vec<Appointee>, EnrolmentError> {
+        self.call(&CommissionCall::Members(station)).await
+    }
+
+    /// Replaces the members of the stations that the table names, either all of them or none.
+    pub async fn import_members(&self, table: &MemberTable) -> Result<(), EnrolmentError> {
+        self.call(&CommissionCall::ImportMembers(table.clone())).await
+    }
+
+    /// Returns one station's sheet, or the sheets of all stations that have members and have not used their code.
+    pub async fn sheets(&self, station: Option<u32>) -> Result<Vec<Sheet>, EnrolmentError> {
+        self.call(&CommissionCall::Sheets(station)).await
+    }
+
+    /// Gives a station a new code. This cancels the old code and the requests of all computers that are not registered.
+    pub async fn reissue(&self, station: u32) -> Result<Sheet, EnrolmentError> {
+        self.call(&CommissionCall::Reissue(station)).await
+    }
+
+    /// Returns the requests that wait for approval, ordered by station.
+    pub async fn requests(&self) -> Result<Vec<PendingRequest>, EnrolmentError> {
+        self.call(&CommissionCall::Requests).await
+    }
+
+    /// Submits the request file of a station that has no connection, and returns the station's number.
+    pub async fn upload_request(&self, file: &[u8]) -> Result<u32, EnrolmentError> {
+        let request = (file.len() <= REQUEST_BYTES_MAX).then(|| serde_json::from_slice(file).ok()).flatten();
+        self.call(&CommissionCall::UploadRequest(request.ok_or(Rejection::RequestInvalid)?)).await
+    }
+
+    /// Returns the file that completes the enrolment of a station without a connection.
+    pub async fn answer_file(&self, station: u32) -> Result<Vec<u8>, EnrolmentError> {
+        Ok(self.call::<AnswerFile>(&CommissionCall::AnswerFile(station)).await?.to_bytes())
+    }
+
+    /// Leaves a message for another party. The service keeps it in memory only, so repeat it until it has had its
+    /// effect. A repeated message is delivered once.
+    pub async fn send_letter(&self, to: &Party, bytes: &[u8]) -> Result<(), EnrolmentError> {
+        if bytes.len() > LETTER_BYTES_MAX {
+            return Err(Rejection::MailboxFull.into());
+        }
+        self.call(&CommissionCall::SendLetter(to.clone(), HexBytes(bytes.to_vec()))).await
+    }
+
+    /// Removes and returns the oldest message for this party. Its sender is not authenticated.
+    pub async fn take_letter(&self) -> Result<Option<Vec<u8>>, EnrolmentError> {
+        Ok(self.call::<Option<HexBytes>>(&CommissionCall::TakeLetter).await?.map(|letter| letter.0))
+    }
+
+    async fn call<R: DeserializeOwned>(&self, call: &CommissionCall) -> Result<R, EnrolmentError> {
+        let json = serde_json::to_string(call).map_err(|_| Rejection::RequestInvalid)?;
+        self.connection.call(COMMISSION_PATH, Some(&self.access.token.0), json).await
+    }
+}

@@ -1,0 +1,254 @@
+//! The service's answers to commissions. A territorial commission reads and changes only its own stations.
+
+use super::access::Party;
+use super::approval::PendingRequest;
+use super::calls::{Board, CommissionCall, EnrolmentState, StationStatus};
+use super::for_stations::WAITING_MAX;
+use super::key_index::{KeyIndex, KeyStatus};
+use super::member_table::MemberTable;
+use super::server::{EnrolmentService, encode_result};
+use super::sheets::Sheet;
+use super::store::{Computer, StationFile, Store};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::HolderClass;
+use tamga_ledger::record::UnitId;
+use tamga_station::StationCard;
+use tamga_station::enrolment::{
+    AnswerFile, EnrolmentRequest, HexBytes, Rejection, Role, Signed, member_scope, registry_client,
+};
+use tokio::time::timeout;
+
+/// How long to wait for one registry instance to supply an offline voter list.
+const VOTER_LIST_WITHIN: Duration = Duration::from_secs(20);
+
+impl StationFile {
+    /// Iterates over the computers that have a key which the commission could register.
+    fn waiting<'a>(&'a self, keys: &'a KeyIndex) -> impl Iterator<Item = &'a Computer> {
+        self.computers.iter().filter(move |computer| {
+            let request = &computer.request;
+            let is_new = |key| member_status(key, request.unit(), keys) == KeyStatus::Unregistered;
+            match computer.status(keys) {
+                KeyStatus::Unregistered => !self.is_code_spent(request.unit(), keys),
+                KeyStatus::Valid => request.members.iter().any(|member| is_new(&member.key)),
+                KeyStatus::Revoked => false,
+            }
+        })
+    }
+
+    /// Returns the valid device key and members' keys that `request` would replace. Keys that were registered without
+    /// this service are never among them.
+    fn superseded_keys(&self, request: &EnrolmentRequest, keys: &KeyIndex) -> (Option<KeyId>, Vec<KeyId>) {
+        let unit = request.unit();
+        let is_dropped = |key: &PublicKey| request.keys().all(|own| own != *key);
+        let mut device = None;
+        let mut members = BTreeSet::new();
+        for other in self.computers.iter().filter(|other| other.request.unit() == unit) {
+            let status = other.status(keys);
+            if status == KeyStatus::Valid && is_dropped(&other.request.card.record_key) {
+                device = Some(other.request.card.record_key.id());
+            }
+            if status != KeyStatus::Unregistered {
+                let known = other.request.keys().chain(other.earlier_keys.iter().copied()).filter(is_dropped);
+                members
+                    .extend(known.filter(|key| member_status(key, unit, keys) == KeyStatus::Valid).map(|key| key.id()));
+            }
+        }
+        (device, members.into_iter().collect())
+    }
+}
+
+fn member_status(key: &PublicKey, unit: UnitId, keys: &KeyIndex) -> KeyStatus {
+    keys.status(key, HolderClass::Member, member_scope(unit))
+}
+
+const fn polling_room(station: u32) -> UnitId {
+    UnitId { station, unit: 1 }
+}
+
+impl EnrolmentService {
+    /// Answers a commission's call. Blocks on the disk, and for an answer file also on the registry.
+    pub(super) fn answer_commission(&self, party: &Party, body: &[u8]) -> Vec<u8> {
+        let Ok(call) = serde_json::from_slice(body) else {
+            return encode_result::<()>(&Err(Rejection::RequestInvalid));
+        };
+        match call {
+            CommissionCall::SendLetter(to, letter) => {
+                encode_result(&self.mailbox.lock().send(party, to, letter.0, self.clock.now_ms()))
+            }
+            CommissionCall::TakeLetter => encode_result(&Ok(self.mailbox.lock().take(party).map(HexBytes))),
+            _ if matches!(party, Party::Organisation(_)) => encode_result::<()>(&Err(Rejection::AccessDenied)),
+            CommissionCall::Board => encode_result(&Ok(self.board(party))),
+            CommissionCall::Members(station) => encode_result(
+                &self.check_station(party, station).map(|()| self.store.lock().members().members_of(station).to_vec()),
+            ),
+            CommissionCall::ImportMembers(table) => encode_result(&self.import_members(party, table)),
+            CommissionCall::Sheets(station) => encode_result(&self.sheets(party, station)),
+            CommissionCall::Reissue(station) => encode_result(&self.reissue(party, station)),
+            CommissionCall::Requests => encode_result(&Ok(self.requests(party))),
+            CommissionCall::UploadRequest(signed) => encode_result(&self.upload_request(party, &signed)),
+            CommissionCall::AnswerFile(station) => encode_result(&self.answer_file(party, station)),
+        }
+    }
+
+    fn may_see(&self, party: &Party, station: u32) -> bool {
+        match party {
+            Party::Central => true,
+            Party::Territory(territory) => self.definition.territory_contains(*territory, station),
+            Party::Organisation(_) => false,
+        }
+    }
+
+    fn check_station(&self, party: &Party, station: u32) -> Result<(), Rejection> {
+        self.definition.station(station).ok_or(Rejection::UnknownStation { station })?;
+        if self.may_see(party, station) { Ok(()) } else { Err(Rejection::OtherTerritory { station }) }
+    }
+
+    fn stations_of(&self, party: &Party) -> BTreeSet<u32> {
+        self.definition.units().map(|unit| unit.station).filter(|station| self.may_see(party, *station)).collect()
+    }
+
+    fn board(&self, party: &Party) -> Board {
+        let contacts = self.contacts.lock().clone();
+        let store = self.store.lock();
+        let keys = self.keys.read();
+        let describe = |station: u32| {
+            let file = store.station(station);
+            let members = store.members().members_of(station);
+            let waiting: Vec<UnitId> = file.waiting(&keys).map(|computer| computer.request.unit()).collect();
+            let is_working = |computer: &Computer| {
+                computer.request.unit() == polling_room(station) && computer.status(&keys) == KeyStatus::Valid
+            };
+            let state = if file.computers.iter().any(is_working) {
+                EnrolmentState::Enrolled
+            } else if waiting.contains(&polling_room(station)) {
+                EnrolmentState::Waiting
+            } else if members.is_empty() {
+                EnrolmentState::NoMembers
+            } else {
+                EnrolmentState::NotStarted
+            };
+            StationStatus {
+                station,
+                state,
+                waiting_requests: waiting.len() as u32,
+                chair: members.iter().find(|member| member.role == Role::Chair).cloned(),
+                contact: contacts.get(&station).copied(),
+            }
+        };
+        Board { now_ms: self.clock.now_ms(), stations: self.stations_of(party).into_iter().map(describe).collect() }
+    }
+
+    fn import_members(&self, party: &Party, table: MemberTable) -> Result<(), Rejection> {
+        table.0.keys().try_for_each(|station| self.check_station(party, *station))?;
+        if !table.is_within_limits() {
+            return Err(Rejection::RequestInvalid);
+        }
+        self.store.lock().import_members(table)
+    }
+
+    fn build_sheet(&self, station: u32, store: &Store) -> Result<Sheet, Rejection> {
+        let members = store.members().members_of(station);
+        if members.is_empty() {
+            return Err(Rejection::NoMembers { station });
+        }
+        Ok(Sheet {
+            station,
+            title: self.definition.station(station).map(|station| station.title.clone()).unwrap_or_default(),
+            election: self.title.clone(),
+            genesis: self.settings.election,
+            address: self.settings.address.clone(),
+            code: self.settings.code(station, store.station(station).generation).to_string(),
+            members: members.to_vec(),
+        })
+    }
+
+    fn sheets(&self, party: &Party, only: Option<u32>) -> Result<Vec<Sheet>, Rejection> {
+        let store = self.store.lock();
+        if let Some(station) = only {
+            self.check_station(party, station)?;
+            return Ok(vec![self.build_sheet(station, &store)?]);
+        }
+        let keys = self.keys.read();
+        let is_unused = |station: &u32| !store.station(*station).is_code_spent(polling_room(*station), &keys);
+        let stations = self.stations_of(party).into_iter().filter(is_unused);
+        Ok(stations.filter_map(|station| self.build_sheet(station, &store).ok()).collect())
+    }
+
+    fn reissue(&self, party: &Party, station: u32) -> Result<Sheet, Rejection> {
+        self.check_station(party, station)?;
+        let mut store = self.store.lock();
+        let mut file = store.station(station).clone();
+        file.generation = file.generation.saturating_add(1);
+        file.computers.retain(|computer| computer.status(&self.keys.read()) != KeyStatus::Unregistered);
+        store.save_station(station, file)?;
+        self.build_sheet(station, &store)
+    }
+
+    fn requests(&self, party: &Party) -> Vec<PendingRequest> {
+        let store = self.store.lock();
+        let keys = self.keys.read();
+        let mut pending = Vec::new();
+        for station in self.stations_of(party) {
+            let file = store.station(station);
+            for computer in file.waiting(&keys) {
+                let request = &computer.request;
+                let (old_device, old_members) = file.superseded_keys(request, &keys);
+                let device = Some(request.card.record_key).filter(|_| computer.status(&keys) == KeyStatus::Valid);
+                let members = request.members.iter().map(|member| member.key);
+                let members =
+                    members.filter(|key| member_status(key, request.unit(), &keys) != KeyStatus::Unregistered);
+                pending.push(PendingRequest {
+                    station,
+                    unit: request.unit().unit,
+                    received_ms: computer.received_ms,
+                    request: request.clone(),
+                    appointed: store.members().members_of(station).to_vec(),
+                    registered: device.into_iter().chain(members).collect(),
+                    old_device,
+                    old_members,
+                });
+            }
+        }
+        pending
+    }
+
+    fn upload_request(&self, party: &Party, signed: &Signed<EnrolmentRequest>) -> Result<u32, Rejection> {
+        let request = self.verify_request(signed)?;
+        let station = request.unit().station;
+        self.check_station(party, station)?;
+        self.enrol(request, 2 * WAITING_MAX).map(|()| station)
+    }
+
+    fn answer_file(&self, party: &Party, station: u32) -> Result<AnswerFile, Rejection> {
+        self.check_station(party, station)?;
+        let mut computers = self.store.lock().station(station).computers.clone();
+        computers.retain(|computer| computer.status(&self.keys.read()) == KeyStatus::Valid);
+        if computers.is_empty() {
+            return Err(Rejection::NotEnrolled { station });
+        }
+        let mut file = AnswerFile::default();
+        for Computer { request, generation, .. } in computers {
+            let voter_list = tokio::runtime::Handle::current().block_on(self.fetch_voter_list(&request.card))?;
+            let answer = self.build_answer(&request, &self.keys.read(), true);
+            file.add(&self.settings.code(station, generation), request.card.record_key, answer, voter_list);
+        }
+        Ok(file)
+    }
+
+    /// Fetches a computer's offline voter list, which only that computer can decrypt. Returns `None` if no registry
+    /// instance offers one.
+    async fn fetch_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, Rejection> {
+        let mut outcome = Ok(None);
+        for registry in &self.addresses.registries {
+            let client = registry_client(registry, &self.identity).map_err(|_| Rejection::RegistryUnavailable)?;
+            match timeout(VOTER_LIST_WITHIN, client.download_voter_list(card)).await {
+                Ok(Ok(Some(list))) => return Ok(Some(list)),
+                Ok(Ok(None)) => {}
+                _ => outcome = Err(Rejection::RegistryUnavailable),
+            }
+        }
+        outcome
+    }
+}

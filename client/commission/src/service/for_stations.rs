@@ -1,0 +1,182 @@
+//! The service's answers to stations.
+//!
+//! A code admits requests until the ledger has registered one computer for a unit. From then on that computer is known
+//! by its own key, and the code is spent for the unit. A request never displaces another computer's.
+
+use super::calls::Contact;
+use super::key_index::{KeyIndex, KeyStatus};
+use super::server::{EnrolmentService, encode_result};
+use super::store::{Computer, StationFile, Store};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::HolderClass;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_station::enrolment::{
+    Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, Signed, StationCall, Welcome,
+};
+
+/// How many unregistered computers may use one code over the network. A commission may add as many again from files, so
+/// a thief who takes all these places cannot keep the real station out.
+pub(super) const WAITING_MAX: usize = 8;
+/// How many keys of a computer's earlier revisions are remembered.
+const EARLIER_KEYS_MAX: usize = 128;
+
+impl Computer {
+    pub(super) fn status(&self, keys: &KeyIndex) -> KeyStatus {
+        device_status(&self.request, keys)
+    }
+}
+
+fn device_status(request: &EnrolmentRequest, keys: &KeyIndex) -> KeyStatus {
+    keys.status(&request.card.record_key, HolderClass::Device, Scope::Unit(request.unit()))
+}
+
+impl StationFile {
+    /// Whether a computer for this unit has been registered with the current code.
+    pub(super) fn is_code_spent(&self, unit: UnitId, keys: &KeyIndex) -> bool {
+        let mut own = self.computers.iter().filter(|computer| computer.request.unit() == unit);
+        own.any(|computer| computer.generation == self.generation && computer.status(keys) != KeyStatus::Unregistered)
+    }
+}
+
+impl EnrolmentService {
+    /// Answers a station's call. Blocks on the disk.
+    pub(super) fn answer_station(&self, body: &[u8]) -> Vec<u8> {
+        match serde_json::from_slice(body) {
+            Ok(StationCall::Hello { unit, code_proof }) => encode_result(&self.welcome(unit, &code_proof)),
+            Ok(StationCall::Enrol(signed)) => {
+                encode_result(&self.verify_request(&signed).and_then(|request| self.enrol(request, WAITING_MAX)))
+            }
+            Ok(StationCall::Poll(signed)) => encode_result(&self.poll(&signed)),
+            Err(_) => encode_result::<()>(&Err(Rejection::RequestInvalid)),
+        }
+    }
+
+    fn check_unit(&self, unit: UnitId, store: &Store) -> Result<(), Rejection> {
+        let station = unit.station;
+        if self.definition.station(station).is_none() {
+            Err(Rejection::UnknownStation { station })
+        } else if !self.definition.has_unit(unit) {
+            Err(Rejection::UnknownUnit)
+        } else if store.members().members_of(station).is_empty() {
+            Err(Rejection::NoMembers { station })
+        } else {
+            Ok(())
+        }
+    }
+
+    fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {
+        let store = self.store.lock();
+        let file = store.station(unit.station);
+        if !self.settings.code(unit.station, file.generation).verify(&[], code_proof) {
+            return Err(Rejection::CodeInvalid);
+        }
+        self.check_unit(unit, &store)?;
+        if file.is_code_spent(unit, &self.keys.read()) {
+            return Err(Rejection::CodeUsed);
+        }
+        let members = store.members().members_of(unit.station).iter();
+        let seats = members.map(|member| Seat { name: member.name.clone(), role: member.role }).collect();
+        drop(store);
+        Ok(Welcome { election: self.election.clone(), seats })
+    }
+
+    /// Checks that a request is signed by the computer that it describes.
+    pub(super) fn verify_request(&self, signed: &Signed<EnrolmentRequest>) -> Result<EnrolmentRequest, Rejection> {
+        let (signer, request) = signed.verify(&self.settings.election)?;
+        if signer == request.card.record_key { Ok(request) } else { Err(Rejection::RequestInvalid) }
+    }
+
+    /// Checks a request's code, and returns the code's generation. A registered computer may keep an earlier code.
+    fn check_code(&self, request: &EnrolmentRequest, store: &Store) -> Result<u32, Rejection> {
+        let unit = request.unit();
+        let file = store.station(unit.station);
+        let has_code = |generation: &u32| request.has_code(&self.settings.code(unit.station, *generation));
+        let keys = self.keys.read();
+        let generation = match device_status(request, &keys) {
+            KeyStatus::Revoked => return Err(Rejection::ComputerRevoked),
+            KeyStatus::Valid => (0..=file.generation).rev().find(has_code),
+            KeyStatus::Unregistered if !has_code(&file.generation) => None,
+            KeyStatus::Unregistered if file.is_code_spent(unit, &keys) => return Err(Rejection::CodeUsed),
+            KeyStatus::Unregistered => Some(file.generation),
+        };
+        let generation = generation.ok_or(Rejection::CodeInvalid)?;
+        self.check_unit(unit, store).map(|()| generation)
+    }
+
+    /// Saves a request, unless the station already has `waiting_max` other unregistered computers.
+    pub(super) fn enrol(&self, request: EnrolmentRequest, waiting_max: usize) -> Result<(), Rejection> {
+        // The proofs of possession are verified only for someone who has the code, and without holding the lock.
+        self.check_code(&request, &self.store.lock())?;
+        if !request.is_valid(&self.settings.election) {
+            return Err(Rejection::RequestInvalid);
+        }
+        if request.members.len() < self.quorum as usize {
+            return Err(Rejection::NoQuorum { quorum: self.quorum });
+        }
+        let mut store = self.store.lock();
+        let generation = self.check_code(&request, &store)?;
+        let station = request.unit().station;
+        let mut file = store.station(station).clone();
+        let keys = self.keys.read();
+        // Requests that lost to a registered computer free their places.
+        let is_obsolete = |computer: &Computer| {
+            computer.status(&keys) == KeyStatus::Unregistered
+                && store.station(station).is_code_spent(computer.request.unit(), &keys)
+        };
+        file.computers.retain(|computer| !is_obsolete(computer));
+        let waiting =
+            file.computers.iter().filter(|computer| computer.status(&keys) == KeyStatus::Unregistered).count();
+        let is_registered = device_status(&request, &keys) == KeyStatus::Valid;
+        drop(keys);
+        let mut computer = Computer { request, generation, received_ms: self.clock.now_ms(), earlier_keys: Vec::new() };
+        let is_same = |other: &&mut Computer| {
+            other.request.card.record_key == computer.request.card.record_key
+                && other.request.unit() == computer.request.unit()
+        };
+        match file.computers.iter_mut().find(is_same) {
+            Some(known) if known.request.revision >= computer.request.revision => return Ok(()),
+            Some(known) => {
+                let dropped = known.request.keys().filter(|key| computer.request.keys().all(|kept| kept != *key));
+                let earlier = dropped.chain(known.earlier_keys.iter().copied()).take(EARLIER_KEYS_MAX).collect();
+                computer.earlier_keys = earlier;
+                *known = computer;
+            }
+            None if waiting >= waiting_max && !is_registered => return Err(Rejection::TooManyRequests),
+            None => file.computers.push(computer),
+        }
+        store.save_station(station, file)
+    }
+
+    fn poll(&self, signed: &Signed<Poll>) -> Result<Progress, Rejection> {
+        let (device, poll) = signed.verify(&self.settings.election)?;
+        let store = self.store.lock();
+        let keys = self.keys.read();
+        let status = keys.status(&device, HolderClass::Device, Scope::Unit(poll.unit));
+        // Anyone can sign a poll, so only a registered computer's heartbeat reaches the board.
+        if let Some(heartbeat) = poll.heartbeat.filter(|_| status == KeyStatus::Valid && !poll.unit.is_mobile()) {
+            self.contacts.lock().insert(poll.unit.station, Contact { at_ms: self.clock.now_ms(), heartbeat });
+        }
+        let file = store.station(poll.unit.station);
+        let known = file.computers.iter().map(|computer| &computer.request).find(|request| {
+            request.card.record_key == device && request.unit() == poll.unit && request.revision >= poll.revision
+        });
+        match (status, known) {
+            (KeyStatus::Revoked, _) => Err(Rejection::ComputerRevoked),
+            (_, None) => Ok(Progress::Missing),
+            (KeyStatus::Unregistered, _) if file.is_code_spent(poll.unit, &keys) => Err(Rejection::CodeUsed),
+            (KeyStatus::Unregistered, _) => Ok(Progress::Waiting),
+            (KeyStatus::Valid, Some(request)) => Ok(Progress::Registered(
+                poll.wants_answer.then(|| Box::new(self.build_answer(request, &keys, poll.wants_election))),
+            )),
+        }
+    }
+
+    pub(super) fn build_answer(&self, request: &EnrolmentRequest, keys: &KeyIndex, with_election: bool) -> Answer {
+        Answer {
+            addresses: self.addresses.clone(),
+            history: keys.history().clone(),
+            receipts: keys.receipts_for(request.keys()),
+            election: with_election.then(|| self.election.clone()),
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! The keys that the ledger has registered, revoked or replaced, with a receipt for each registration.
+//!
+//! The index lives in memory, and is rebuilt from the ledger at each start.
+
+use parking_lot::RwLock;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use tamga_author::registry::{granted_keys, revoked_keys, scan_accepted};
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyReplacement, Kind};
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::tree::LeafIndex;
+use tamga_station::enrolment::HexBytes;
+use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
+
+/// What the ledger says about a key in one role.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum KeyStatus {
+    Unregistered,
+    Valid,
+    Revoked,
+}
+
+struct IndexedKey {
+    class: HolderClass,
+    scope: Scope,
+    leaf: u64,
+}
+
+#[derive(Default)]
+pub(super) struct KeyIndex {
+    keys: BTreeMap<KeyId, IndexedKey>,
+    revoked: BTreeSet<KeyId>,
+    registry_keys: Vec<KeyId>,
+    /// The receipt of each record that has been applied, by leaf.
+    receipts: BTreeMap<u64, HexBytes>,
+    /// The governance decisions at the largest checkpoint that has been read, and that checkpoint's size.
+    history: (u64, HexBytes),
+}
+
+impl KeyIndex {
+    /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
+    pub(super) fn update(
+        index: &RwLock<Self>,
+        opened: &VerifiedSource<'_>,
+        from: u64,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<u64, VerifyError> {
+        let size = opened.size().get();
+        // The history comes first, because a station needs it to verify the receipts.
+        let mut written = index.write();
+        if size > written.history.0 {
+            written.history = (size, HexBytes(opened.history.to_bytes()));
+        }
+        drop(written);
+        let apply = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
+            let is_applied = index.read().receipts.contains_key(&leaf.get());
+            if !is_applied {
+                let (receipt, _) = prove_entry(opened, leaf, entry)?;
+                index.write().apply(leaf.get(), record, receipt.to_bytes());
+            }
+            Ok(ControlFlow::Continue(()))
+        };
+        scan_accepted(opened, &[Kind::Key, Kind::KeyRevocation, Kind::KeyReplacement], from, apply, progress)?;
+        Ok(from.max(size))
+    }
+
+    fn apply(&mut self, leaf: u64, record: &Record, receipt: Vec<u8>) {
+        if self.receipts.insert(leaf, HexBytes(receipt)).is_some() {
+            return;
+        }
+        for granted in granted_keys(record) {
+            self.keys.insert(granted.key.id(), IndexedKey { class: granted.class, scope: granted.scope, leaf });
+            if granted.class == HolderClass::Registry {
+                self.registry_keys.push(granted.key.id());
+            }
+        }
+        self.revoked.extend(revoked_keys(record));
+        if record.kind == Kind::KeyReplacement as u16
+            && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
+        {
+            for replaced in replacement.keys {
+                if let Some(class) = HolderClass::from_number(replaced.class) {
+                    self.keys.insert(replaced.key.id(), IndexedKey { class, scope: replaced.scope, leaf });
+                }
+            }
+        }
+    }
+
+    /// Returns the status of a key in the given role. A key that is registered in another role, such as an observer's,
+    /// counts as unregistered.
+    pub(super) fn status(&self, key: &PublicKey, class: HolderClass, scope: Scope) -> KeyStatus {
+        let id = key.id();
+        match self.keys.get(&id).filter(|found| found.class == class && found.scope == scope) {
+            None => KeyStatus::Unregistered,
+            Some(_) if self.revoked.contains(&id) => KeyStatus::Revoked,
+            Some(_) => KeyStatus::Valid,
+        }
+    }
+
+    /// Returns the receipts that register the valid ones among `keys`, and every valid registry key.
+    pub(super) fn receipts_for(&self, keys: impl Iterator<Item = PublicKey>) -> Vec<HexBytes> {
+        let ids = keys.map(|key| key.id()).chain(self.registry_keys.iter().copied());
+        let valid = ids.filter(|id| !self.revoked.contains(id));
+        let leaves: BTreeSet<u64> = valid.filter_map(|id| Some(self.keys.get(&id)?.leaf)).collect();
+        leaves.iter().filter_map(|leaf| self.receipts.get(leaf).cloned()).collect()
+    }
+
+    pub(super) const fn history(&self) -> &HexBytes {
+        &self.history.1
+    }
+}

@@ -1,0 +1,87 @@
+//! The sheet that each station receives. It has everything that is typed in order to enrol, and no phone numbers.
+
+use super::member_table::Appointee;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use serde::{Deserialize, Serialize};
+use tamga_keys::grouped;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Title;
+use tamga_station::pages::kit::language_code;
+use tamga_words::{Language, say};
+
+/// The styles for [`render_sheets`].
+pub const SHEET_CSS: &str = include_str!("sheets.css");
+
+/// One station's enrolment sheet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sheet {
+    /// The station's number.
+    pub station: u32,
+    /// The station's name in the definition.
+    pub title: String,
+    /// The election's title.
+    pub election: Title,
+    /// The election's genesis digest.
+    pub genesis: ElectionId,
+    /// The service's `HOST:PORT`.
+    pub address: String,
+    /// The station's one-time code.
+    pub code: String,
+    /// The appointed members, in the order in which they create their keys.
+    pub members: Vec<Appointee>,
+}
+
+/// Renders the sheets, each on a page of its own when printed.
+#[must_use]
+pub fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
+    html! { @for sheet in sheets { (render_sheet(sheet, language)) } }
+}
+
+/// Renders the sheets as a web page that needs no other file.
+#[must_use]
+pub fn render_sheets_page(sheets: &[Sheet], language: Language) -> String {
+    let title = language.say("Enrolment sheets");
+    let page = html! {
+        (DOCTYPE)
+        html lang=(language_code(language)) {
+            head {
+                meta charset="utf-8";
+                title { (title) }
+                style { (PreEscaped(SHEET_CSS)) }
+            }
+            body { main { h1.sheets-title { (title) } (render_sheets(sheets, language)) } }
+        }
+    };
+    page.into_string()
+}
+
+fn render_sheet(sheet: &Sheet, language: Language) -> Markup {
+    let Sheet { station, title, election, genesis, address, code, members } = sheet;
+    html! {
+        section.sheet.enrolment-sheet data-station=(station) {
+            h2 { (say!(language, "Enrolment sheet of station {station}", station)) }
+            p { (title) br; (language.select(&election.ky, &election.ru, &election.en)) }
+            dl {
+                dt { (language.say("Service address")) }
+                dd.sheet-address { (address) }
+                dt { (language.say("Station number")) }
+                dd { (station) }
+                dt { (language.say("One-time code")) }
+                dd.sheet-code { (code) }
+                dt { (language.say("Genesis digest")) }
+                dd.sheet-digest { (grouped(&genesis.to_string())) }
+            }
+            ol {
+                li { (language.say("Gather the members at the station's computer, and start Tamga (tamga station).")) }
+                li { (language.say("Type the address, the station number and the code. Compare the genesis digest.")) }
+                li { (language.say("Each member chooses their own passphrase.")) }
+                li { (language.say("Print the key form, sign it, and deliver it to your territorial commission.")) }
+            }
+            p { (language.say("Keep this sheet safe. If it is lost, ask the commission for a new code.")) }
+            table {
+                tr { th scope="col" { (language.say("Full name")) } th scope="col" { (language.say("Role")) } }
+                @for member in members { tr { td { (member.name) } td { (member.role.title(language)) } } }
+            }
+        }
+    }
+}
