@@ -1,6 +1,142 @@
 //! Arguments of `tamga enrolment`.
 
-use clap::Args;
+use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use clap::{Args, Subcommand};
+use std::net::SocketAddr;
+use std::path::PathBuf;
 
 #[derive(Debug, Args)]
-pub(crate) struct EnrolmentArgs {}
+pub(crate) struct EnrolmentArgs {
+    #[command(subcommand)]
+    pub(crate) command: EnrolmentCommand,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum EnrolmentCommand {
+    /// Receive the stations' enrolment requests and heartbeats.
+    Serve(Box<EnrolmentServeArgs>),
+    /// Write an access file for a commission's or an organisation's console. It replaces that party's earlier one.
+    Access(EnrolmentAccessArgs),
+    /// Import a table of appointed members, with their stations, names, roles and phone numbers.
+    Import(EnrolmentImportArgs),
+    /// Write the stations' enrolment sheets as a web page for printing.
+    Sheets(EnrolmentSheetsArgs),
+    /// Show how many stations are enrolled, and when each last made contact.
+    Status(AccessFileArgs),
+    /// Register the keys on signed key forms. This needs all signers' keys on this machine; otherwise use the console.
+    Approve(Box<EnrolmentApproveArgs>),
+    /// Submit the request file of a station that has no connection.
+    Request(EnrolmentRequestArgs),
+    /// Write the answer file for a station that has no connection.
+    Answer(EnrolmentAnswerArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentServeArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The service's folder, which holds its TLS key, the table of members and the requests. Created if missing.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// The address to listen on.
+    #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
+    pub(crate) listen: SocketAddr,
+    /// The address at which stations reach the service. It is printed on their sheets. Default: the one it listens on.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) address: Option<String>,
+    /// The registry's address and the SHA-256 of its key, as tamga registry serve prints them. Repeat it for each
+    /// instance.
+    #[arg(long, value_name = "HOST:PORT#KEY")]
+    pub(crate) registry: Vec<String>,
+    #[command(flatten)]
+    pub(crate) nodes: NodeArgs,
+    /// https://host of the ledger's site, printed as a QR code on the stations' protocols. Default: the first node.
+    #[arg(long, value_name = "URL")]
+    pub(crate) site: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentAccessArgs {
+    /// The service's folder.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// Limit the file to this territory's stations. Without this or --organisation, it is the central commission's.
+    #[arg(long, value_name = "N", conflicts_with = "organisation")]
+    pub(crate) territory: Option<u32>,
+    /// Issue the file to this organisation. It can then exchange drafts, and sees no codes or phone numbers.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) organisation: Option<String>,
+    /// The file to write.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AccessFileArgs {
+    /// The commission's access file for the enrolment service.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) access: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentImportArgs {
+    /// The table, as a CSV file or a workbook. It replaces the members of the stations that it names.
+    #[arg(value_name = "TABLE")]
+    pub(crate) table: PathBuf,
+    #[command(flatten)]
+    pub(crate) service: AccessFileArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentSheetsArgs {
+    #[command(flatten)]
+    pub(crate) service: AccessFileArgs,
+    /// Write only this station's sheet. Default: all stations that have not used their code.
+    #[arg(long, value_name = "N")]
+    pub(crate) station: Option<u32>,
+    /// Give the station a new code, and cancel the old one.
+    #[arg(long, requires = "station")]
+    pub(crate) reissue: bool,
+    /// The file to write.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentApproveArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    #[command(flatten)]
+    pub(crate) service: AccessFileArgs,
+    /// A text file with the form codes that were typed from the signed paper forms, one on each line.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) forms: PathBuf,
+    /// A signer's record.key. Give the commission's or the territorial commission's first, then another organisation's.
+    #[arg(long = "key", value_name = "FILE", required = true)]
+    pub(crate) keys: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    #[command(flatten)]
+    pub(crate) nodes: NodeArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentRequestArgs {
+    /// The request file that the station saved.
+    #[arg(value_name = "FILE")]
+    pub(crate) file: PathBuf,
+    #[command(flatten)]
+    pub(crate) service: AccessFileArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentAnswerArgs {
+    #[command(flatten)]
+    pub(crate) service: AccessFileArgs,
+    /// The station number.
+    #[arg(long, value_name = "N")]
+    pub(crate) station: u32,
+    /// The file to write.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}

@@ -7,7 +7,16 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 pub(crate) struct StationArgs {
     #[command(subcommand)]
-    pub(crate) command: StationCommand,
+    pub(crate) command: Option<StationCommand>,
+    /// The folder that holds this computer's keys and records. Default: "station" in the user's settings folder.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: Option<PathBuf>,
+    /// The port on this machine; 0 picks a free one.
+    #[arg(long, value_name = "PORT")]
+    pub(crate) port: Option<u16>,
+    /// Only print the address of the pages, and do not open a browser.
+    #[arg(long)]
+    pub(crate) no_browser: bool,
 }
 
 #[derive(Debug, Subcommand)]

@@ -1,6 +1,7 @@
 //! `tamga station`: the program that a polling station runs (docs/guides/station.md).
 
 pub(super) mod args;
+mod enrolled;
 mod saved;
 mod startup;
 
@@ -36,8 +37,13 @@ const DEVICE_TOKEN: &str = "device.token";
 
 pub(crate) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match &arguments.command {
-        StationCommand::Card(arguments) => write_card(arguments, disk, output),
-        StationCommand::Run(arguments) => serve(arguments, disk, output),
+        None => enrolled::run(arguments, disk, output),
+        Some(_) if arguments.folder.is_some() || arguments.port.is_some() || arguments.no_browser => Err(usage_error!(
+            "cli.station_options_first",
+            "the options of tamga station card and tamga station run go after the word card or run"
+        )),
+        Some(StationCommand::Card(arguments)) => write_card(arguments, disk, output),
+        Some(StationCommand::Run(arguments)) => serve(arguments, disk, output),
     }
 }
 

@@ -1,0 +1,74 @@
+//! `tamga enrolment approve`: signs and submits the records for the key forms that have arrived on paper.
+
+use super::args::EnrolmentApproveArgs;
+use super::{NAME, wait_for};
+use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error, usage_error};
+use crate::support::files::read_text;
+use crate::support::keys::load_record_key;
+use crate::support::labels::translate_verdict;
+use crate::support::ledger::record_builder;
+use crate::support::output::{Output, advance};
+use crate::support::preview::number_draft;
+use crate::support::sender::NodeClient;
+use crate::support::source::open_source;
+use serde_json::json;
+use std::sync::Arc;
+use tamga_client::author::{AuthorError, Draft};
+use tamga_client::verify::VerifiedSource;
+use tamga_commission::service::approve;
+use tamga_keys::Key;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::record::Scope;
+use tamga_ledger::submission::Submission;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+const FORMS_BYTES_MAX: u64 = 1 << 20;
+
+pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let EnrolmentApproveArgs { place, service, forms, keys, passphrase, nodes } = arguments;
+    let typed = read_text(&**disk, forms, FORMS_BYTES_MAX)?;
+    let source = open_source(&place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
+    let requests = wait_for(service.open(disk)?.requests())?;
+    let approval = approve(&place.pinned.genesis, opened.trust.election().rules_version, &requests, &typed, |_| false);
+    if !approval.problems.is_empty() {
+        return Err(join_errors(approval.problems.into_iter().map(|problem| invalid_file(forms, problem))));
+    }
+    let keys = keys.iter().map(|path| load_record_key(disk, path, passphrase)).collect::<Result<Vec<_>, _>>()?;
+    let signers: Vec<PublicKey> = keys.iter().map(|key| key.signer().public_key()).collect();
+    let builder = record_builder(&opened);
+    let replacements = approval.replacements.iter().map(|(scope, body)| builder.draft(*scope, &signers, body));
+    let registrations = approval.registrations.iter().map(|body| builder.draft(Scope::Election, &signers, body));
+    let drafts = replacements.chain(registrations).collect::<Result<Vec<_>, _>>().map_err(library_error)?;
+    let records = drafts.len();
+    let client = NodeClient::new(opened.trust.clone(), nodes, &*source)?;
+    let bar = output.progress("registering keys");
+    let submitted = (1..).zip(drafts).try_for_each(|(done, draft)| -> Result<(), Failure> {
+        let (draft, _) = number_draft(&opened, draft, (None, keys.first()), output)?;
+        let answer = client.submit_for_verdict(&sign(draft, &keys).map_err(library_error)?)?;
+        advance(&bar, done, records as u64);
+        answer.accepted.then_some(()).ok_or_else(|| {
+            let verdict = translate_verdict(&answer.verdict, output.language());
+            usage_error!(
+                "cli.enrolment_record_rejected",
+                "record {done} of {records} was not accepted, and the later ones were not sent: {verdict}",
+                done,
+                records,
+                verdict
+            )
+        })
+    });
+    bar.finish_and_clear();
+    submitted?;
+    output.print(NAME, "registered", &json!({ "stations": approval.stations, "records": records }), || {
+        let forms = approval.stations.len();
+        say!(output.language(), "Approved forms: {forms}. Accepted records: {records}.", forms, records)
+    });
+    Ok(())
+}
+
+fn sign(draft: Draft, keys: &[Key]) -> Result<Submission, AuthorError> {
+    let shares = keys.iter().map(|key| draft.share_with(key.signer())).collect::<Result<Vec<_>, _>>()?;
+    draft.merge(&shares)
+}

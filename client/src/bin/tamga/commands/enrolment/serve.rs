@@ -1,0 +1,144 @@
+//! `tamga enrolment serve`: receives the stations' requests and heartbeats.
+
+use super::NAME;
+use super::args::EnrolmentServeArgs;
+use crate::support::error::{CliResult, Failure, describe_verify_error, invalid_file, library_error, usage_error};
+use crate::support::nodes::{assign_nodes, not_a_node_error, pinned_nodes};
+use crate::support::output::{Output, advance};
+use crate::support::pins::{PinnedServer, resolve_address};
+use crate::support::source::{open_each_source, open_source};
+use serde_json::json;
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+use tamga_client::source::Source;
+use tamga_client::verify::VerifiedSource;
+use tamga_commission::service::{Addresses, CENTRAL_ACCESS_FILE, EnrolmentService, ServicePlan};
+use tamga_ledger::ids::ElectionId;
+use tamga_platform::clock::SystemClock;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_platform::process::stop_requested;
+use tamga_words::say;
+use tokio::net::TcpListener;
+
+/// How often each source of the ledger is checked for new keys.
+const POLL_EVERY: Duration = Duration::from_secs(1);
+
+pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let EnrolmentServeArgs { place, folder, listen, .. } = arguments;
+    check_address(arguments)?;
+    let election = place.pinned.genesis;
+    let source = open_source(&place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &election)?;
+    let addresses = collect_addresses(arguments, &opened, &*source, &**disk)?;
+    if addresses.registries.is_empty() {
+        output.print_notice(
+            output.language().say("Warning: without --registry, enrolled stations cannot identify voters."),
+        );
+    }
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
+    let listener = runtime.block_on(TcpListener::bind(listen));
+    let listener = listener.map_err(|error| invalid_file(listen.to_string().as_ref(), error))?;
+    let bound = listener.local_addr().map_err(library_error)?.to_string();
+    let address = arguments.address.clone().unwrap_or_else(|| bound.clone());
+    let plan = ServicePlan {
+        folder: folder.clone(),
+        address: address.clone(),
+        addresses,
+        disk: Arc::clone(disk),
+        clock: Arc::new(SystemClock),
+        entropy: Arc::new(OsEntropy),
+    };
+    let service =
+        Arc::new(EnrolmentService::open(plan, EnrolmentService::read_election(&opened)?).map_err(library_error)?);
+    // Otherwise a spent code would look unused until the ledger has been read.
+    let bar = output.progress("reading keys");
+    let updated = service.update(&opened, 0, |done, all| advance(&bar, done, all));
+    bar.finish_and_clear();
+    updated?;
+    for source in open_each_source(&place.source, disk)? {
+        let service = Arc::clone(&service);
+        let output = *output;
+        thread::spawn(move || follow_ledger(&*source, &election, &service, &output));
+    }
+    runtime.block_on(async {
+        let stop = stop_requested().map_err(library_error)?;
+        let access = folder.join(CENTRAL_ACCESS_FILE);
+        output.print(NAME, "serving", &json!({ "address": address, "listen": bound, "access": access }), || {
+            say!(
+                output.language(),
+                "The enrolment service is running at {address}. The central commission's access file is {file}",
+                address,
+                file = access.display()
+            )
+        });
+        service.serve_until(listener, stop).await.map_err(library_error)
+    })
+}
+
+/// Checks that the address for the sheets is one that a station could use.
+fn check_address(arguments: &EnrolmentServeArgs) -> CliResult {
+    let is_usable = arguments.address.as_ref().map_or(!arguments.listen.ip().is_unspecified(), |address| {
+        let parts = address.rsplit_once(':').filter(|_| address.is_ascii() && !address.contains(['/', ' ']));
+        parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
+    });
+    is_usable.then_some(()).ok_or_else(|| {
+        usage_error!("cli.enrolment_address", "say with --address HOST:PORT where stations reach this service")
+    })
+}
+
+fn collect_addresses(
+    arguments: &EnrolmentServeArgs,
+    opened: &VerifiedSource<'_>,
+    source: &dyn Source,
+    disk: &dyn Disk,
+) -> Result<Addresses, Failure> {
+    let mut nodes = arguments.nodes.nodes.clone();
+    if nodes.is_empty() {
+        nodes = pinned_nodes(&opened.trust, source.name(), disk);
+    }
+    if nodes.is_empty() {
+        let node = source.node()?.ok_or_else(not_a_node_error)?;
+        nodes = assign_nodes(
+            &opened.trust,
+            &[PinnedServer { node: Some(node), ..PinnedServer::new(source.name().to_owned()) }],
+        );
+    }
+    let parse_registry = |registry: &String| {
+        let parsed = registry.split_once('#').and_then(|(address, key)| Some((address.to_owned(), key.parse().ok()?)));
+        parsed.ok_or_else(|| usage_error!("cli.invalid_registry_address", "{registry} is not HOST:PORT#KEY", registry))
+    };
+    let site = arguments.site.clone().or_else(|| {
+        let place = resolve_address(&arguments.place.source, disk).ok().filter(|place| place.contains("://"))?;
+        place.split('#').next().map(str::to_owned)
+    });
+    Ok(Addresses { nodes, registries: arguments.registry.iter().map(parse_registry).collect::<Result<_, _>>()?, site })
+}
+
+/// Polls one source until the program ends. Each source has its own thread, so that a node that hangs, lags or lies
+/// cannot hold back a record.
+fn follow_ledger(source: &dyn Source, election: &ElectionId, service: &EnrolmentService, output: &Output) {
+    let language = output.language();
+    let mut next_leaf = 0;
+    let mut was_failing = false;
+    loop {
+        let updated =
+            VerifiedSource::open(source, election).and_then(|opened| service.update(&opened, next_leaf, |_, _| {}));
+        match &updated {
+            Ok(_) if was_failing => {
+                output.print_notice(&say!(language, "{source} can be read again.", source = source.name()));
+            }
+            Err(error) if !was_failing => output.print_notice(&say!(
+                language,
+                "Warning: new keys cannot be read from {source}: {reason}",
+                source = source.name(),
+                reason = describe_verify_error(error, language)
+            )),
+            _ => {}
+        }
+        was_failing = updated.is_err();
+        next_leaf = updated.unwrap_or(next_leaf);
+        thread::sleep(POLL_EVERY);
+    }
+}

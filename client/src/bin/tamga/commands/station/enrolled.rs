@@ -1,0 +1,58 @@
+//! `tamga station` without a subcommand: enrols the computer in a browser, and then runs its desk
+//! (docs/guides/enrolment.md).
+
+use super::NAME;
+use super::args::StationArgs;
+use crate::support::error::{CliResult, library_error, usage_error};
+use crate::support::files::config_folder;
+use crate::support::output::Output;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_client::station::enrolment::{StationApp, StationPlan};
+use tamga_platform::clock::SystemClock;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_platform::process::open_browser;
+use tamga_words::say;
+
+#[derive(Serialize)]
+struct StationAddresses<'a> {
+    /// The URL for the browser on this machine. It must be kept secret.
+    address: &'a str,
+    /// The URL for an identification device on this machine.
+    device: String,
+    folder: &'a Path,
+}
+
+pub(super) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("station"))).ok_or_else(|| {
+        usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
+    })?;
+    let plan = StationPlan {
+        folder: folder.clone(),
+        port: arguments.port.unwrap_or(0),
+        language: output.language(),
+        disk: Arc::clone(disk),
+        clock: Arc::new(SystemClock),
+        entropy: Arc::new(OsEntropy),
+    };
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
+    runtime.block_on(async {
+        let app = StationApp::listen(plan).await.map_err(library_error)?;
+        let address = app.address();
+        let info = StationAddresses { address: &address, device: app.device_address(), folder: &folder };
+        output.print(NAME, "serving", &info, || {
+            say!(
+                output.language(),
+                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
+                address
+            )
+        });
+        if !arguments.no_browser {
+            // The address has been printed, so a missing browser is not an error.
+            let _ = open_browser(&address);
+        }
+        app.serve().await.map_err(library_error)
+    })
+}
