@@ -1,4 +1,4 @@
-//! Checks a legal act's times, and stops an act from being recorded twice.
+//! Checks a legal act's number and times, and stops an act from being recorded twice.
 //!
 //! Each draft gets a new sequence number, so the ledger treats a repeated act as a new one. The second copy would stay
 //! in force after the first was cancelled.
@@ -6,7 +6,7 @@
 use super::DraftError;
 use crate::author::TypedTime;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{ActEffect, Election, LegalAct};
+use tamga_ledger::kinds::{ACT_NUMBER_BYTES_MAX, ActEffect, Election, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
 use tamga_verify::report::{copies_left_by, earlier_copy};
@@ -73,4 +73,23 @@ pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Re
         return Ok(effective_ms);
     }
     Err(DraftError::ImplausibleDate { effective_ms, voting_ends_ms: election.embargo_ms })
+}
+
+/// The error for a malformed act number. Unlike the ledger's rejection, it says what is allowed.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("act_number")]
+#[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
+#[non_exhaustive]
+pub struct ActNumberError;
+
+/// Checks the number that an act's issuer gave it.
+///
+/// # Errors
+/// Fails if the ledger would reject the number.
+pub fn parse_act_number(text: &str) -> Result<String, ActNumberError> {
+    let is_allowed = |letter: char| {
+        letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)
+    };
+    let is_valid = (1..=ACT_NUMBER_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
+    is_valid.then(|| text.to_owned()).ok_or(ActNumberError)
 }

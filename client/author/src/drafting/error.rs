@@ -375,6 +375,6 @@ fn join<T: ToString>(items: &[T]) -> String {
 }
 
 /// Lists the first ten items, followed by the total if there are more.
-fn abbreviate<T: ToString>(items: &[T]) -> String {
+pub(super) fn abbreviate<T: ToString>(items: &[T]) -> String {
     if items.len() > 10 { format!("{}, … ({})", join(&items[..10]), items.len()) } else { join(items) }
 }

@@ -11,23 +11,31 @@
 //! | open a unit's count or a national total | [`open_unit_count`], [`TotalBuilder`] |
 //! | check the numbers typed in for a protocol | [`order_lines`], [`counts_to_show`], [`collect_hidden_counts`] |
 //! | record a legal act | [`acts_to_record`], [`extension_end_ms`], [`act_effective_ms`] |
-//! | seal a stage | [`check_seal_allowed`] |
+//! | register keys | [`check_key_requests`] |
+//! | add up a territory's protocols | [`draft_territorial_table`] |
+//! | seal a stage | [`check_seal_allowed`], [`draft_stage_seal`] |
 //! | amend the voter rolls | [`diff_rolls`], [`check_voters_on_one_roll`] |
 
 mod acts;
 mod batch;
 mod error;
+mod keys;
 mod opening;
 mod preview;
 mod protocol;
 mod roll;
 mod seal;
+mod table;
 
-pub use acts::{act_effective_ms, acts_to_record, check_act_is_new, extension_end_ms};
+pub use acts::{
+    ActNumberError, act_effective_ms, acts_to_record, check_act_is_new, extension_end_ms, parse_act_number,
+};
 pub use batch::{BatchInput, NextBatch};
 pub use error::{DraftError, PartProblem};
+pub use keys::{KeyRequestProblem, check_key_requests};
 pub use opening::{TotalBuilder, check_embargo_ended, open_unit_count};
 pub use preview::{PreviewRequest, discloses_counts, is_permanent_refusal, preview_draft};
 pub use protocol::{check_member_roles, collect_hidden_counts, counts_to_show, order_lines};
 pub use roll::{check_voters_on_one_roll, diff_rolls};
-pub use seal::check_seal_allowed;
+pub use seal::{check_seal_allowed, describe_prerequisite, draft_stage_seal};
+pub use table::draft_territorial_table;

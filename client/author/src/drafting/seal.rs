@@ -1,9 +1,47 @@
-//! The conditions that rules version 4 adds to stage seals.
+//! Drafts stage seals from an audited state, and explains what prevents one.
 
 use super::DraftError;
-use tamga_ledger::ids::PublicKey;
+use super::error::abbreviate;
+use crate::author::{
+    AuthorError, Draft, Lack, RecordBuilder, archive_seal, results_seal, roll_seal, stage_word, time_in_words,
+    voting_seal, voting_seal_of_units,
+};
+use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
+use tamga_ledger::tally::results_digest;
+use tamga_words::{Language, say};
+
+/// Drafts a stage's seal over `state`, which must be the audited state at a published checkpoint.
+///
+/// A Voting seal needs `admitted_root`, which only a node knows. Draft it with `None` first, and get the root by
+/// passing that draft to [`preview_draft`](super::preview_draft).
+///
+/// # Errors
+/// Fails in the same cases as [`RecordBuilder::draft`].
+pub fn draft_stage_seal(
+    builder: &RecordBuilder,
+    state: &State,
+    stage: Stage,
+    signers: &[PublicKey],
+    admitted_root: Option<Digest>,
+    now_ms: u64,
+) -> Result<Draft, AuthorError> {
+    let head = state.head();
+    let root = admitted_root.unwrap_or(Digest([0; 32]));
+    let seal = match stage {
+        Stage::Roll => roll_seal(&head),
+        Stage::Voting if state.rules() >= 2 => {
+            let seal = voting_seal_of_units(&head, root, state.never_opened().collect());
+            return builder.draft(Scope::Election, signers, &seal);
+        }
+        Stage::Voting => voting_seal(&head, root),
+        Stage::Results => results_seal(&head, results_digest(state, now_ms)),
+        Stage::Archive => archive_seal(&head),
+    };
+    builder.draft(Scope::Election, signers, &seal)
+}
 
 /// Checks that these `signers` may seal a stage at `now_ms`. It always succeeds before rules version 4. Missing records
 /// are found by [`lacking`](crate::author::lacking).
@@ -35,4 +73,50 @@ fn check_holders_ready(state: &State) -> Result<(), DraftError> {
     let numbered = holders.holders.iter().zip(1..).filter(|(_, number)| untested.contains(number));
     let organisations: Vec<String> = numbered.map(|(holder, _)| holder.organisation.clone()).collect();
     if organisations.is_empty() { Ok(()) } else { Err(DraftError::HoldersUntested { organisations }) }
+}
+
+/// Describes something that is still missing before a stage is sealed.
+#[must_use]
+pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
+    match lack {
+        Lack::Stage { due } => {
+            let seal = language.localize(stage_word(*due, Language::En));
+            say!(language, "the {seal} comes first", seal)
+        }
+        Lack::RollParts { stations } => {
+            let what = language.localize("stations whose roll lacks parts").to_owned();
+            format!("{what}: {}", abbreviate(stations))
+        }
+        Lack::Hours { until_ms } => {
+            format!("{} {}", language.say_as("seal", "voting goes on until").to_owned(), time_in_words(*until_ms))
+        }
+        Lack::Open { units } => {
+            format!("{}: {}", language.say("units that are not closed").to_owned(), abbreviate(units))
+        }
+        Lack::LastBatch { units } => {
+            let what = language.say("units without their last batch of ballots").to_owned();
+            format!("{what}: {}", abbreviate(units))
+        }
+        Lack::NoRoll { stations } => {
+            let what = language.say("stations without a roll, whose voters could not vote").to_owned();
+            format!("{what}: {}", abbreviate(stations))
+        }
+        Lack::NeverOpened { units } => {
+            format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate(units))
+        }
+        Lack::Protocols { units } => {
+            let what = language.localize("units without a protocol of the count by hand").to_owned();
+            format!("{what}: {}", abbreviate(units))
+        }
+        Lack::Recounts { units } => {
+            format!("{}: {}", language.localize("units that wait for a recount").to_owned(), abbreviate(units))
+        }
+        Lack::Totals { constituencies } => {
+            let what = language.localize("constituencies whose votes cast elsewhere are not opened").to_owned();
+            format!("{what}: {}", abbreviate(constituencies))
+        }
+        Lack::Cases { open } => {
+            format!("{}: {open}", language.say("undecided complaints and incidents").to_owned())
+        }
+    }
 }

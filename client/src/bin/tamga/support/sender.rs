@@ -2,7 +2,7 @@
 
 use super::args::NodeArgs;
 use super::error::{Failure, library_error};
-use super::nodes::{connect, host_and_port, not_a_node_error, pinned_nodes};
+use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned_nodes};
 use super::output::Output;
 use std::time::{Duration, Instant};
 use tamga_client::device::{
@@ -43,7 +43,8 @@ impl NodeClient {
     /// Creates a client for the given nodes. If none are given, they are derived from `source`.
     pub(crate) fn new(trust: Trust, nodes: &NodeArgs, source: &dyn Source) -> Result<Self, Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
-        let client = runtime.block_on(async { connect_to_nodes(trust, nodes, source, DeviceOptions::default()) })?;
+        let nodes = find_nodes(&trust, &nodes.nodes, source)?;
+        let client = runtime.block_on(async { connect(trust, &nodes, DeviceOptions::default()) })?;
         Ok(Self { client, runtime })
     }
 
@@ -103,22 +104,21 @@ impl NodeClient {
     }
 }
 
-/// Creates a client for the nodes given with `--node`. Without that option, it uses the nodes of the pinned election
-/// that includes `source`. If there are none, it uses `source` itself. Must be called inside a Tokio runtime.
-fn connect_to_nodes(
-    trust: Trust,
-    nodes: &NodeArgs,
+/// Returns the nodes given with `--node`. Without that option, it returns the nodes of the pinned election that
+/// includes `source`. If there are none, it returns `source` itself.
+pub(crate) fn find_nodes(
+    trust: &Trust,
+    named: &[NodeAddress],
     source: &dyn Source,
-    options: DeviceOptions,
-) -> Result<DeviceClient, Failure> {
-    let mut nodes = nodes.nodes.clone();
+) -> Result<Vec<NodeAddress>, Failure> {
+    let mut nodes = named.to_vec();
     if nodes.is_empty() {
-        nodes = pinned_nodes(&trust, source.name(), &OsDisk);
+        nodes = pinned_nodes(trust, source.name(), &OsDisk);
     }
     if nodes.is_empty() {
         nodes.push(source.node()?.zip(host_and_port(source.name())).ok_or_else(not_a_node_error)?);
     }
-    connect(trust, &nodes, options)
+    Ok(nodes)
 }
 
 /// The result of waiting for a published checkpoint that covers a submitted record.

@@ -5,8 +5,8 @@ use crate::support::args::{ScopeArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_client::author::{TimeError, TypedTime};
+use tamga_client::drafting::parse_act_number;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::ACT_NUMBER_BYTES_MAX;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ActCommand {
@@ -85,20 +85,6 @@ pub(crate) struct ActCommonArgs {
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
-}
-
-/// The error for a malformed act number. It is caught here, where the message can say what is wrong.
-#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
-#[error_code("act_number")]
-#[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
-struct ActNumberError;
-
-fn parse_act_number(text: &str) -> Result<String, ActNumberError> {
-    let is_allowed = |letter: char| {
-        letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)
-    };
-    let is_valid = (1..=ACT_NUMBER_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
-    is_valid.then(|| text.to_owned()).ok_or(ActNumberError)
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]

@@ -11,13 +11,12 @@ use crate::support::output::Output;
 use crate::support::preview::{describe_objection, preview_quietly};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{GrantFault, RecordBuilder, check_grant, place_in_words, with_version_4_kinds};
+use tamga_client::author::{RecordBuilder, place_in_words, with_version_4_kinds};
+use tamga_client::drafting::{KeyRequestProblem, check_key_requests};
 use tamga_client::source::{DraftAnswer, Objection};
 use tamga_client::verify::{VerifiedSource, definition};
-use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
 use tamga_ledger::record::Scope;
@@ -79,9 +78,7 @@ struct InvalidRequest {
 }
 
 enum RequestProblem {
-    Place,
-    Possession,
-    NoSuchPlace,
+    Request(KeyRequestProblem),
     Twice(PathBuf),
     /// A node predicts that the ledger would reject the key, for this reason.
     Ledger(Objection),
@@ -90,11 +87,7 @@ enum RequestProblem {
 impl InvalidRequest {
     fn line(&self, language: Language) -> String {
         let why = match &self.why {
-            RequestProblem::Place => language.say("a key of this class cannot have this scope").to_owned(),
-            RequestProblem::Possession => {
-                language.say("the request was made for another election, or is damaged").to_owned()
-            }
-            RequestProblem::NoSuchPlace => language.say("the election's definition has no such place").to_owned(),
+            RequestProblem::Request(problem) => problem.describe(language).to_owned(),
             RequestProblem::Twice(first) => format!("{} {}", language.say("the same key as in"), first.display()),
             RequestProblem::Ledger(objection) => describe_objection(objection, language).to_owned(),
         };
@@ -118,7 +111,6 @@ fn find_invalid_requests(
     output: &Output,
 ) -> Result<Vec<InvalidRequest>, Failure> {
     let known = definition(opened)?;
-    let mut seen = BTreeMap::new();
     let error = |one: &RequestFile<'_>, why| InvalidRequest {
         file: one.file.to_owned(),
         class: HolderClass::from_number(one.grant.class),
@@ -126,19 +118,14 @@ fn find_invalid_requests(
         key: one.grant.key.id(),
         why,
     };
-    let mut invalid: Vec<InvalidRequest> = Vec::new();
-    for one in request_files {
-        let why = match check_grant(opened.trust.election_id(), &one.grant) {
-            Err(GrantFault::Place) => Some(RequestProblem::Place),
-            Err(GrantFault::Possession) => Some(RequestProblem::Possession),
-            Ok(()) if known.as_ref().is_some_and(|known| !scope_exists(known, &one.grant)) => {
-                Some(RequestProblem::NoSuchPlace)
-            }
-            Ok(()) => {
-                seen.insert(one.grant.key.id(), one.file).map(|first: &Path| RequestProblem::Twice(first.to_owned()))
-            }
+    let grants: Vec<KeyGrant> = request_files.iter().map(|one| one.grant.clone()).collect();
+    let mut invalid = Vec::new();
+    for (index, problem) in check_key_requests(opened.trust.election_id(), known.as_ref(), &grants) {
+        let why = match problem {
+            KeyRequestProblem::Repeated { first } => RequestProblem::Twice(request_files[first].file.to_owned()),
+            other => RequestProblem::Request(other),
         };
-        invalid.extend(why.map(|why| error(one, why)));
+        invalid.push(error(&request_files[index], why));
     }
     if !invalid.is_empty() {
         return Ok(invalid);
@@ -146,7 +133,7 @@ fn find_invalid_requests(
     let draft = |grants| scribe.draft(Scope::Election, keys, &KeyRegistration { grants }).map_err(library_error);
     let of_grant =
         |answer: &DraftAnswer| answer.refusal.clone().filter(|refusal| GRANT_REFUSALS.contains(&refusal.code));
-    let all = draft(request_files.iter().map(|one| one.grant.clone()).collect())?;
+    let all = draft(grants)?;
     let Some(answer) = preview_quietly(opened, &all, 1, output.language()).filter(|answer| of_grant(answer).is_some())
     else {
         return Ok(invalid);
@@ -157,18 +144,6 @@ fn find_invalid_requests(
         invalid.extend(refusal.map(|refusal| error(one, RequestProblem::Ledger(refusal))));
     }
     Ok(invalid)
-}
-
-fn scope_exists(definition: &Definition, grant: &KeyGrant) -> bool {
-    if let Some(territory) = grant.territory() {
-        return definition.territory(territory).is_some();
-    }
-    match grant.scope {
-        Scope::Election => true,
-        Scope::Constituency(number) => definition.constituency(number).is_some(),
-        Scope::Station(number) => definition.station(number).is_some(),
-        Scope::Unit(unit) => definition.has_unit(unit),
-    }
 }
 
 fn read_request<'a>(path: &'a Path, disk: &Arc<dyn Disk>) -> Result<RequestFile<'a>, Failure> {

@@ -11,26 +11,20 @@
 use crate::support::audit::require_audit;
 use crate::support::confirm::confirm;
 use crate::support::error::{Failure, draft_error, library_error, localized_error, usage_error};
-use crate::support::labels::{abbreviate_list, describe_surviving_copy};
+use crate::support::labels::describe_surviving_copy;
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::preview::{describe_objection, preview_or_warn};
 use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer};
 use std::thread::sleep;
 use std::time::Duration;
-use tamga_client::author::{
-    Draft, Lack, archive_seal, lacking, results_seal, roll_seal, sealed_in_words, stage_word, time_in_words,
-    voting_seal, voting_seal_of_units,
-};
-use tamga_client::drafting::check_seal_allowed;
+use tamga_client::author::{Draft, Lack, lacking, sealed_in_words, stage_word};
+use tamga_client::drafting::{check_seal_allowed, describe_prerequisite, draft_stage_seal};
 use tamga_client::report::surviving_copies;
 use tamga_client::verify::VerifiedSource;
 use tamga_keys::Key;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
-use tamga_ledger::tally::results_digest;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
@@ -92,50 +86,23 @@ pub(super) fn draft_seal(
     if !lost.is_empty() || !survivors.is_empty() {
         confirm(yes, language.localize(sealed_in_words(stage, Language::En)), language)?;
     }
-    let head = opened.checkpoint.checkpoint().head();
     let builder = record_builder(opened);
-    let draft = match stage {
-        Stage::Roll => builder.draft(Scope::Election, keys, &roll_seal(&head)),
-        Stage::Archive => builder.draft(Scope::Election, keys, &archive_seal(&head)),
-        Stage::Results => {
-            let tally = results_digest(&state, now_ms);
-            builder.draft(Scope::Election, keys, &results_seal(&head, tally))
+    let with_root = |root| draft_stage_seal(&builder, &state, stage, keys, root, now_ms).map_err(library_error);
+    let probe = with_root(None)?;
+    if stage != Stage::Voting {
+        return Ok(probe);
+    }
+    let mut root = fetch_admitted_root(&probe, key, opened, output);
+    // The nodes record the admissions by constituency a moment after voting ends, and the seal needs them.
+    let retries = if state.units_without_admissions().next().is_some() { ADMISSIONS_WAIT_S } else { 0 };
+    for _ in 0..retries {
+        if root.is_ok() {
+            break;
         }
-        Stage::Voting => {
-            let with = |root| build_voting_seal(&state, root, keys, opened);
-            let probe = with(Digest([0; 32]))?;
-            let mut root = fetch_admitted_root(&probe, key, opened, output);
-            // The nodes record the admissions by constituency a moment after voting ends, and the seal needs them.
-            let retries = if state.units_without_admissions().next().is_some() { ADMISSIONS_WAIT_S } else { 0 };
-            for _ in 0..retries {
-                if root.is_ok() {
-                    break;
-                }
-                sleep(Duration::from_secs(1));
-                root = fetch_admitted_root(&probe, key, opened, output);
-            }
-            let root = root?;
-            return with(root);
-        }
-    };
-    draft.map_err(library_error)
-}
-
-fn build_voting_seal(
-    state: &State,
-    root: Digest,
-    keys: &[PublicKey],
-    opened: &VerifiedSource<'_>,
-) -> Result<Draft, Failure> {
-    let head = opened.checkpoint.checkpoint().head();
-    let builder = record_builder(opened);
-    let draft = if state.rules() >= 2 {
-        let units = state.never_opened().collect();
-        builder.draft(Scope::Election, keys, &voting_seal_of_units(&head, root, units))
-    } else {
-        builder.draft(Scope::Election, keys, &voting_seal(&head, root))
-    };
-    draft.map_err(library_error)
+        sleep(Duration::from_secs(1));
+        root = fetch_admitted_root(&probe, key, opened, output);
+    }
+    with_root(Some(root?))
 }
 
 /// Asks a node for the Merkle root of all admitted voters. It is taken on trust, because only nodes can compute it
@@ -164,48 +131,4 @@ fn fetch_admitted_root(
 
 fn format_prerequisites(lacks: &[Lack], language: Language) -> String {
     lacks.iter().map(|lack| format!("\n  {}", describe_prerequisite(lack, language))).collect()
-}
-
-fn describe_prerequisite(lack: &Lack, language: Language) -> String {
-    match lack {
-        Lack::Stage { due } => {
-            let seal = language.localize(stage_word(*due, Language::En));
-            say!(language, "the {seal} comes first", seal)
-        }
-        Lack::RollParts { stations } => {
-            let what = language.localize("stations whose roll lacks parts").to_owned();
-            format!("{what}: {}", abbreviate_list(stations))
-        }
-        Lack::Hours { until_ms } => {
-            format!("{} {}", language.say_as("seal", "voting goes on until").to_owned(), time_in_words(*until_ms))
-        }
-        Lack::Open { units } => {
-            format!("{}: {}", language.say("units that are not closed").to_owned(), abbreviate_list(units))
-        }
-        Lack::LastBatch { units } => {
-            let what = language.say("units without their last batch of ballots").to_owned();
-            format!("{what}: {}", abbreviate_list(units))
-        }
-        Lack::NoRoll { stations } => {
-            let what = language.say("stations without a roll, whose voters could not vote").to_owned();
-            format!("{what}: {}", abbreviate_list(stations))
-        }
-        Lack::NeverOpened { units } => {
-            format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate_list(units))
-        }
-        Lack::Protocols { units } => {
-            let what = language.localize("units without a protocol of the count by hand").to_owned();
-            format!("{what}: {}", abbreviate_list(units))
-        }
-        Lack::Recounts { units } => {
-            format!("{}: {}", language.localize("units that wait for a recount").to_owned(), abbreviate_list(units))
-        }
-        Lack::Totals { constituencies } => {
-            let what = language.localize("constituencies whose votes cast elsewhere are not opened").to_owned();
-            format!("{what}: {}", abbreviate_list(constituencies))
-        }
-        Lack::Cases { open } => {
-            format!("{}: {open}", language.say("undecided complaints and incidents").to_owned())
-        }
-    }
 }

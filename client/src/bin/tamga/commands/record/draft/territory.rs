@@ -6,10 +6,10 @@ use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{record_builder, require_rules_4, select_form};
 use crate::support::output::Output;
 use tamga_client::author::Draft;
+use tamga_client::drafting::draft_territorial_table;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::Scope;
-use tamga_ledger::summary::{check_territorial_table, compute_territorial_table};
 use tamga_words::say;
 
 /// Drafts a territory's summary table from the protocols in the audited ledger. It replaces the table in force, if any.
@@ -38,10 +38,10 @@ pub(super) fn draft_territory_table(
             ));
         }
     };
-    let legal = state.legal();
-    let table =
-        compute_territorial_table(&state, territory, constituency.number, select_form(definition, form)?, &legal);
-    let uncovered = check_territorial_table(&state, &table, &legal).uncovered;
+    let form = select_form(definition, form)?;
+    let drafted =
+        draft_territorial_table(&record_builder(opened), &state, territory, constituency.number, form, signers);
+    let (draft, uncovered) = drafted.map_err(library_error)?;
     if !uncovered.is_empty() {
         let units = abbreviate_list(&uncovered);
         output.print_notice(&say!(
@@ -50,9 +50,5 @@ pub(super) fn draft_territory_table(
             units
         ));
     }
-    let draft = record_builder(opened).draft(Scope::Election, signers, &table).map_err(library_error)?;
-    match state.territorial_table(territory, constituency.number) {
-        Some(in_force) => draft.superseding(in_force.id).map_err(library_error),
-        None => Ok(draft),
-    }
+    Ok(draft)
 }
