@@ -12,7 +12,6 @@ mod audit;
 mod ceremony;
 mod certain;
 mod cli;
-mod console;
 mod copies;
 mod counting;
 mod court;

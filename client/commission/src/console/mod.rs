@@ -1,1 +1,136 @@
-//! The commission's console.
+//! The commission's console: a live board of the stations, forms for the commission's records, and a queue in which
+//! those records wait for their signers (docs/guides/commission.md).
+//!
+//! ```text
+//! nodes ─► follower ─► audited state ─► pages ─► proposal ─► queue ─► courier ─► nodes
+//!                 enrolment service ─────┘                     ▲         └─────► other signers' consoles
+//!                                              their signatures, by letter or file
+//! ```
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `follower` | audits each new checkpoint, and keeps the latest audited state for the pages |
+//! | `board` | finds each station's problems, and ranks the stations |
+//! | `steps` | the steps from founding to archive, and what blocks each |
+//! | `names` | names of places, candidates and signers |
+//! | `proposal` | numbers new drafts, and predicts their verdicts |
+//! | `queue` | the durable queue of records that wait for signatures |
+//! | `courier` | submits fully signed records, and exchanges the others with their signers |
+//! | `pages` | the browser interface |
+//!
+//! Invariants: a key is unlocked only for the duration of one request. Phone numbers and heartbeats come from the
+//! enrolment service and never enter a record. A record that the audited state would reject is not submitted.
+
+mod board;
+mod courier;
+mod follower;
+mod names;
+mod pages;
+mod proposal;
+mod queue;
+mod steps;
+#[cfg(test)]
+mod tests;
+
+pub use pages::render_board;
+
+use crate::service::ServiceClient;
+use courier::Deliveries;
+use follower::LedgerView;
+use parking_lot::Mutex;
+use queue::Queue;
+use std::convert::Infallible;
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tamga_device::DeviceClient;
+use tamga_keys::KeyFile;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::trust::Trust;
+use tamga_message::Message;
+use tamga_platform::blocking::BlockingExecutor;
+use tamga_platform::clock::Clock;
+use tamga_platform::disk::{Disk, LockGuard};
+use tamga_platform::entropy::Entropy;
+use tamga_verify::source::Source;
+use tokio::sync::Notify;
+
+/// Creates a client for the election's current nodes. It is called inside the Tokio runtime.
+pub type ConnectToNodes = Box<dyn Fn(&Trust) -> Result<DeviceClient, Message> + Send + Sync>;
+
+/// The settings and dependencies of a [`Console`].
+pub struct ConsolePlan {
+    /// The election's genesis digest.
+    pub election: ElectionId,
+    /// The nodes from which the ledger is read.
+    pub source: Box<dyn Source>,
+    /// Connects to the nodes to which records are submitted.
+    pub connect: ConnectToNodes,
+    /// The enrolment service. Without it, the board has no phone numbers or heartbeats, and drafts travel as files.
+    pub service: Option<ServiceClient>,
+    /// The keys that can sign on this machine. The first one determines whose console this is.
+    pub keys: Vec<KeyFile>,
+    /// The folder for the queue and for the documents of acts and cases. It is created if it is missing.
+    pub folder: PathBuf,
+    /// The disk that holds the folder.
+    pub disk: Arc<dyn Disk>,
+    /// The clock against which opening hours and deadlines are compared.
+    pub clock: Arc<dyn Clock>,
+    /// The source of the records' nonces.
+    pub entropy: Arc<dyn Entropy>,
+    /// Runs audits, disk I/O and key derivation.
+    pub blocking: Arc<dyn BlockingExecutor>,
+}
+
+/// The console of a central commission, a territorial commission, or another organisation that signs their records.
+pub struct Console {
+    plan: ConsolePlan,
+    view: Mutex<Arc<LedgerView>>,
+    queue: Mutex<Queue>,
+    deliveries: Mutex<Deliveries>,
+    /// Wakes the courier when a record has gained a signature.
+    signed: Notify,
+    /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
+    numbering: Mutex<()>,
+    _folder_lock: LockGuard,
+}
+
+impl Console {
+    /// Opens the console's folder. It needs no connection: the ledger is read by [`run`](Self::run).
+    ///
+    /// # Errors
+    /// Fails if the folder cannot be read, is in use by another console, or holds a damaged queue file.
+    pub fn open(plan: ConsolePlan) -> io::Result<Arc<Self>> {
+        plan.disk.create_dir_all(&plan.folder)?;
+        let folder_lock = plan.disk.lock(&plan.folder.join("lock"))?;
+        let queue = Queue::open(Arc::clone(&plan.disk), plan.folder.join("queue"), plan.election)?;
+        Ok(Arc::new(Self {
+            plan,
+            view: Mutex::default(),
+            queue: Mutex::new(queue),
+            deliveries: Mutex::default(),
+            signed: Notify::new(),
+            numbering: Mutex::default(),
+            _folder_lock: folder_lock,
+        }))
+    }
+
+    /// Returns the console's pages. They check no credentials, so mount them on a
+    /// [`LocalServer`](tamga_station::pages::kit::LocalServer).
+    pub fn pages(self: &Arc<Self>) -> axum::Router {
+        pages::router(Arc::clone(self))
+    }
+
+    /// Follows the ledger and delivers the queue's records until the future is dropped.
+    pub async fn run(self: &Arc<Self>) -> Infallible {
+        tokio::select! {
+            never = follower::keep_following(self) => never,
+            never = courier::keep_submitting(self) => never,
+            never = courier::keep_exchanging(self) => never,
+        }
+    }
+
+    fn view(&self) -> Arc<LedgerView> {
+        Arc::clone(&self.view.lock())
+    }
+}

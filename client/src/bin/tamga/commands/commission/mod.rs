@@ -1,13 +1,106 @@
-//! `tamga commission`.
+//! `tamga commission`: the commission's console (docs/guides/commission.md).
 
 pub(super) mod args;
 
-use crate::support::error::{CliResult, usage_error};
+use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
+use crate::support::files::read_file;
+use crate::support::nodes::connect;
 use crate::support::output::Output;
+use crate::support::sender::find_nodes;
+use crate::support::source::open_source_without_waiting;
 use args::CommissionArgs;
+use serde::Serialize;
+use std::path::Path;
 use std::sync::Arc;
+use tamga_client::device::DeviceOptions;
+use tamga_client::station::pages::kit::LocalServer;
+use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
+use tamga_commission::service::{ACCESS_BYTES_MAX, ServiceClient};
+use tamga_keys::{KeyFile, Purpose, check_mode};
+use tamga_ledger::ids::ElectionId;
+use tamga_platform::blocking::ThreadPool;
+use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::process::{open_browser, stop_requested};
+use tamga_words::{Language, Message, say};
 
-pub(crate) fn run(_: &CommissionArgs, _: &Arc<dyn Disk>, _: &Output) -> CliResult {
-    Err(usage_error!("cli.not_implemented", "this command is not implemented"))
+#[derive(Serialize)]
+struct ConsoleInfo {
+    /// The URL for the browser on this machine. It must be kept secret.
+    address: String,
+}
+
+pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let election = arguments.place.pinned.genesis;
+    let plan = ConsolePlan {
+        election,
+        source: open_source_without_waiting(&arguments.place.source, disk)?,
+        connect: node_connector(arguments, disk)?,
+        service: arguments.enrolment.as_deref().map(|path| read_access(path, &election, disk)).transpose()?,
+        keys: arguments.keys.iter().map(|path| read_key(path, disk)).collect::<Result<_, _>>()?,
+        folder: arguments.folder.clone(),
+        disk: Arc::clone(disk),
+        clock: Arc::new(SystemClock),
+        entropy: Arc::new(OsEntropy),
+        blocking: Arc::new(ThreadPool),
+    };
+    let console = Console::open(plan).map_err(|error| invalid_file(&arguments.folder, error))?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
+    let served = runtime.block_on(serve(&console, arguments, output));
+    // An audit may still be running, and it holds nothing that has to be saved.
+    runtime.shutdown_background();
+    served
+}
+
+async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Output) -> CliResult {
+    let language = output.language();
+    let token = hex::encode(random_bytes::<32>(&OsEntropy));
+    let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
+    server.handle().mount(console.pages());
+    let stop = stop_requested().map_err(library_error)?;
+    let info = ConsoleInfo { address: server.handle().address() };
+    let address = &info.address;
+    output.print("commission", "serving", &info, || {
+        say!(
+            language,
+            "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
+            address
+        )
+    });
+    if !arguments.no_browser {
+        // The address has been printed, so a missing browser is not an error.
+        let _ = open_browser(address);
+    }
+    tokio::select! {
+        served = server.serve() => served.map_err(library_error),
+        never = console.run() => match never {},
+        () = stop => Ok(()),
+    }
+}
+
+fn node_connector(arguments: &CommissionArgs, disk: &Arc<dyn Disk>) -> Result<ConnectToNodes, Failure> {
+    let source = open_source_without_waiting(&arguments.place.source, disk)?;
+    let named = arguments.nodes.nodes.clone();
+    Ok(Box::new(move |trust| {
+        let nodes = tokio::task::block_in_place(|| find_nodes(trust, &named, &*source));
+        let client = nodes.and_then(|nodes| connect(trust.clone(), &nodes, DeviceOptions::default()));
+        client.map_err(|failure| Message::Text(describe_failure(&failure, Language::En)))
+    }))
+}
+
+fn read_key(path: &Path, disk: &Arc<dyn Disk>) -> Result<KeyFile, Failure> {
+    let file = KeyFile::read_path(&**disk, path, Purpose::Record).map_err(library_error)?;
+    check_mode(path).map_err(library_error)?;
+    Ok(file)
+}
+
+fn read_access(path: &Path, election: &ElectionId, disk: &Arc<dyn Disk>) -> Result<ServiceClient, Failure> {
+    let client = ServiceClient::from_access_file(&read_file(disk, path, ACCESS_BYTES_MAX)?);
+    let client = client.map_err(|error| invalid_file(path, error))?;
+    if client.election() != election {
+        let path = path.display();
+        return Err(usage_error!("cli.access_of_other_election", "{path} gives access to another election", path));
+    }
+    Ok(client)
 }

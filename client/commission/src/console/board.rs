@@ -1,0 +1,194 @@
+//! Finds what is wrong at each station, and ranks the stations. The ledger says what has been recorded, and the
+//! enrolment service adds what only a heartbeat can show.
+
+use crate::service::{Board, Contact, StationStatus};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::{Legal, State, UnitStatus};
+use tamga_ledger::verdict::Verdict;
+use tamga_words::Language;
+
+/// A station is out of contact after this long without a heartbeat. It sends one every 30 seconds.
+const SILENCE_MS_MAX: u64 = 120_000;
+
+/// Something that needs the commission's attention at a station, worst first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Problem {
+    NotEnrolled,
+    NotOpened,
+    NoContact,
+    Suspended,
+    Offline,
+    NotClosed,
+    ProtocolBlocked,
+    ProtocolMissing,
+    ProtocolFlagged,
+    NoVoterList,
+}
+
+impl Problem {
+    /// Returns the name that the board's filter uses.
+    pub(super) const fn slug(self) -> &'static str {
+        match self {
+            Self::NotEnrolled => "not-enrolled",
+            Self::NotOpened => "not-opened",
+            Self::NoContact => "no-contact",
+            Self::Suspended => "suspended",
+            Self::Offline => "offline",
+            Self::NotClosed => "not-closed",
+            Self::ProtocolBlocked => "protocol-blocked",
+            Self::ProtocolMissing => "protocol-missing",
+            Self::ProtocolFlagged => "protocol-flagged",
+            Self::NoVoterList => "no-voter-list",
+        }
+    }
+
+    pub(super) const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::NotEnrolled => language.say_as("board", "Not enrolled"),
+            Self::NotOpened => language.say_as("board", "Not opened"),
+            Self::NoContact => language.say_as("board", "No contact"),
+            Self::Suspended => language.say_as("board", "Voting suspended"),
+            Self::Offline => language.say_as("board", "Working offline"),
+            Self::NotClosed => language.say_as("board", "Not closed"),
+            Self::ProtocolBlocked => language.say_as("board", "Protocol blocked"),
+            Self::ProtocolMissing => language.say_as("board", "Protocol missing"),
+            Self::ProtocolFlagged => language.say_as("board", "Protocol flagged"),
+            Self::NoVoterList => language.say_as("board", "No offline voter list"),
+        }
+    }
+}
+
+/// One station on the board.
+pub(super) struct BoardRow<'a> {
+    pub(super) station: &'a Station,
+    pub(super) problems: BTreeSet<Problem>,
+    /// The status of the polling room.
+    pub(super) status: UnitStatus,
+    /// Whether every unit that owes a hand protocol has one in the result.
+    pub(super) is_counted: bool,
+    pub(super) is_annulled: bool,
+    pub(super) voters: u64,
+    /// What the enrolment service knows about the station.
+    pub(super) live: Option<&'a StationStatus>,
+}
+
+/// Returns the stations that have a device's key and a quorum of members' keys, none of them revoked.
+pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
+    let mut members: BTreeMap<u32, u32> = BTreeMap::new();
+    let mut with_device = BTreeSet::new();
+    for key in state.keys().filter_map(|(id, _)| state.key(id)).filter(|key| key.revoked.is_none()) {
+        match (key.class, key.scope.station()) {
+            (HolderClass::Member, Some(station)) => *members.entry(station).or_default() += 1,
+            (HolderClass::Device, Some(station)) => drop(with_device.insert(station)),
+            _ => {}
+        }
+    }
+    let quorum = state.election().map_or(1, |election| election.member_quorum);
+    with_device.retain(|station| members.get(station).is_some_and(|count| *count >= quorum));
+    with_device
+}
+
+/// Returns a row for every station, worst first. `irregular` holds the verdicts of flagged entries by leaf.
+pub(super) fn rank_stations<'a>(
+    state: &'a State,
+    irregular: &BTreeMap<u64, Verdict>,
+    live: Option<&'a Board>,
+    now_ms: u64,
+) -> Vec<BoardRow<'a>> {
+    let statuses = live.iter().flat_map(|board| &board.stations);
+    let statuses: BTreeMap<u32, &StationStatus> = statuses.map(|status| (status.station, status)).collect();
+    let survey = Survey {
+        state,
+        irregular,
+        legal: state.legal_at(now_ms),
+        enrolled: enrolled_stations(state),
+        noticed: state.protocol_notices().map(|(unit, ..)| unit).collect(),
+        now_ms,
+        service_ms: live.map_or(now_ms, |board| board.now_ms),
+    };
+    let stations = state.definition().stations().values();
+    let mut rows: Vec<_> = stations.map(|one| survey.row(one, statuses.get(&one.number).copied())).collect();
+    rows.sort_by_key(|row| (row.problems.is_empty(), row.problems.first().copied()));
+    rows
+}
+
+/// The facts that all rows share.
+struct Survey<'a> {
+    state: &'a State,
+    irregular: &'a BTreeMap<u64, Verdict>,
+    legal: Legal,
+    enrolled: BTreeSet<u32>,
+    /// The units that have signed a protocol during their embargo.
+    noticed: BTreeSet<UnitId>,
+    now_ms: u64,
+    /// The time on the service's clock, which also dates the heartbeats.
+    service_ms: u64,
+}
+
+impl Survey<'_> {
+    fn row<'a>(&self, station: &'a Station, live: Option<&'a StationStatus>) -> BoardRow<'a> {
+        let state = self.state;
+        let all_units = || station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit });
+        let units = || all_units().filter(|unit| !self.legal.is_annulled(*unit));
+        let room = state.unit(UnitId { station: station.number, unit: 1 });
+        let status = room.map_or(UnitStatus::NotOpened, |room| room.status);
+        let is_annulled = units().next().is_none();
+        let has_count =
+            |unit| state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|one| !one.blocked);
+        let is_counted =
+            status == UnitStatus::Closed && units().filter(|unit| state.is_due(*unit, Basis::Hand)).all(has_count);
+        let mut problems: BTreeSet<Problem> = units().flat_map(|unit| self.unit_problems(unit)).collect();
+        let is_enrolled = self.enrolled.contains(&station.number);
+        let has_begun = self.now_ms >= station.opens_ms;
+        if status == UnitStatus::NotOpened && !is_annulled {
+            problems.extend((!is_enrolled).then_some(Problem::NotEnrolled));
+            problems.extend((is_enrolled && has_begun).then_some(Problem::NotOpened));
+        }
+        // A station may switch its computer off once its protocols are in the ledger.
+        if let Some(live) = live.filter(|_| is_enrolled && !is_counted && !is_annulled) {
+            problems.extend(self.contact_problems(live.contact.as_ref(), status, has_begun));
+        }
+        let voters = all_units().filter_map(|unit| state.unit(unit)).map(|unit| unit.identified()).sum();
+        BoardRow { station, problems, status, is_counted, is_annulled, voters, live }
+    }
+
+    fn contact_problems(&self, contact: Option<&Contact>, status: UnitStatus, has_begun: bool) -> Vec<Problem> {
+        let is_silent = contact.is_none_or(|one| self.service_ms.saturating_sub(one.at_ms) > SILENCE_MS_MAX);
+        let heartbeat = contact.map(|one| one.heartbeat).filter(|_| status != UnitStatus::Closed);
+        let found = [
+            (Problem::NoContact, is_silent && has_begun && self.state.seal(Stage::Results).is_none()),
+            (Problem::Offline, heartbeat.is_some_and(|one| one.is_offline)),
+            (Problem::NoVoterList, heartbeat.is_some_and(|one| !one.has_voter_list)),
+        ];
+        found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).collect()
+    }
+
+    fn unit_problems(&self, id: UnitId) -> Vec<Problem> {
+        let state = self.state;
+        let is_over = self.now_ms >= state.closing_hour_ms(id, &self.legal);
+        let Some(unit) = state.unit(id).filter(|unit| unit.status != UnitStatus::NotOpened) else {
+            // A mobile box that never left must be declared unused, or the Voting seal is flagged.
+            let is_forgotten = id.is_mobile() && is_over && state.is_due(id, Basis::Hand);
+            return is_forgotten.then_some(Problem::NotClosed).into_iter().collect();
+        };
+        let is_closed = unit.status == UnitStatus::Closed;
+        let is_finished = is_closed && (state.last_batch_is_in(unit) || state.closed_by_commission(id).is_some());
+        let protocol = unit.protocol(Basis::Hand);
+        let is_embargoed = || self.noticed.contains(&id) && state.is_embargoed(Scope::Unit(id), self.now_ms);
+        let is_missing = is_closed && protocol.is_none() && !is_embargoed();
+        let found = [
+            (Problem::Suspended, unit.status == UnitStatus::Suspended),
+            (Problem::Offline, unit.offline && !is_closed),
+            (Problem::NotClosed, is_over && !is_finished),
+            (Problem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
+            (Problem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
+            (
+                Problem::ProtocolFlagged,
+                protocol.is_some_and(|one| !one.blocked && self.irregular.contains_key(&one.leaf)),
+            ),
+        ];
+        found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).collect()
+    }
+}

@@ -1,0 +1,144 @@
+//! Audits the ledger as it grows. Each round judges only the new entries, and then publishes a copy of the state, so
+//! that pages never wait for an audit and never see an entry that the checkpoint does not confirm.
+
+use super::Console;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_ledger::audit::{Auditor, Chunk, Finding};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::state::State;
+use tamga_ledger::tree::TILE_WIDTH;
+use tamga_ledger::trust::Trust;
+use tamga_ledger::verdict::Verdict;
+use tamga_platform::blocking::BlockingExt as _;
+use tamga_verify::source::SourceError;
+use tamga_verify::verify::{VerifiedSource, VerifyError};
+use tokio::time::{Instant, sleep};
+
+/// The shortest pause between two rounds. After a slow round the pause is longer, to leave the CPU to the pages.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The number of entry bundles whose signatures are verified together.
+const BUNDLES_PER_CHUNK: usize = 8;
+
+/// The ledger at the last checkpoint that passed the audit.
+#[derive(Clone, Default)]
+pub(super) struct LedgerView {
+    /// The audited state. It is empty until the first round ends.
+    pub(super) state: Arc<State>,
+    /// The verdict of every rejected or flagged entry, by leaf.
+    pub(super) irregular: Arc<BTreeMap<u64, Verdict>>,
+    pub(super) trust: Option<Trust>,
+    /// When the state was last found to be up to date, in milliseconds since the Unix epoch.
+    pub(super) checked_ms: u64,
+    /// Why the state is out of date, if it is.
+    pub(super) delay: Option<Delay>,
+}
+
+/// Why the audited state is behind the ledger.
+#[derive(Clone)]
+pub(super) enum Delay {
+    /// The first audit is still running.
+    Reading {
+        done: u64,
+        total: u64,
+    },
+    Unreadable(Arc<VerifyError>),
+    /// The published entries failed the audit.
+    Refuted(Finding),
+}
+
+#[derive(Default)]
+struct Follower {
+    auditor: Option<Auditor>,
+    irregular: BTreeMap<u64, Verdict>,
+}
+
+pub(super) async fn keep_following(console: &Arc<Console>) -> Infallible {
+    let mut follower = Follower::default();
+    loop {
+        let started = Instant::now();
+        let own = Arc::clone(console);
+        let round = move || {
+            if let Err(delay) = follower.catch_up(&own) {
+                set_delay(&own, delay);
+            }
+            follower
+        };
+        follower = console.plan.blocking.run(round).await;
+        sleep(started.elapsed().clamp(PAUSE_MIN, PAUSE_MAX)).await;
+    }
+}
+
+fn set_delay(console: &Console, delay: Delay) {
+    Arc::make_mut(&mut console.view.lock()).delay = Some(delay);
+}
+
+impl Follower {
+    fn catch_up(&mut self, console: &Console) -> Result<(), Delay> {
+        let unreadable = |error: VerifyError| Delay::Unreadable(Arc::new(error));
+        let opened = VerifiedSource::open(&*console.plan.source, &console.plan.election).map_err(unreadable)?;
+        let auditor = self.auditor.get_or_insert_with(|| Auditor::new(opened.trust.clone()));
+        // A node that lags behind the one that was read before has nothing to add.
+        if opened.size() < auditor.state().size() {
+            return Ok(());
+        }
+        let shown = console.view();
+        auditor.renew_trust(opened.trust.clone());
+        auditor.checkpoint(opened.checkpoint.note().to_string().as_bytes());
+        let total = opened.size().get();
+        let mut next = auditor.state().size().get();
+        if next < total {
+            let report_progress = |done| {
+                if shown.trust.is_none() {
+                    set_delay(console, Delay::Reading { done, total });
+                }
+            };
+            let read = || read_chunk(&opened, &mut next, &mut self.irregular);
+            auditor.add_chunks(read, report_progress).map_err(|error| unreadable(error.into()))?;
+        }
+        if let Some(finding) = auditor.findings().first().cloned() {
+            // Start again, because another node or a later answer may be honest.
+            *self = Self::default();
+            return Err(Delay::Refuted(finding));
+        }
+        let mut view = LedgerView { checked_ms: console.plan.clock.now_ms(), delay: None, ..(*shown).clone() };
+        if auditor.state().size() > shown.state.size() {
+            view.state = Arc::new(auditor.state().clone());
+            view.irregular = Arc::new(self.irregular.clone());
+            view.trust = Some(opened.trust);
+        }
+        *console.view.lock() = Arc::new(view);
+        Ok(())
+    }
+}
+
+/// Reads the entries from leaf `next` on, and notes their irregular verdicts. Returns `None` at the checkpoint.
+fn read_chunk(
+    opened: &VerifiedSource<'_>,
+    next: &mut u64,
+    irregular: &mut BTreeMap<u64, Verdict>,
+) -> Result<Option<Chunk>, SourceError> {
+    let mut chunk = Chunk::default();
+    for _ in 0..BUNDLES_PER_CHUNK {
+        if *next >= opened.size().get() {
+            break;
+        }
+        let bundle = opened.files.entries(*next / TILE_WIDTH, opened.size())?;
+        if let Some(error) = bundle.fault {
+            return Err(error);
+        }
+        for bytes in bundle.entries.into_iter().skip((*next % TILE_WIDTH) as usize) {
+            let verdict = Entry::from_bytes(&bytes).ok().map(|entry| entry.verdict);
+            irregular.extend(verdict.filter(|verdict| verdict.number() != 0).map(|verdict| (*next, verdict)));
+            chunk.entries.push(bytes);
+            *next += 1;
+        }
+    }
+    if chunk.entries.is_empty() && *next < opened.size().get() {
+        return Err(SourceError::Missing(format!("entry {next}")));
+    }
+    Ok((!chunk.entries.is_empty()).then_some(chunk))
+}

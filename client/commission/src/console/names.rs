@@ -1,0 +1,168 @@
+//! The names by which people know places, candidates, acts and signers. Each falls back to a number or a fingerprint,
+//! because a console without a connection has no definition.
+
+use crate::service::{Party, fingerprint};
+use tamga_author::author::{place_in_words, time_in_words};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{CaseState, HolderClass, Title};
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::{RecordedAct, State};
+use tamga_ledger::verdict::{Flag, FlagCode};
+use tamga_verify::report::effect_word;
+use tamga_words::{Language, say};
+
+pub(super) fn title(title: &Title, language: Language) -> &str {
+    language.select(&title.ky, &title.ru, &title.en)
+}
+
+/// Formats an instant in Bishkek time.
+pub(super) fn time(time_ms: u64) -> String {
+    time_in_words(time_ms).trim_end_matches(" (UTC+6)").to_owned()
+}
+
+pub(super) fn station(definition: &Definition, number: u32) -> String {
+    definition.station(number).map_or_else(|| number.to_string(), |known| format!("{number} · {}", known.title))
+}
+
+pub(super) fn territory(definition: &Definition, number: u32, language: Language) -> String {
+    match definition.territory(number) {
+        Some(known) => title(&known.title, language).to_owned(),
+        None => say!(language, "territory {territory}", territory = number),
+    }
+}
+
+pub(super) fn place(definition: &Definition, scope: Scope, language: Language) -> String {
+    let known = match scope {
+        Scope::Election => None,
+        Scope::Constituency(number) => {
+            definition.constituency(number).map(|one| title(&one.title, language).to_owned())
+        }
+        Scope::Station(number) => definition.station(number).map(|_| station(definition, number)),
+        Scope::Unit(unit) => definition.station(unit.station).map(|one| format!("{unit} · {}", one.title)),
+    };
+    known.unwrap_or_else(|| place_in_words(scope, language))
+}
+
+pub(super) fn candidate(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
+    let candidates = definition.constituency(constituency).map_or(&[][..], |known| &known.candidates);
+    match candidates.iter().find(|one| one.position == position) {
+        Some(one) => language.select(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
+        None => format!("{} {position}", language.say("position")),
+    }
+}
+
+/// Names the figure at `index` of a constituency's counts: a candidate, "against all" or the invalid ballots.
+pub(super) fn ballot_row(definition: &Definition, constituency: u32, index: usize, language: Language) -> String {
+    match definition.constituency(constituency).and_then(|known| index.checked_sub(known.candidates.len())) {
+        Some(0) => language.say("Against all").to_owned(),
+        Some(_) => language.say("Invalid ballots").to_owned(),
+        None => candidate(definition, constituency, index as u32 + 1, language),
+    }
+}
+
+pub(super) fn act(definition: &Definition, recorded: &RecordedAct, language: Language) -> String {
+    let RecordedAct { act, scope, .. } = recorded;
+    let name = format!("{}, {}: {}", act.number, act.date, effect_word(act.effect.slug(), language));
+    if *scope == Scope::Election { name } else { format!("{name}, {}", place(definition, *scope, language)) }
+}
+
+pub(super) const fn case_category(category: u8, language: Language) -> &'static str {
+    match category {
+        1 => language.say("complaint"),
+        2 => language.say("incident"),
+        3 => language.say("disputed identification"),
+        _ => language.say("unknown category"),
+    }
+}
+
+pub(super) fn case_state(state: u8, language: Language) -> &'static str {
+    match CaseState::from_number(state) {
+        Some(CaseState::Filed) => language.say_as("act", "filed"),
+        Some(CaseState::Examined) => language.localize("examined"),
+        Some(CaseState::Granted) => language.say_as("act", "granted"),
+        Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
+        Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
+        Some(CaseState::Appealed) => language.say("appealed"),
+        None => language.localize("a state that this program does not know"),
+    }
+}
+
+pub(super) const fn class(class: HolderClass, language: Language) -> &'static str {
+    match class {
+        HolderClass::Organisation => language.say("organisation"),
+        HolderClass::Registry => language.say("registry"),
+        HolderClass::Device => language.say("device"),
+        HolderClass::Scanner => language.say("ballot scanner"),
+        HolderClass::Member => language.say("member"),
+        HolderClass::Node => language.say("node"),
+        HolderClass::Observer => language.say("observer"),
+        HolderClass::Custodian => language.say("custodian"),
+        HolderClass::ShareHolder => language.say("holder of shares"),
+        HolderClass::Territorial => language.say("territorial commission"),
+    }
+}
+
+/// Names the place for which a key is registered. A territorial commission's scope holds the number of its territory.
+pub(super) fn key_place(definition: &Definition, class: HolderClass, scope: Scope, language: Language) -> String {
+    match (class, scope) {
+        (HolderClass::Territorial, Scope::Constituency(number)) => territory(definition, number, language),
+        _ => place(definition, scope, language),
+    }
+}
+
+pub(super) fn flag(flag: &Flag, language: Language) -> &'static str {
+    FlagCode::from_number(flag.code).map_or("?", |code| language.localize(code.text()))
+}
+
+/// Returns the commission or organisation that currently signs with this key, if any.
+pub(super) fn party_of_key(state: &State, key: &KeyId) -> Option<Party> {
+    let Some((name, _)) = state.nodes().organisations().find(|(_, known)| known.record_key.id() == *key) else {
+        return state.key(key).filter(|known| known.revoked.is_none())?.territory().map(Party::Territory);
+    };
+    let is_commission = state.election()?.organisations.first().is_some_and(|first| first.name == name);
+    Some(if is_commission { Party::Central } else { Party::Organisation(name.to_owned()) })
+}
+
+/// Returns the key with which a commission or organisation currently signs.
+pub(super) fn key_of_party(state: &State, party: &Party) -> Option<PublicKey> {
+    let name = match party {
+        Party::Central => &state.election()?.organisations.first()?.name,
+        Party::Organisation(name) => name,
+        Party::Territory(_) => {
+            let is_own = |id: &KeyId| party_of_key(state, id).as_ref() == Some(party);
+            return state.keys().find(|(id, _)| is_own(id)).map(|(_, key)| *key);
+        }
+    };
+    Some(state.nodes().organisation(name)?.record_key)
+}
+
+pub(super) fn party(state: &State, party: &Party, language: Language) -> String {
+    let mut organisations = state.election().into_iter().flat_map(|election| &election.organisations);
+    let known = match party {
+        Party::Central => organisations.next(),
+        Party::Organisation(name) => organisations.find(|one| one.name == *name),
+        Party::Territory(number) => {
+            let territory = territory(state.definition(), *number, language);
+            return say!(language, "Territorial commission: {territory}", territory);
+        }
+    };
+    known.map(|one| title(&one.title, language).to_owned()).unwrap_or_default()
+}
+
+pub(super) fn signer(state: &State, key: &KeyId, language: Language) -> String {
+    match (party_of_key(state, key), state.key(key)) {
+        (Some(known), _) => party(state, &known, language),
+        (None, Some(known)) => {
+            let place = key_place(state.definition(), known.class, known.scope, language);
+            format!("{}, {place}, {}", class(known.class, language), fingerprint(&known.key))
+        }
+        (None, None) => format!("{} {:.16}", language.say("key"), key.to_string()),
+    }
+}
+
+/// Lists the first ten numbers, followed by their total if there are more.
+pub(super) fn abbreviate<T: ToString>(items: &[T]) -> String {
+    let first = items.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
+}

@@ -1,0 +1,331 @@
+//! Legal acts: their list, and one form for each effect.
+
+use super::super::names;
+use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
+use super::page::Page;
+use super::{Routes, documents};
+use axum::extract::{Path, Query};
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use tamga_author::author::{Draft, iso_date};
+use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
+use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
+use tamga_ledger::record::Scope;
+use tamga_platform::calendar::BishkekTime;
+use tamga_station::pages::kit::{FormData, FormField};
+use tamga_verify::report::issuer_word;
+use tamga_words::{Language, say};
+
+/// The most candidates that the form for a lot offers to put in order.
+const LOT_CANDIDATES_MAX: usize = 12;
+
+/// An act's effect, without its details.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ActKind {
+    Annul,
+    Recount,
+    Extend,
+    RaiseCapacity,
+    Strike,
+    Withdraw,
+    Lot,
+    Elect,
+    Succeed,
+    Cancel,
+    Suspend,
+}
+
+/// Lists each kind of act with the last part of its form's path, and its title.
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 11] {
+    [
+        (ActKind::Annul, "annul", language.say("Annul a vote")),
+        (ActKind::Recount, "recount", language.say("Order a recount")),
+        (ActKind::Extend, "extend", language.say("Extend the voting")),
+        (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
+        (ActKind::Strike, "strike", language.say("Disqualify a candidate")),
+        (ActKind::Withdraw, "withdraw", language.say("Record a candidate's withdrawal")),
+        (ActKind::Lot, "lot", language.say("Record a drawing of lots")),
+        (ActKind::Elect, "elect", language.say("Declare the winners")),
+        (ActKind::Succeed, "succeed", language.say("Fill a vacant seat")),
+        (ActKind::Cancel, "cancel", language.say("Cancel an act")),
+        (ActKind::Suspend, "suspend", language.say("Suspend an act")),
+    ]
+}
+
+impl ActKind {
+    fn from_slug(slug: &str) -> Option<Self> {
+        kinds(Language::En).into_iter().find(|(_, own, _)| *own == slug).map(|(kind, ..)| kind)
+    }
+
+    const fn cosigners(self) -> Cosigners {
+        if matches!(self, Self::RaiseCapacity) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
+    }
+
+    /// Returns the places that the form offers. It is empty if the act is about candidates or another act.
+    fn places(self, page: &Page) -> Vec<Scope> {
+        match self {
+            Self::Annul => fields::station_places(page).into_iter().chain(fields::constituency_places(page)).collect(),
+            Self::Recount | Self::Extend => fields::station_places(page),
+            Self::RaiseCapacity => page.definition().units().map(Scope::Unit).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the label of each field that names a candidate, and how many of those fields must be filled in.
+    fn candidate_labels(self, page: &Page) -> (Vec<String>, usize) {
+        let language = page.language;
+        let constituencies = || page.definition().constituencies().iter();
+        match self {
+            Self::Strike | Self::Withdraw => (vec![language.say("Candidate").to_owned()], 1),
+            Self::Succeed => {
+                (vec![language.say("Who leaves the seat").to_owned(), language.say("Who takes the seat").to_owned()], 2)
+            }
+            Self::Elect => {
+                let seats = constituencies().map(|one| one.seats).max().unwrap_or(1);
+                ((1..=seats).map(|number| say!(language, "Winner {number}", number)).collect(), 1)
+            }
+            Self::Lot => {
+                let most = constituencies().map(|one| one.candidates.len()).max().unwrap_or(2).min(LOT_CANDIDATES_MAX);
+                ((1..=most).map(|number| say!(language, "Drawn in place {number}", number)).collect(), 2)
+            }
+            _ => (Vec::new(), 0),
+        }
+    }
+}
+
+pub(super) fn routes() -> Routes {
+    Routes::new().route("/{language}/acts", get(list)).route("/{language}/acts/new/{kind}", get(show_form).post(submit))
+}
+
+async fn list(page: Page) -> Response {
+    let language = page.language;
+    let in_force = page.state().legal_at(page.now_ms).in_force;
+    let main = html! {
+        ul.actions { @for (_, slug, title) in kinds(language) {
+            li { a.button.quiet href=(page.url(&format!("/acts/new/{slug}"))) { (title) } }
+        } }
+        div id="acts" data-live {
+            @if page.state().acts().is_empty() { p { (language.say("No act has been recorded.")) } } @else {
+                table.wide {
+                    thead {
+                        tr {
+                            th { (language.say("Act")) }
+                            th { (language.say("Issued by")) }
+                            th { (language.say("Status")) } th.n { (language.say("Entry")) }
+                        }
+                    }
+                    tbody { @for recorded in page.state().acts().iter().rev() {
+                        tr {
+                            td { (names::act(page.definition(), recorded, language)) }
+                            td {
+                                @if let Some(issuer) = Issuer::from_number(recorded.act.issuer) {
+                                    (issuer_word(issuer, language))
+                                }
+                            }
+                            td {
+                                @if in_force.binary_search(&recorded.leaf).is_ok() { (language.say("in force")) }
+                                @else { (language.say("not in force")) }
+                            }
+                            td.n { (recorded.leaf) }
+                        }
+                    } }
+                }
+            }
+        }
+    };
+    page.render("/acts", language.say("Legal acts"), &main)
+}
+
+async fn show_form(
+    page: Page,
+    Path((_, slug)): Path<(String, String)>,
+    Query(query): Query<Vec<(String, String)>>,
+) -> Response {
+    render_form(&page, &slug, &query.into_iter().filter(|(name, _)| name == "place").collect())
+}
+
+async fn submit(page: Page, Path((_, slug)): Path<(String, String)>, form: FormData) -> Response {
+    let Some(kind) = ActKind::from_slug(&slug) else { return page.not_found() };
+    let queued = page.propose(form, move |page, form| read(page, kind, form)).await;
+    queued.unwrap_or_else(|form| render_form(&page, &slug, &form))
+}
+
+fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
+    let language = page.language;
+    let Some((kind, _, title)) = kinds(language).into_iter().find(|(_, own, _)| *own == slug) else {
+        return page.not_found();
+    };
+    let path = format!("/acts/new/{slug}");
+    let issuers = Issuer::ALL.map(|issuer| ((issuer as u8).to_string(), issuer_word(issuer, language).to_owned()));
+    let today = BishkekTime::new(page.now_ms).dotted_date();
+    let main = html! {
+        form method="post" action=(page.url(&path)) enctype="multipart/form-data" {
+            (form.render_errors(language))
+            div.columns {
+                div {
+                    (render_effect_fields(page, kind, form))
+                    div.pair {
+                        (FormField::text("number", language.say("Act's number")).state(form))
+                        (FormField::text("date", language.say("Date")).value(today).state(form))
+                    }
+                    div.pair {
+                        (FormField::select("issuer", language.say("Issued by"), issuers.into())
+                            .value(Issuer::Central as u8).state(form))
+                        (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
+                    }
+                    (time_field("effective", language.say("Takes effect at, if not at once"), form, language))
+                    (FormField::checkbox("final", language.say("The act is final and cannot be appealed")).state(form))
+                }
+                div {
+                    (documents::render_fields(page, form))
+                    (fields::render_cosigners(page, form, kind.cosigners()))
+                    button id="review" { (language.say("Review before signing")) }
+                }
+            }
+        }
+    };
+    page.render(&path, title, &main)
+}
+
+fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
+    let language = page.language;
+    let places = kind.places(page);
+    let (labels, _) = kind.candidate_labels(page);
+    let candidates = with_blank(candidates(page).map(|(value, _, name)| (value, name)).collect());
+    let constituencies = page.definition().constituencies().iter();
+    let constituencies =
+        constituencies.map(|one| (one.number.to_string(), names::title(&one.title, language).to_owned()));
+    html! {
+        @if !places.is_empty() { (fields::render_place(page, form, &places)) }
+        @for (index, label) in labels.iter().enumerate() {
+            (FormField::select(&format!("candidate{index}"), label, candidates.clone()).state(form))
+        }
+        @match kind {
+            ActKind::Extend => { (time_field("until", language.say("New closing time"), form, language)) }
+            ActKind::Cancel | ActKind::Suspend => {
+                (FormField::select("act", language.say("Earlier act"), with_blank(fields::act_options(page)))
+                    .state(form))
+            }
+            ActKind::RaiseCapacity => {
+                (FormField::select("constituency", language.say("Constituency"), constituencies.collect()).state(form))
+                (FormField::number("ballots", language.say("New limit on ballots")).state(form))
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Lists every candidate with their option's value, their constituency and position, and their name.
+fn candidates(page: &Page) -> impl Iterator<Item = (String, (u32, u32), String)> {
+    let definition = page.definition();
+    definition.constituencies().iter().flat_map(move |constituency| {
+        let number = constituency.number;
+        constituency.candidates.iter().map(move |candidate| {
+            let mut name = names::candidate(definition, number, candidate.position, page.language);
+            if definition.constituencies().len() > 1 {
+                name = format!("{name} · {}", names::title(&constituency.title, page.language));
+            }
+            (format!("{number}-{}", candidate.position), (number, candidate.position), name)
+        })
+    })
+}
+
+/// Returns the constituency and the ballot positions of the chosen candidates, in the order of the fields.
+fn read_candidates(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope, Vec<u32>)> {
+    let language = page.language;
+    let (labels, required) = kind.candidate_labels(page);
+    let mut chosen: Vec<(u32, u32)> = Vec::new();
+    for index in 0..labels.len() {
+        let name = format!("candidate{index}");
+        if index >= required && form.text(&name).is_empty() {
+            continue;
+        }
+        let candidate = read_choice(form, &name, candidates(page).map(|(value, id, _)| (value, id)), language)?;
+        if chosen.iter().any(|earlier| earlier.0 != candidate.0 || *earlier == candidate) {
+            form.reject(&name, language.say("Choose different candidates from the same constituency."));
+        }
+        chosen.push(candidate);
+    }
+    Some((Scope::Constituency(chosen.first()?.0), chosen.into_iter().map(|(_, position)| position).collect()))
+}
+
+fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope, ActEffect)> {
+    let language = page.language;
+    if matches!(kind, ActKind::Cancel | ActKind::Suspend) {
+        let act =
+            read_choice(form, "act", page.state().acts().iter().map(|act| (act.id.to_string(), act.id)), language)?;
+        let effect = if kind == ActKind::Cancel { ActEffect::Cancel { act } } else { ActEffect::Suspend { act } };
+        return Some((Scope::Election, effect));
+    }
+    let places = kind.places(page);
+    let (scope, mut positions) = match places.is_empty() {
+        true => read_candidates(page, kind, form)?,
+        false => (fields::read_place(page, form, &places)?, Vec::new()),
+    };
+    let effect = match kind {
+        ActKind::Extend => {
+            let until_ms = extension_end_ms(page.definition(), scope.station()?, read_time(form, "until", language)?);
+            ActEffect::Extend {
+                until_ms: until_ms.map_err(|error| form.reject("until", error.message(language))).ok()?,
+            }
+        }
+        ActKind::RaiseCapacity => ActEffect::RaiseCapacity {
+            constituency: form.number("constituency", language)?,
+            ballots: form.number("ballots", language)?,
+        },
+        ActKind::Strike => ActEffect::Strike { position: *positions.first()? },
+        ActKind::Withdraw => ActEffect::Withdraw { position: *positions.first()? },
+        ActKind::Succeed => ActEffect::Succeed { vacated: *positions.first()?, successor: *positions.get(1)? },
+        ActKind::Lot => ActEffect::Lot { order: positions },
+        ActKind::Elect => {
+            positions.sort_unstable();
+            ActEffect::Elect { positions }
+        }
+        ActKind::Annul => ActEffect::Annul,
+        ActKind::Recount => ActEffect::Recount,
+        ActKind::Cancel | ActKind::Suspend => return None,
+    };
+    Some((scope, effect))
+}
+
+fn read_effective_ms(page: &Page, form: &mut FormData) -> Option<u64> {
+    if form.text("effective").is_empty() {
+        return Some(0);
+    }
+    let time = read_time(form, "effective", page.language)?;
+    let effective_ms = act_effective_ms(page.state().election()?, time, page.now_ms);
+    effective_ms.map_err(|error| form.reject("effective", error.message(page.language))).ok()
+}
+
+fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
+    let language = page.language;
+    // Read every field before giving up, so that all errors are shown at once.
+    let effect = read_effect(page, kind, form);
+    let number =
+        parse_act_number(form.text("number")).map_err(|error| form.reject("number", language.translate_error(&error)));
+    let date = iso_date(form.text("date")).map_err(|error| form.reject("date", language.translate_error(&error)));
+    let issuer = read_choice(form, "issuer", Issuer::ALL.map(|one| ((one as u8).to_string(), one as u8)), language);
+    let issuer_number =
+        if form.text("issuer_number").is_empty() { Some(0) } else { form.number("issuer_number", language) };
+    let effective_ms = read_effective_ms(page, form);
+    let signers = fields::read_signers(page, form, kind.cosigners());
+    let document = documents::store(page, form)?;
+    let (scope, effect) = effect?;
+    let act = LegalAct {
+        number: number.ok()?,
+        date: date.ok()?,
+        issuer: issuer?,
+        issuer_number: issuer_number?,
+        effect,
+        effective_ms: effective_ms?,
+        final_act: u8::from(form.has("final")),
+        document,
+    };
+    let Ok(acts) = acts_to_record(page.state().acts(), scope, act) else {
+        form.reject("number", language.say("This act is already in the ledger."));
+        return None;
+    };
+    let signers = signers?;
+    acts.iter().map(|act| page.draft(form, scope, &signers, act)).collect()
+}

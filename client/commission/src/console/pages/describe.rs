@@ -1,0 +1,274 @@
+//! Describes a draft for its signers, with names instead of ids. The description is computed from the bytes that will
+//! be signed and from this console's own audit, so it does not depend on who drafted the record.
+
+use super::super::names::{self, abbreviate};
+use super::super::steps::seal_title;
+use super::page::Page;
+use super::{cases, documents};
+use crate::service::fingerprint;
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+use tamga_author::author::{Draft, record_in_words, rotation_word};
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::{
+    ActEffect, Body, Case, HolderClass, Issuer, KeyRegistration, KeyReplacement, KeyRevocation, Kind, LegalAct,
+    RotationReason, Stage, TerritorialTable, VotingSeal,
+};
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::summary::check_territorial_table;
+use tamga_verify::report::{effect_word, issuer_word};
+use tamga_words::{Language, say};
+
+/// Decodes a record's body if it has the kind and the version of `B`.
+fn body<B: Body>(record: &Record) -> Option<B> {
+    (record.kind == B::KIND as u16 && record.kind_version == B::VERSION).then(|| B::from_bytes(&record.body).ok())?
+}
+
+pub(super) fn seal_stage(record: &Record) -> Option<Stage> {
+    let seal = (record.kind == Kind::Seal as u16).then(|| VotingSeal::of_record(record).ok())??;
+    Stage::from_number(seal.seal.stage)
+}
+
+/// Returns a short title for an item of the queue.
+pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
+    let language = page.language;
+    let definition = page.definition();
+    let Some(record) = drafts.first().map(Draft::record) else { return String::new() };
+    let place = names::place(definition, record.scope, language);
+    if let Some(stage) = seal_stage(record) {
+        seal_title(stage, language).to_owned()
+    } else if let Some(act) = body::<LegalAct>(record) {
+        format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
+    } else if let Some(case) = body::<Case>(record) {
+        format!(
+            "{place}: {}, {}",
+            names::case_category(case.category, language),
+            names::case_state(case.state, language)
+        )
+    } else if let Some(table) = body::<TerritorialTable>(record) {
+        format!("{}: {}", language.say("Summary table"), names::territory(definition, table.territory, language))
+    } else {
+        match Kind::from_number(record.kind) {
+            Some(Kind::Key) => language.say("Register keys").to_owned(),
+            Some(Kind::KeyReplacement) => format!("{}: {place}", language.say("Replace keys")),
+            Some(Kind::KeyRevocation) => language.say("Revoke keys").to_owned(),
+            _ => record_in_words(record, language).ok().flatten().unwrap_or_default().lines().take(1).collect(),
+        }
+    }
+}
+
+/// Describes every draft. Returns `None` if one of them cannot be read, in which case nobody may sign them.
+pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
+    let mut registered = Vec::new();
+    let mut others = Vec::new();
+    for record in drafts.iter().map(Draft::record) {
+        match body::<KeyRegistration>(record) {
+            Some(registration) => registered.extend(registration.grants),
+            None => others.push(render_record(page, record)?),
+        }
+    }
+    let mut groups: BTreeMap<(Scope, HolderClass), Vec<PublicKey>> = BTreeMap::new();
+    for grant in registered {
+        groups.entry((grant.scope, HolderClass::from_number(grant.class)?)).or_default().push(grant.key);
+    }
+    Some(html! { @for other in others { (other) } @if !groups.is_empty() { (render_registrations(page, &groups)) } })
+}
+
+fn render_record(page: &Page, record: &Record) -> Option<Markup> {
+    if let Some(act) = body::<LegalAct>(record) {
+        return Some(render_act(page, record.scope, &act));
+    }
+    if let Some(case) = body::<Case>(record) {
+        return Some(render_case(page, record.scope, &case));
+    }
+    if let Some(table) = body::<TerritorialTable>(record) {
+        return Some(render_table(page, &table));
+    }
+    if let Some(replacement) = body::<KeyReplacement>(record) {
+        return Some(render_replacement(page, record.scope, &replacement));
+    }
+    if let Some(revocation) = body::<KeyRevocation>(record) {
+        return Some(html! {
+            p {
+                (page.language.say("These keys will never sign anything again."))
+                " " (render_reason(revocation.reason, page.language))
+            }
+            ul { @for key in &revocation.keys { li { (names::signer(page.state(), key, page.language)) } } }
+        });
+    }
+    let text = record_in_words(record, page.language).ok()??;
+    Some(html! { p.lines { (text) } })
+}
+
+fn render_reason(reason: u8, language: Language) -> Markup {
+    html! {
+        (language.say("Reason"))
+        ": " (language.localize(rotation_word(RotationReason::from_number(reason), Language::En)))
+    }
+}
+
+fn render_registrations(page: &Page, groups: &BTreeMap<(Scope, HolderClass), Vec<PublicKey>>) -> Markup {
+    let language = page.language;
+    let state = page.state();
+    let mut existing: BTreeMap<(Scope, HolderClass), usize> = BTreeMap::new();
+    for key in state.keys().filter_map(|(id, _)| state.key(id)).filter(|key| key.revoked.is_none()) {
+        *existing.entry((key.scope, key.class)).or_default() += 1;
+    }
+    let mut groups: Vec<_> = groups.iter().collect();
+    groups.sort_by_key(|((scope, _), _)| scope.station());
+    html! {
+        table.wide {
+            thead { tr {
+                th { (language.say("Place")) }
+                th { (language.say("Whose keys")) } th.n { (language.say("Keys so far")) }
+                th { (language.say("New keys")) }
+            } }
+            tbody { @for (&(scope, class), keys) in groups {
+                @let new = keys.iter().filter(|key| state.key(&key.id()).is_none()).count();
+                @let earlier = existing.get(&(scope, class)).map_or(0, |count| count.saturating_sub(keys.len() - new));
+                tr {
+                    td { (names::key_place(page.definition(), class, scope, language)) }
+                    td { (names::class(class, language)) }
+                    td.n.waits[earlier > 0] { (earlier) }
+                    td { @for key in keys { code.key { (fingerprint(key)) } " " } }
+                }
+            } }
+        }
+    }
+}
+
+fn render_replacement(page: &Page, scope: Scope, replacement: &KeyReplacement) -> Markup {
+    let language = page.language;
+    html! {
+        table.wide {
+            caption {
+                (names::place(page.definition(), scope, language)) ". " (render_reason(replacement.reason, language))
+            }
+            thead { tr { th { (language.say("Revoked key")) } th { (language.say("New key")) } } }
+            tbody { @for one in &replacement.keys {
+                tr { td { (names::signer(page.state(), &one.old, language)) } td { code { (fingerprint(&one.key)) } } }
+            } }
+        }
+    }
+}
+
+fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<String> {
+    let language = page.language;
+    let definition = page.definition();
+    let constituency = if let Scope::Constituency(number) = scope { number } else { 0 };
+    let name = |position: &u32| names::candidate(definition, constituency, *position, language);
+    Some(match effect {
+        ActEffect::Annul | ActEffect::Recount => return None,
+        ActEffect::Cancel { act } | ActEffect::Suspend { act } => {
+            page.state().act(act).map_or_else(|| act.to_string(), |earlier| names::act(definition, earlier, language))
+        }
+        ActEffect::Strike { position } | ActEffect::Withdraw { position } => name(position),
+        ActEffect::Lot { order: positions } | ActEffect::Elect { positions } => {
+            positions.iter().map(name).collect::<Vec<_>>().join(", ")
+        }
+        ActEffect::Extend { until_ms } => names::time(*until_ms),
+        ActEffect::Succeed { vacated, successor } => format!("{} → {}", name(vacated), name(successor)),
+        ActEffect::RaiseCapacity { constituency, ballots } => {
+            format!("{ballots} ({})", names::place(definition, Scope::Constituency(*constituency), language))
+        }
+    })
+}
+
+fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
+    let language = page.language;
+    let issuer =
+        Issuer::from_number(act.issuer).map_or(language.say("unknown issuer"), |one| issuer_word(one, language));
+    html! {
+        dl {
+            dt { (language.say("Act")) }
+            dd {
+                (act.number) ", " (act.date) ", "
+                @if act.final_act == 1 { (language.say_as("act", "final")) }
+                @else { (language.localize("can be appealed against")) }
+            }
+            dt { (language.say("Issued by")) } dd { (issuer) @if act.issuer_number != 0 { " " (act.issuer_number) } }
+            dt { (language.say("Effect")) }
+            dd { strong {
+                (effect_word(act.effect.slug(), language))
+                @if let Some(details) = describe_effect(page, scope, &act.effect) { ": " (details) }
+            } }
+            @if scope != Scope::Election {
+                dt { (language.say("Place")) } dd { strong { (names::place(page.definition(), scope, language)) } }
+            }
+            @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (names::time(act.effective_ms)) } }
+            dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
+        }
+    }
+}
+
+fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
+    let language = page.language;
+    let state = page.state();
+    html! {
+        dl {
+            dt { (language.say("Case")) }
+            dd { @match case.opened_by.0 {
+                Some(id) => {
+                    (state.cases().get(&id).map_or_else(|| id.to_string(), |opened| cases::case_name(page, opened)))
+                }
+                None => { (names::case_category(case.category, language)) }
+            } }
+            dt { (language.say("Place")) } dd { (names::place(page.definition(), scope, language)) }
+            dt { (language.say("New status")) } dd { strong { (names::case_state(case.state, language)) } }
+            @if case.deadline_ms != 0 { dt { (language.say("Decide by")) } dd { (names::time(case.deadline_ms)) } }
+            @if let Some(id) = case.target.0 { dt { (language.say("Record")) } dd { code { (id) } } }
+            @if let Some(id) = case.act.0 {
+                dt { (language.say("Act")) }
+                dd {
+                    (state.act(&id).map_or_else(|| id.to_string(), |act| names::act(page.definition(), act, language)))
+                }
+            }
+            dt { (language.say("Document")) } dd { (documents::render_link(page, &case.document)) }
+        }
+    }
+}
+
+fn render_table(page: &Page, body: &TerritorialTable) -> Markup {
+    let language = page.language;
+    let definition = page.definition();
+    let table = &body.table;
+    let form_lines = definition.form(&table.form, table.form_version).map_or(&[][..], |form| &form.lines);
+    let uncovered = match definition.territory(body.territory) {
+        Some(_) => check_territorial_table(page.state(), body, &page.state().legal()).uncovered,
+        None => Vec::new(),
+    };
+    html! {
+        @if !uncovered.is_empty() {
+            p.notice.bad {
+                (say!(
+                    language,
+                    "Warning: the table lacks the protocols of these units: {units}",
+                    units = abbreviate(&uncovered)
+                ))
+            }
+        }
+        table.wide {
+            caption {
+                (names::place(definition, Scope::Constituency(body.constituency), language)) ". "
+                (language.say("Protocols")) ": " (table.sources.len())
+            }
+            tbody {
+                @for line in &table.lines {
+                    @let known = form_lines.iter().find(|known| known.code == line.code);
+                    tr {
+                        th scope="row" {
+                            (line.code) ". " @if let Some(known) = known { (names::title(&known.title, language)) }
+                        }
+                        td.n { (line.value) }
+                    }
+                }
+                @for (index, count) in table.counts.iter().enumerate() {
+                    tr {
+                        th scope="row" { (names::ballot_row(definition, body.constituency, index, language)) }
+                        td.n { (count) }
+                    }
+                }
+            }
+        }
+    }
+}

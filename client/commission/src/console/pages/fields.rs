@@ -1,0 +1,153 @@
+//! Form fields in which people choose signers, places and candidates by name.
+
+use super::super::names;
+use super::page::Page;
+use maud::{Markup, html};
+use tamga_author::author::TypedTime;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_station::pages::kit::{FormData, FormField};
+use tamga_words::Language;
+
+pub(super) type Options = Vec<(String, String)>;
+
+/// Who must sign a record besides its author.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cosigners {
+    /// A commission signs alone. Other organisations can sign instead if they form a quorum.
+    OnlyForQuorum,
+    /// Under rules version 4, a second organisation must sign.
+    Required,
+}
+
+impl Cosigners {
+    fn are_needed(self, page: &Page) -> bool {
+        !page.is_commission() || (self == Self::Required && page.state().rules() >= 4)
+    }
+}
+
+/// Lists the organisations other than the author, by name and title.
+fn other_organisations(page: &Page) -> Vec<(String, String, PublicKey)> {
+    let author = page.author();
+    let organisations = page.state().election().into_iter().flat_map(|election| &election.organisations);
+    let with_keys = organisations.filter_map(|one| {
+        let key = page.state().nodes().organisation(&one.name)?.record_key;
+        Some((one.name.clone(), names::title(&one.title, page.language).to_owned(), key))
+    });
+    with_keys.filter(|(.., key)| Some(*key) != author).collect()
+}
+
+pub(super) fn render_cosigners(page: &Page, form: &FormData, cosigners: Cosigners) -> Markup {
+    let language = page.language;
+    let error = form.error("with");
+    html! {
+        @if cosigners.are_needed(page) {
+            fieldset {
+                legend { (language.say("Who else signs")) }
+                @for (index, (name, title, _)) in other_organisations(page).iter().enumerate() {
+                    label.choice.inline {
+                        input type="checkbox" name="with" value=(name)
+                        checked[form.all("with").contains(&name.as_str())]
+                            autofocus[error.is_some() && index == 0];
+                        " " (title)
+                    }
+                }
+                @if let Some(error) = error { p.error { (error) } }
+            }
+        }
+    }
+}
+
+/// Returns the author's key, or rejects the form if this console cannot author records.
+pub(super) fn read_author(page: &Page, form: &mut FormData) -> Option<PublicKey> {
+    let author = page.author();
+    if author.is_none() {
+        form.reject("", page.language.say("This console's key does not belong to a commission or an organisation."));
+    }
+    author
+}
+
+/// Returns the record's signers, starting with its author.
+pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigners) -> Option<Vec<PublicKey>> {
+    let mut signers = vec![read_author(page, form)?];
+    if !cosigners.are_needed(page) {
+        return Some(signers);
+    }
+    let chosen = other_organisations(page).into_iter().filter(|(name, ..)| form.all("with").contains(&name.as_str()));
+    signers.extend(chosen.map(|(.., key)| key));
+    if signers.len() < 2 {
+        form.reject("with", page.language.say("Choose another organisation to sign with you."));
+        return None;
+    }
+    Some(signers)
+}
+
+/// Adds an empty first option, so that nothing is chosen by accident.
+pub(super) fn with_blank(options: Options) -> Options {
+    [(String::new(), "—".to_owned())].into_iter().chain(options).collect()
+}
+
+/// Returns the chosen option's value, or rejects the field if it is not one of `options`.
+pub(super) fn read_choice<T>(
+    form: &mut FormData,
+    name: &str,
+    options: impl IntoIterator<Item = (String, T)>,
+    language: Language,
+) -> Option<T> {
+    let chosen = options.into_iter().find(|(value, _)| value == form.text(name)).map(|(_, chosen)| chosen);
+    if chosen.is_none() {
+        form.reject(name, language.say("Choose one of the options."));
+    }
+    chosen
+}
+
+/// Returns the value by which forms and links refer to a place.
+pub(super) fn place_value(scope: Scope) -> String {
+    match scope {
+        Scope::Election => "election".to_owned(),
+        Scope::Constituency(number) => format!("c{number}"),
+        Scope::Station(number) => number.to_string(),
+        Scope::Unit(unit) => format!("{}-{}", unit.station, unit.unit),
+    }
+}
+
+/// Lists the console's stations, each followed by its units if it has several.
+pub(super) fn station_places(page: &Page) -> Vec<Scope> {
+    let stations = page.definition().stations().values().filter(|station| page.covers_station(station.number));
+    let places = stations.flat_map(|station| {
+        let units = station.units.iter().filter(|_| station.units.len() > 1);
+        let units = units.map(|unit| Scope::Unit(UnitId { station: station.number, unit: *unit }));
+        [Scope::Station(station.number)].into_iter().chain(units)
+    });
+    places.collect()
+}
+
+pub(super) fn constituency_places(page: &Page) -> impl Iterator<Item = Scope> {
+    page.definition().constituencies().iter().map(|constituency| Scope::Constituency(constituency.number))
+}
+
+pub(super) fn render_place(page: &Page, form: &FormData, places: &[Scope]) -> Markup {
+    let language = page.language;
+    let options = places.iter().map(|scope| (place_value(*scope), names::place(page.definition(), *scope, language)));
+    html! { (FormField::select("place", language.say("Place"), with_blank(options.collect())).state(form)) }
+}
+
+pub(super) fn read_place(page: &Page, form: &mut FormData, places: &[Scope]) -> Option<Scope> {
+    read_choice(form, "place", places.iter().map(|scope| (place_value(*scope), *scope)), page.language)
+}
+
+/// Lists the recorded acts, newest first. An option's value is the act's record id.
+pub(super) fn act_options(page: &Page) -> Options {
+    let acts = page.state().acts().iter().rev();
+    acts.map(|act| (act.id.to_string(), names::act(page.definition(), act, page.language))).collect()
+}
+
+pub(super) fn time_field<'a>(name: &str, label: &str, form: &'a FormData, language: Language) -> FormField<'a> {
+    FormField::text(name, label).hint(language.say("In Bishkek time, such as 20:45 or 24.01.2027 20:45")).state(form)
+}
+
+/// Parses a time, or rejects the field.
+pub(super) fn read_time(form: &mut FormData, name: &str, language: Language) -> Option<TypedTime> {
+    let parsed = form.text(name).parse::<TypedTime>();
+    parsed.map_err(|error| form.reject(name, language.translate_error(&error))).ok()
+}

@@ -1,0 +1,194 @@
+//! "What is next": the election's steps, the status of the paper audit, and the forms for stage seals.
+
+use super::super::names::abbreviate;
+use super::super::proposal::ask_node;
+use super::super::steps::{list_steps, seal_blockers, seal_losses, seal_path, seal_title};
+use super::fields::{Cosigners, read_signers, render_cosigners};
+use super::page::Page;
+use super::{Routes, queue, result};
+use axum::extract::Path;
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use tamga_author::author::{Draft, sealed_in_words};
+use tamga_author::drafting::draft_stage_seal;
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::verdict::Refusal;
+use tamga_paper_audit::{format_risk, words};
+use tamga_station::pages::kit::{FormData, FormField, notice};
+use tamga_verify::report::surviving_copies;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Routes {
+    Routes::new()
+        .route("/{language}/next", get(show))
+        .route("/{language}/next/seal/{stage}", get(show_seal).post(submit_seal))
+}
+
+async fn show(page: Page) -> Response {
+    page.blocking(render).await
+}
+
+fn render(page: &Page) -> Response {
+    let language = page.language;
+    let steps = list_steps(page.state(), page.now_ms, language);
+    let current = steps.iter().position(|step| !step.is_done);
+    // Stage seals are not a territorial commission's business, and the other forms are only for commissions.
+    let may_open = |path: &&str| match *path {
+        "" | "/cases" => true,
+        path if path.starts_with("/next") => page.territory().is_none(),
+        _ => page.is_commission(),
+    };
+    let main = html! {
+        div.columns id="next" data-live {
+            ul.checklist { @for (index, step) in steps.iter().enumerate() {
+                li id=(format!("step-{}", step.id)) .done[step.is_done] .todo[!step.is_done]
+                    aria-current=[(Some(index) == current).then_some("step")] {
+                    @match step.path.filter(may_open).filter(|_| !step.is_done) {
+                        Some(path) => { a href=(page.url(path)) { (step.title) } }
+                        None => { (step.title) }
+                    }
+                    @if step.is_done { span.visually-hidden { " (" (language.say("done")) ")" } }
+                    @else if let Some(command) = step.command { " " code { (command) } }
+                    @for blocker in &step.blockers { p.hint { (blocker) } }
+                }
+            } }
+            div { (result::render_current(page)) (render_paper_audit(page)) }
+        }
+    };
+    page.render("/next", language.say("What is next"), &main)
+}
+
+fn render_paper_audit(page: &Page) -> Markup {
+    let language = page.language;
+    let Some(status) = tamga_paper_audit::status(page.state()) else { return html! {} };
+    let waiting = status.units_to_count();
+    let differing = status.constituencies.iter().flat_map(|audit| audit.discrepancies()).map(|sampled| sampled.unit);
+    let differing: Vec<_> = differing.collect();
+    html! {
+        section id="paper-audit" {
+            h2 { (language.say("Paper audit")) }
+            p {
+                strong { (words::decision(language, status.decision)) }
+                ". " (words::explanation(language, status.decision))
+            }
+            dl {
+                dt { (language.say("Measured risk")) } dd { (format_risk(status.risk_ppm())) " %" }
+                dt { (language.say("Units counted")) } dd { (status.units_counted().len()) }
+                @if !waiting.is_empty() { dt { (language.say("Still to count")) } dd { (abbreviate(&waiting)) } }
+                @if !differing.is_empty() {
+                    dt { (language.say("Discrepancies")) } dd.waits { (abbreviate(&differing)) }
+                }
+            }
+        }
+    }
+}
+
+fn parse_stage(slug: &str) -> Option<Stage> {
+    Stage::ALL.into_iter().find(|stage| seal_path(*stage).rsplit('/').next() == Some(slug))
+}
+
+const fn cosigners(stage: Stage) -> Cosigners {
+    if matches!(stage, Stage::Results | Stage::Archive) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
+}
+
+async fn show_seal(page: Page, Path((_, slug)): Path<(String, String)>) -> Response {
+    let Some(stage) = parse_stage(&slug) else { return page.not_found() };
+    page.blocking(move |page| render_seal(page, stage, &FormData::default())).await
+}
+
+async fn submit_seal(page: Page, Path((_, slug)): Path<(String, String)>, form: FormData) -> Response {
+    let Some(stage) = parse_stage(&slug) else { return page.not_found() };
+    match page.propose(form, move |page, form| read_seal(page, stage, form).map(|draft| vec![draft])).await {
+        Ok(queued) => queued,
+        Err(form) => page.blocking(move |page| render_seal(page, stage, &form)).await,
+    }
+}
+
+/// Renders what a seal closes for good, and what is still missing at that point.
+pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
+    let language = page.language;
+    let losses = seal_losses(page.state(), stage, page.now_ms, language);
+    let survivors =
+        if stage >= Stage::Results { surviving_copies(page.state().acts(), page.now_ms) } else { Vec::new() };
+    html! {
+        p {
+            (say!(
+                language,
+                "A seal cannot be undone: {effect}.",
+                effect = language.localize(sealed_in_words(stage, Language::En))
+            ))
+        }
+        @if !losses.is_empty() {
+            div.notice.bad id="losses" {
+                (language.say("Still missing or undecided:"))
+                ul { @for loss in &losses { li { (loss) } } }
+            }
+        }
+        @for survivor in &survivors {
+            p.notice.bad {
+                (say!(
+                    language,
+                    "Act {number} was recorded more than once, and one copy is still in force.",
+                    number = survivor.number
+                ))
+            }
+        }
+    }
+}
+
+fn render_seal(page: &Page, stage: Stage, form: &FormData) -> Response {
+    let language = page.language;
+    let blockers = seal_blockers(page.state(), stage, page.now_ms, language);
+    let hint =
+        language.say("The nodes give the list of admitted voters only to a request that is signed with your key.");
+    let main = html! {
+        @if let Some(leaf) = page.state().seal(stage) {
+            (notice(&say!(language, "Recorded in the ledger as entry {leaf}.", leaf)))
+        } @else if !blockers.is_empty() {
+            div.notice.bad id="blockers" {
+                (language.say("This seal is not possible yet:"))
+                ul { @for blocker in &blockers { li { (blocker) } } }
+            }
+        } @else {
+            (render_seal_warnings(page, stage))
+            form method="post" action=(page.url(seal_path(stage))) {
+                (form.render_errors(language))
+                @if stage == Stage::Voting {
+                    (FormField::password("passphrase", language.say("Passphrase")).hint(hint).state(form))
+                }
+                (render_cosigners(page, form, cosigners(stage)))
+                button id="review" { (language.say("Review before signing")) }
+            }
+        }
+    };
+    page.render(seal_path(stage), seal_title(stage, language), &main)
+}
+
+fn read_seal(page: &Page, stage: Stage, form: &mut FormData) -> Option<Draft> {
+    let language = page.language;
+    let signers = read_signers(page, form, cosigners(stage))?;
+    let draft = |root, form: &mut FormData| {
+        let draft = draft_stage_seal(&page.builder(), page.state(), stage, &signers, root, page.now_ms);
+        draft.map_err(|error| form.reject("", language.translate_error(&error))).ok()
+    };
+    let probe = draft(None, form)?;
+    if stage != Stage::Voting {
+        return Some(probe);
+    }
+    let Some(file) = page.console.plan.keys.first() else {
+        form.reject("", language.say("This seal can only be drafted on a console that has the commission's key."));
+        return None;
+    };
+    let key = queue::unlock(page, file, "passphrase", form)?;
+    let answer = ask_node(&page.console, &probe, 1, Some(key.signer()), language)
+        .map_err(|error| form.reject("", error))
+        .ok()?;
+    if answer.admitted_root.is_none() {
+        let refusal = answer.refusal.and_then(|refusal| Refusal::from_number(refusal.code));
+        let reason = language.localize(refusal.unwrap_or(Refusal::SealPremature).text());
+        form.reject("", say!(language, "The ledger would reject this record. {reason}", reason));
+        return None;
+    }
+    draft(answer.admitted_root, form)
+}

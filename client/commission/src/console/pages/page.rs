@@ -1,0 +1,227 @@
+//! The context of one request, and the layout around every page.
+
+use super::super::follower::{Delay, LedgerView};
+use super::super::{Console, names, proposal};
+use crate::service::Party;
+use axum::extract::FromRequestParts;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse as _, Response};
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_author::author::{Draft, RecordBuilder};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::Body;
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::State;
+use tamga_platform::blocking::BlockingExt as _;
+use tamga_station::pages::kit::{FormData, Layout, PageLanguage, redirect, url};
+use tamga_verify::report::audit::sentence;
+use tamga_words::{Language, say};
+
+/// What a handler knows when its request arrives. The state does not change while the handler runs.
+#[derive(Clone)]
+pub(super) struct Page {
+    pub(super) console: Arc<Console>,
+    pub(super) view: Arc<LedgerView>,
+    pub(super) language: Language,
+    pub(super) now_ms: u64,
+    /// Whose console this is. It is `None` until the ledger has been read, or if the key is not registered.
+    pub(super) party: Option<Party>,
+}
+
+impl FromRequestParts<Arc<Console>> for Page {
+    type Rejection = StatusCode;
+
+    async fn from_request_parts(parts: &mut Parts, console: &Arc<Console>) -> Result<Self, StatusCode> {
+        let language = PageLanguage::from_request_parts(parts, console).await.map_err(|_| StatusCode::NOT_FOUND)?.0;
+        let view = console.view();
+        let plan = &console.plan;
+        let party = match (plan.keys.first(), &plan.service) {
+            (Some(key), _) => names::party_of_key(&view.state, &key.public_key().id()),
+            (None, Some(service)) => Some(service.party()),
+            (None, None) => Some(Party::Central),
+        };
+        let party = party.filter(|_| view.trust.is_some());
+        Ok(Self { console: Arc::clone(console), view, language, now_ms: plan.clock.now_ms(), party })
+    }
+}
+
+impl Page {
+    pub(super) fn state(&self) -> &State {
+        &self.view.state
+    }
+
+    pub(super) fn definition(&self) -> &Definition {
+        self.view.state.definition()
+    }
+
+    pub(super) fn url(&self, path: &str) -> String {
+        url(self.language, path)
+    }
+
+    pub(super) fn is_central(&self) -> bool {
+        self.party == Some(Party::Central)
+    }
+
+    /// Returns whether this is the console of the central commission or of a territorial one.
+    pub(super) const fn is_commission(&self) -> bool {
+        matches!(self.party, Some(Party::Central | Party::Territory(_)))
+    }
+
+    /// Returns the territory to which this console is limited, if it is a territorial commission's.
+    pub(super) const fn territory(&self) -> Option<u32> {
+        match self.party {
+            Some(Party::Territory(number)) => Some(number),
+            _ => None,
+        }
+    }
+
+    pub(super) fn covers_station(&self, station: u32) -> bool {
+        self.territory().is_none_or(|territory| self.definition().territory_contains(territory, station))
+    }
+
+    pub(super) fn covers(&self, scope: Scope) -> bool {
+        scope.station().map_or(self.territory().is_none(), |station| self.covers_station(station))
+    }
+
+    /// Returns the key that authors this console's records. It may be kept on another machine.
+    pub(super) fn author(&self) -> Option<PublicKey> {
+        let party = self.party.as_ref()?;
+        let local = self.console.plan.keys.first().map(tamga_keys::KeyFile::public_key);
+        local.or_else(|| names::key_of_party(self.state(), party))
+    }
+
+    pub(super) fn builder(&self) -> RecordBuilder {
+        RecordBuilder::new(self.console.plan.election, Arc::clone(&self.console.plan.entropy))
+    }
+
+    /// Drafts one record, or rejects the form if that fails.
+    pub(super) fn draft(
+        &self,
+        form: &mut FormData,
+        scope: Scope,
+        signers: &[PublicKey],
+        body: &impl Body,
+    ) -> Option<Draft> {
+        self.builder()
+            .draft(scope, signers, body)
+            .map_err(|error| form.reject("", self.language.translate_error(&error)))
+            .ok()
+    }
+
+    /// Runs slow work off the server's threads.
+    pub(super) async fn blocking<T: Send + 'static>(self, work: impl FnOnce(&Self) -> T + Send + 'static) -> T {
+        let executor = Arc::clone(&self.console.plan.blocking);
+        executor.run(move || work(&self)).await
+    }
+
+    /// Queues the drafts that `read` makes from a form. Returns a redirect to them, or else the form with its errors.
+    pub(super) async fn propose(
+        &self,
+        mut form: FormData,
+        read: impl FnOnce(&Self, &mut FormData) -> Option<Vec<Draft>> + Send + 'static,
+    ) -> Result<Response, FormData> {
+        let work = move |page: &Self| {
+            let Some(drafts) = read(page, &mut form).filter(|_| !form.has_errors()) else { return Err(form) };
+            match proposal::enqueue(&page.console, drafts, page.language) {
+                Ok(id) => Ok(redirect(page.language, &format!("/queue/{id}"))),
+                Err(error) => {
+                    form.reject("", error);
+                    Err(form)
+                }
+            }
+        };
+        self.clone().blocking(work).await
+    }
+
+    pub(super) fn not_found(&self) -> Response {
+        let language = self.language;
+        let main = html! { p { a href=(self.url("")) { (language.say("Stations")) } } };
+        (StatusCode::NOT_FOUND, self.render("", language.say("There is no such page"), &main)).into_response()
+    }
+
+    /// Returns a whole page. `path` is its address without the language.
+    pub(super) fn render(&self, path: &str, title: &str, content: &Markup) -> Response {
+        let language = self.language;
+        let election = self.state().election();
+        let place = html! {
+            strong {
+                (self.party.as_ref().map(|party| names::party(self.state(), party, language)).unwrap_or_default())
+            }
+            @if let Some(election) = election { " · " (names::title(&election.title, language)) }
+        };
+        let mut layout = Layout::new(language, path, title)
+            .place(place)
+            .rehearsal(election.is_some_and(|election| election.real != 1))
+            .stylesheet("/console.css")
+            .stylesheet("/sheet.css");
+        for (path, title) in self.navigation() {
+            layout = layout.link(path, &title);
+        }
+        let main = html! {
+            div id="delay" .screen data-live=(self.url(path)) { (self.render_delay()) }
+            p id="stopped" .notice.bad.screen hidden {
+                (language.say("The console does not answer, so this page is out of date."))
+            }
+            h1.screen { (title) }
+            (content)
+            script src="/console.js" defer {}
+        };
+        layout.render(&main)
+    }
+
+    fn navigation(&self) -> Vec<(&'static str, String)> {
+        let language = self.language;
+        let waiting = self.console.queue.lock().items().iter().filter(|item| item.is_open(self.state())).count();
+        let is_territorial = self.territory().is_some();
+        let links = [
+            ("", language.say("Stations"), true),
+            ("/next", language.say("What is next"), true),
+            ("/enrolment", language.say("Enrolment"), self.is_commission()),
+            ("/cases", language.say("Complaints"), true),
+            ("/acts", language.say("Legal acts"), !is_territorial),
+            ("/tables", language.say("Summary tables"), self.is_commission()),
+            ("/keys", language.say("Keys"), self.is_commission()),
+        ];
+        let shown =
+            links.into_iter().filter(|(.., is_shown)| *is_shown).map(|(path, title, _)| (path, title.to_owned()));
+        let queue = language.say("To sign");
+        shown
+            .chain([("/queue", if waiting == 0 { queue.to_owned() } else { format!("{queue} ({waiting})") })])
+            .collect()
+    }
+
+    /// Warns if the page does not show the current ledger.
+    fn render_delay(&self) -> Markup {
+        let language = self.language;
+        let warning = match &self.view.delay {
+            Some(Delay::Reading { done, total }) => {
+                say!(language, "Checking the ledger: {done} of {total} entries.", done, total)
+            }
+            Some(Delay::Unreadable(error)) => {
+                say!(language, "The ledger cannot be read: {error}", error = language.translate_error(&**error))
+            }
+            Some(Delay::Refuted(finding)) => say!(
+                language,
+                "The ledger has failed its audit. Run tamga audit before you sign anything. {finding}",
+                finding = sentence(finding, language)
+            ),
+            None if self.view.trust.is_none() => language.say("The ledger has not been read yet.").to_owned(),
+            None if self.party.is_none() => {
+                language.say("This console's key does not belong to a commission or an organisation.").to_owned()
+            }
+            None => return html! {},
+        };
+        html! {
+            p.notice.bad {
+                (warning)
+                @if self.view.delay.is_some() && self.view.trust.is_some() {
+                    @let time = names::time(self.view.checked_ms);
+                    br; (say!(language, "This page shows the ledger as of {time}.", time))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! The certain result, and how a legal act would change it. Both come from public figures only.
+
+use super::super::names;
+use super::page::Page;
+use maud::{Markup, html};
+use tamga_author::author::Draft;
+use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct};
+use tamga_ledger::state::RecordedAct;
+use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
+use tamga_verify::report::outcome_lines;
+
+/// Renders the result as it stands, or nothing while voting goes on.
+pub(super) fn render_current(page: &Page) -> Markup {
+    let mut results = certain_results_under(page.state(), &page.state().legal_at(page.now_ms));
+    results.retain(|result| !matches!(result.outcome, Outcome::Voting | Outcome::NoVote));
+    html! {
+        @if !results.is_empty() {
+            section id="result" {
+                h2 { (page.language.say("Result")) }
+                @for result in &results { (render_comparison(page, result, None)) }
+            }
+        }
+    }
+}
+
+/// Renders the result before and after the acts among `drafts`, for each constituency in which they change it.
+pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
+    let language = page.language;
+    let state = page.state();
+    let acts = drafts.iter().filter(|draft| draft.record().kind == Kind::LegalAct as u16);
+    let proposed: Vec<RecordedAct> = (state.size().get()..)
+        .zip(acts)
+        .filter_map(|(leaf, draft)| {
+            let act = LegalAct::from_bytes(&draft.record().body).ok()?;
+            Some(RecordedAct { leaf, recorded_ms: page.now_ms, id: draft.id(), scope: draft.record().scope, act })
+        })
+        .collect();
+    if proposed.is_empty() || !state.is_defined() {
+        return html! {};
+    }
+    let effective_ms = proposed.iter().map(|one| one.act.effective_ms).fold(page.now_ms, u64::max);
+    let before = certain_results_under(state, &state.legal_at(effective_ms));
+    let after = certain_results_under(state, &state.legal_with(&proposed, effective_ms));
+    let changed: Vec<_> = before.iter().zip(&after).filter(|(before, after)| before != after).collect();
+    let capacity_note =
+        language.say("A change of a unit's limit may unblock or block its protocol. That effect is not shown here.");
+    let changes_capacity = proposed.iter().any(|one| is_about_capacity(page, &one.act));
+    html! {
+        section id="effect" {
+            h2 { (language.say("Effect on the result")) }
+            @if changes_capacity {
+                p {
+                    (capacity_note)
+                }
+            } @else if changed.is_empty() { p { (language.say("The counts and the outcome stay the same.")) } }
+            @for (before, after) in changed { (render_comparison(page, before, Some(after))) }
+        }
+    }
+}
+
+/// Returns whether an act raises a unit's capacity, or sets aside or restores an act that does.
+fn is_about_capacity(page: &Page, act: &LegalAct) -> bool {
+    let mut effect = &act.effect;
+    while let Some(earlier) = effect.about().and_then(|id| page.state().act(id)) {
+        effect = &earlier.act.effect;
+    }
+    matches!(effect, ActEffect::RaiseCapacity { .. })
+}
+
+fn render_comparison(page: &Page, now: &CertainResult, after: Option<&CertainResult>) -> Markup {
+    let language = page.language;
+    let definition = page.definition();
+    let Some(constituency) = definition.constituency(now.constituency) else { return html! {} };
+    let outcome =
+        |result| html! { @for line in outcome_lines(constituency, result, language) { p.outcome { (line) } } };
+    html! {
+        table.wide {
+            caption { (names::title(&constituency.title, language)) }
+            thead { tr {
+                th { (language.say("Candidate")) }
+                @if after.is_some() { th.n { (language.say("Now")) } th.n { (language.say("After the act")) } }
+                @else { th.n { (language.say("Votes")) } }
+            } }
+            tbody { @for (index, count) in now.counts.iter().enumerate() {
+                tr {
+                    th scope="row" { (names::ballot_row(definition, now.constituency, index, language)) }
+                    td.n { (count) }
+                    @if let Some(changed) = after.and_then(|after| after.counts.get(index)) {
+                        td.n.waits[changed != count] { (changed) }
+                    }
+                }
+            } }
+        }
+        @if let Some(after) = after {
+            dl {
+                dt { (language.say("Now")) }
+                dd { (outcome(now)) } dt { (language.say("After the act")) } dd { strong { (outcome(after)) } }
+            }
+        } @else { (outcome(now)) }
+    }
+}

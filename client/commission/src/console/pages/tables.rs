@@ -1,0 +1,119 @@
+//! The territories' summary tables. They are added up from the audited protocols, so nobody types a figure.
+
+use super::super::names;
+use super::super::steps::{has_current_table, table_constituencies};
+use super::Routes;
+use super::fields::{read_author, read_choice};
+use super::page::Page;
+use axum::response::Response;
+use axum::routing::get;
+use maud::html;
+use tamga_author::author::Draft;
+use tamga_author::drafting::draft_territorial_table;
+use tamga_ledger::kinds::{Basis, Form};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_station::pages::kit::{FormData, FormField};
+use tamga_words::say;
+
+pub(super) fn routes() -> Routes {
+    Routes::new().route("/{language}/tables", get(show).post(submit))
+}
+
+/// Lists the territory and the constituency of each table that this console may sign.
+fn tables(page: &Page) -> Vec<(u32, u32)> {
+    let definition = page.definition();
+    let territories = definition.territories().iter().map(|territory| territory.number);
+    let own = territories.filter(|one| page.territory().is_none_or(|own| definition.territory_includes(own, *one)));
+    own.flat_map(|one| table_constituencies(page.state(), one).into_iter().map(move |number| (one, number))).collect()
+}
+
+/// Returns the newest version of each protocol form.
+fn newest_forms(page: &Page) -> Vec<&Form> {
+    let mut forms: Vec<&Form> = page.definition().forms().values().rev().collect();
+    forms.dedup_by(|older, newer| older.code == newer.code);
+    forms
+}
+
+async fn show(page: Page) -> Response {
+    page.blocking(|page| render(page, &FormData::default())).await
+}
+
+async fn submit(page: Page, form: FormData) -> Response {
+    match page.propose(form, |page, form| read(page, form).map(|draft| vec![draft])).await {
+        Ok(queued) => queued,
+        Err(form) => page.blocking(move |page| render(page, &form)).await,
+    }
+}
+
+fn read(page: &Page, form: &mut FormData) -> Option<Draft> {
+    let language = page.language;
+    let choices =
+        tables(page).into_iter().map(|(territory, number)| (format!("{territory}-{number}"), (territory, number)));
+    let (territory, constituency) = read_choice(form, "table", choices, language)?;
+    let protocol_form = match newest_forms(page)[..] {
+        [only] => only,
+        ref several => read_choice(form, "form", several.iter().map(|one| (one.code.clone(), *one)), language)?,
+    };
+    let author = read_author(page, form)?;
+    let drafted =
+        draft_territorial_table(&page.builder(), page.state(), territory, constituency, protocol_form, &[author]);
+    drafted.map(|(draft, _)| draft).map_err(|error| form.reject("", language.translate_error(&error))).ok()
+}
+
+/// Counts a table's units that have a hand protocol, and those that owe one.
+fn count_protocols(page: &Page, territory: u32, constituency: u32) -> (usize, usize) {
+    let state = page.state();
+    let stations = page.definition().stations_in(territory).into_iter();
+    let stations = stations.filter(|station| page.definition().shown_constituency(*station) == constituency);
+    let units = stations.flat_map(|station| state.units_of(Scope::Station(station)));
+    let due: Vec<UnitId> = units.filter(|unit| state.is_due(*unit, Basis::Hand)).collect();
+    let has_protocol = |unit: &&UnitId| state.unit(**unit).is_some_and(|unit| unit.protocol(Basis::Hand).is_some());
+    (due.iter().filter(has_protocol).count(), due.len())
+}
+
+fn render(page: &Page, form: &FormData) -> Response {
+    let language = page.language;
+    let definition = page.definition();
+    let forms: Vec<_> = newest_forms(page).into_iter().map(|one| (one.code.clone(), one.code.clone())).collect();
+    let hint =
+        language.say("A table adds up the protocols in the ledger. Compare it with the paper table before you sign.");
+    let tables = tables(page);
+    let main = html! {
+        (form.render_errors(language))
+        p {
+            (hint)
+        }
+        @if tables.is_empty() { p { (language.say("This election has no territories.")) } } @else {
+            form method="post" action=(page.url("/tables")) {
+                @if forms.len() > 1 { (FormField::select("form", language.say("Protocol form"), forms).state(form)) }
+                table.wide {
+                    thead { tr {
+                        th { (language.say("Territory")) } th { (language.say("Constituency")) }
+                        th { (language.say("Protocols")) } th colspan="2" { (language.say("Summary table")) }
+                    } }
+                    tbody { @for (territory, constituency) in tables {
+                        @let (received, total) = count_protocols(page, territory, constituency);
+                        @let is_current = has_current_table(page.state(), territory, constituency);
+                        tr data-territory=(territory) data-current[is_current] {
+                            th scope="row" { (names::territory(definition, territory, language)) }
+                            td { (names::place(definition, Scope::Constituency(constituency), language)) }
+                            td.waits[received < total] { (say!(language, "{received} of {total}", received, total)) }
+                            td {
+                                @if is_current { (language.say("signed and up to date")) }
+                                @else if page.state().territorial_table(territory, constituency).is_some() {
+                                    span.waits { (language.say("signed, but incomplete or out of date")) }
+                                } @else { (language.say("not signed")) }
+                            }
+                            td { @if !is_current && received > 0 {
+                                button.quiet name="table" value=(format!("{territory}-{constituency}")) {
+                                    (language.say("Review before signing"))
+                                }
+                            } }
+                        }
+                    } }
+                }
+            }
+        }
+    };
+    page.render("/tables", language.say("Summary tables"), &main)
+}

@@ -1,0 +1,122 @@
+//! Predicts the verdicts of drafts from the audited state, gives them sequence numbers and puts them in the queue.
+
+use super::Console;
+use super::queue::{QueueItem, RECORDS_MAX};
+use tamga_author::author::{Draft, DraftSet};
+use tamga_author::drafting::{PreviewRequest, check_act_is_new, preview_draft};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::sign::Signer;
+use tamga_ledger::state::State;
+use tamga_ledger::verdict::{Flag, Refusal, Verdict};
+use tamga_verify::source::DraftAnswer;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::{Language, say};
+
+/// Why a draft must not be submitted now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Objection {
+    Refused(Refusal),
+    /// The ledger could never hold the record, for example because it does not know a signer.
+    Invalid,
+    /// The same act is already recorded. The ledger would accept a second copy.
+    RepeatedAct,
+}
+
+impl Objection {
+    pub(super) fn describe(self, language: Language) -> &'static str {
+        match self {
+            Self::Refused(refusal) => language.localize(refusal.text()),
+            Self::Invalid => language.say("The record is malformed, or one of its signers is not registered."),
+            Self::RepeatedAct => language.say("This act is already in the ledger."),
+        }
+    }
+}
+
+/// Returns the flags that a draft would get if it were signed and submitted now.
+pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Flag>, Objection> {
+    let record = draft.record();
+    let flags = match state.review_draft(now_ms, draft.bytes()).map_err(|_| Objection::Invalid)? {
+        Some(Verdict::Refused(refusal)) => return Err(Objection::Refused(refusal)),
+        Some(Verdict::Accepted(flags)) => flags,
+        None => return Ok(Vec::new()),
+    };
+    let act = (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_bytes(&record.body).ok()).flatten();
+    match act.map(|act| check_act_is_new(state.acts(), record.scope, &act)) {
+        Some(Err(_)) => Err(Objection::RepeatedAct),
+        _ => Ok(flags),
+    }
+}
+
+/// Asks a node about a draft, and reserves `numbers` sequence numbers for its author. This blocks.
+pub(super) fn ask_node(
+    console: &Console,
+    draft: &Draft,
+    numbers: u32,
+    signer: Option<&dyn Signer>,
+    language: Language,
+) -> Result<DraftAnswer, String> {
+    let opened = VerifiedSource::open(&*console.plan.source, &console.plan.election);
+    let opened = opened.map_err(|error| language.translate_error(&error))?;
+    let now_ms = console.plan.clock.now_ms();
+    // The console's records hold no counts other than sums of protocols that are already public.
+    let request = PreviewRequest { record: draft.record(), numbers, signer, now_ms, is_embargoed: false, language };
+    let answer = preview_draft(&opened, &request).map_err(|error| error.message(language))?;
+    answer.ok_or_else(|| language.say("Drafting needs a connection to a node, not to a mirror or a copy.").to_owned())
+}
+
+/// Checks and numbers new drafts by one author, and stores them as one item of the queue. This blocks.
+///
+/// If the same drafts are already waiting, returns that item instead, so that sending a form twice does no harm.
+pub(super) fn enqueue(console: &Console, drafts: Vec<Draft>, language: Language) -> Result<Digest, String> {
+    let _numbering = console.numbering.lock();
+    let view = console.view();
+    let state = &view.state;
+    let now_ms = console.plan.clock.now_ms();
+    let mut open = console.queue.lock().items();
+    open.retain(|item| item.is_open(state));
+    if let Some(same) = open.iter().find(|item| has_same_content(item.set.drafts(), &drafts)) {
+        return Ok(same.id);
+    }
+    let Some(first) = drafts.first() else { return Err(language.say("There is nothing to sign.").to_owned()) };
+    let author = first.record().author_key();
+    let waiting = open.iter().flat_map(|item| item.unrecorded(state)).map(Draft::record);
+    let waiting: Vec<u64> = waiting.filter(|one| one.author_key() == author).map(|one| one.sequence).collect();
+    // The ledger rejects a sequence number that is far below the author's highest, so only so many records can wait.
+    if waiting.len() + drafts.len() > RECORDS_MAX {
+        return Err(say!(
+            language,
+            "At most {limit} records can wait for signatures at once. Finish or discard those in the queue, or approve \
+             fewer stations at a time.",
+            limit = RECORDS_MAX
+        ));
+    }
+    let unused = author.and_then(|author| state.next_number(&author)).unwrap_or(1);
+    let renumber =
+        |draft: Draft, sequence| draft.with_sequence(sequence).map_err(|error| language.translate_error(&error));
+    // Review before reserving, because a reserved number is not given out again.
+    for draft in &drafts {
+        review(state, &renumber(draft.clone(), unused)?, now_ms).map_err(|objection| {
+            say!(language, "The ledger would reject this record. {reason}", reason = objection.describe(language))
+        })?;
+    }
+    let reserved = ask_node(console, first, drafts.len() as u32, None, language)?.sequence;
+    // Nodes forget their reservations when they restart.
+    let start = waiting.iter().map(|sequence| sequence.saturating_add(1)).fold(reserved, u64::max);
+    let numbered = (0..).zip(drafts).map(|(offset, draft)| renumber(draft, start.saturating_add(offset)));
+    let set = DraftSet::new(numbered.collect::<Result<_, _>>()?).map_err(|error| language.translate_error(&error))?;
+    let item = QueueItem::new(set, &console.plan.election, now_ms).map_err(|error| language.translate_error(&error))?;
+    let id = item.id;
+    console.queue.lock().merge(item).map_err(|error| language.translate_error(&error))?;
+    Ok(id)
+}
+
+fn has_same_content(queued: &[Draft], drafts: &[Draft]) -> bool {
+    let is_same = |(queued, draft): (&Draft, &Draft)| {
+        let queued = queued.record();
+        let draft = draft.record();
+        (queued.kind, queued.scope, &queued.signers, &queued.body)
+            == (draft.kind, draft.scope, &draft.signers, &draft.body)
+    };
+    queued.len() == drafts.len() && queued.iter().zip(drafts).all(is_same)
+}

@@ -1,0 +1,219 @@
+//! The steps of an election from founding to archive, each with what still blocks it.
+
+use super::board::enrolled_stations;
+use super::names::{self, abbreviate};
+use tamga_author::author::{Lack, lacking};
+use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
+use tamga_ledger::kinds::{HolderClass, Stage};
+use tamga_ledger::state::State;
+use tamga_ledger::summary::check_territorial_table;
+use tamga_paper_audit::{Decision, words};
+use tamga_words::{Language, say};
+
+/// One step of the election.
+pub(super) struct Step {
+    pub(super) id: &'static str,
+    pub(super) title: &'static str,
+    pub(super) is_done: bool,
+    /// What is still missing. It is empty if the step is done or can be taken now.
+    pub(super) blockers: Vec<String>,
+    /// The console's page for this step.
+    pub(super) path: Option<&'static str>,
+    /// The command that takes this step, if it happens outside the console.
+    pub(super) command: Option<&'static str>,
+}
+
+impl Step {
+    /// Creates a step that is done once nothing is missing.
+    fn new(id: &'static str, title: &'static str, blockers: impl IntoIterator<Item = String>) -> Self {
+        let blockers: Vec<String> = blockers.into_iter().collect();
+        Self { id, title, is_done: blockers.is_empty(), blockers, path: None, command: None }
+    }
+
+    fn with_page(self, path: &'static str) -> Self {
+        Self { path: Some(path), ..self }
+    }
+
+    fn with_command(self, command: &'static str) -> Self {
+        Self { command: Some(command), ..self }
+    }
+}
+
+pub(super) const fn seal_title(stage: Stage, language: Language) -> &'static str {
+    match stage {
+        Stage::Roll => language.say("Seal the voter roll"),
+        Stage::Voting => language.say("Seal the voting"),
+        Stage::Results => language.say("Seal the results"),
+        Stage::Archive => language.say("Seal the archive"),
+    }
+}
+
+pub(super) const fn seal_path(stage: Stage) -> &'static str {
+    match stage {
+        Stage::Roll => "/next/seal/roll",
+        Stage::Voting => "/next/seal/voting",
+        Stage::Results => "/next/seal/results",
+        Stage::Archive => "/next/seal/archive",
+    }
+}
+
+/// Describes what would make the ledger reject a stage's seal now.
+pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
+    let lacks = lacking(stage, state, now_ms);
+    let mut blockers: Vec<String> =
+        lacks.iter().filter(|lack| lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect();
+    if stage == Stage::Roll {
+        blockers.extend(check_seal_allowed(state, stage, &[], &[], now_ms).err().map(|error| error.message(language)));
+    }
+    if stage == Stage::Voting && blockers.is_empty() && state.units_without_admissions().next().is_some() {
+        blockers.push(language.say("the nodes are still recording the number of admitted voters").to_owned());
+    }
+    blockers
+}
+
+/// Describes what is missing and can no longer be added after a stage's seal. None of it blocks the seal.
+pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
+    let lacks = lacking(stage, state, now_ms);
+    lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
+}
+
+/// Lists the election's steps in order.
+pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<Step> {
+    let planner = Planner { state, now_ms, language };
+    let missing = |is_there: bool, what: &str| (!is_there).then(|| what.to_owned());
+    let founding = missing(state.election().is_some(), language.say("The ledger has not been read yet."));
+    let definition = missing(state.is_defined(), language.say("the definition is not complete"));
+    let mut steps = vec![
+        Step::new("founding", language.say("Found the election"), founding).with_command("tamga ceremony"),
+        Step::new("definition", language.say("Submit the definition"), definition)
+            .with_command("tamga election submit"),
+    ];
+    if state.is_defined() {
+        steps.extend(planner.before_voting());
+        steps.extend(planner.voting());
+        steps.extend(planner.after_voting());
+    }
+    steps
+}
+
+#[derive(Clone, Copy)]
+struct Planner<'a> {
+    state: &'a State,
+    now_ms: u64,
+    language: Language,
+}
+
+impl Planner<'_> {
+    fn before_voting(self) -> Vec<Step> {
+        let Self { state, now_ms, language } = self;
+        let mut keys = state.keys().filter_map(|(id, _)| state.key(id));
+        let has_registry = keys.any(|key| key.class == HolderClass::Registry && key.revoked.is_none());
+        let registry = (!has_registry).then(|| language.say("the registry has no key").to_owned());
+        let enrolled = enrolled_stations(state);
+        let stations = state.definition().stations().keys();
+        let waiting: Vec<u32> = stations.copied().filter(|station| !enrolled.contains(station)).collect();
+        let waiting = (!waiting.is_empty())
+            .then(|| say!(language, "stations that are not enrolled: {stations}", stations = abbreviate(&waiting)));
+        let mut steps = vec![
+            Step::new("registry", language.say("Register the registry's key"), registry).with_page("/keys"),
+            Step::new("roll", language.say("Submit the voter roll"), self.describe(Stage::Roll, |_| true))
+                .with_command("tamga roll submit"),
+        ];
+        if state.rules() >= 4 {
+            let holders = check_seal_allowed(state, Stage::Roll, &[], &[], now_ms).err();
+            let holders = holders.map(|error| error.message(language));
+            steps
+                .push(Step::new("holders", language.say("Appoint the holders"), holders).with_command("tamga holders"));
+        }
+        steps.push(self.seal("seal-roll", Stage::Roll));
+        steps.push(Step::new("enrolment", language.say("Enrol the stations"), waiting).with_page("/enrolment"));
+        steps
+    }
+
+    fn voting(self) -> Vec<Step> {
+        let language = self.language;
+        let opening = self.describe(Stage::Voting, |lack| matches!(lack, Lack::NeverOpened { .. }));
+        let closing = self.describe(Stage::Voting, Lack::refuses);
+        vec![
+            Step::new("opening", language.say("Stations open the polls"), opening).with_page(""),
+            Step::new("closing", language.say("Stations close the polls"), closing).with_page(""),
+            self.seal("seal-voting", Stage::Voting),
+        ]
+    }
+
+    fn after_voting(self) -> Vec<Step> {
+        let Self { state, language, .. } = self;
+        let protocols =
+            self.describe(Stage::Results, |lack| matches!(lack, Lack::Protocols { .. } | Lack::Recounts { .. }));
+        let totals = self.describe(Stage::Results, |lack| matches!(lack, Lack::Totals { .. }));
+        let cases = self.describe(Stage::Results, |lack| matches!(lack, Lack::Cases { .. }));
+        let release = if state.rules() >= 4 { "tamga holders release" } else { "tamga record draft total" };
+        let mut steps = vec![
+            Step::new("protocols", language.say("Stations send their protocols"), protocols).with_page(""),
+            Step::new("totals", language.say("Open the totals of hidden counts"), totals).with_command(release),
+            Step::new("cases", language.say("Decide the complaints"), cases).with_page("/cases"),
+        ];
+        if !state.definition().territories().is_empty() {
+            steps
+                .push(Step::new("tables", language.say("Sign the summary tables"), self.tables()).with_page("/tables"));
+        }
+        steps.push(self.seal("seal-results", Stage::Results));
+        if state.rules() >= 4 {
+            let audit = match tamga_paper_audit::status(state).map(|status| status.decision) {
+                Some(Decision::Confirmed) => None,
+                Some(decision) => Some(words::explanation(language, decision).to_owned()),
+                None => Some(language.say("no paper audit has been planned").to_owned()),
+            };
+            let title = language.say("Check a sample of the paper ballots");
+            steps.push(Step::new("paper-audit", title, audit).with_command("tamga paper-audit"));
+        }
+        steps.push(self.seal("seal-archive", Stage::Archive));
+        steps
+    }
+
+    /// Describes the selected prerequisites of a stage's seal, or says that an earlier seal must come first.
+    fn describe(self, stage: Stage, select: impl Fn(&Lack) -> bool) -> Vec<String> {
+        let lacks = lacking(stage, self.state, self.now_ms);
+        let selected = lacks.iter().filter(|lack| matches!(lack, Lack::Stage { .. }) || select(lack));
+        selected.map(|lack| describe_prerequisite(lack, self.language)).collect()
+    }
+
+    fn seal(self, id: &'static str, stage: Stage) -> Step {
+        let is_done = self.state.seal(stage).is_some();
+        let blockers = if is_done { Vec::new() } else { seal_blockers(self.state, stage, self.now_ms, self.language) };
+        Step { is_done, ..Step::new(id, seal_title(stage, self.language), blockers).with_page(seal_path(stage)) }
+    }
+
+    /// Names the territories whose own stations are not covered by an up-to-date table.
+    fn tables(self) -> Option<String> {
+        let Self { state, language, .. } = self;
+        let definition = state.definition();
+        let with_stations = definition.territories().iter().filter(|territory| !territory.stations.is_empty());
+        let lacks_table = |territory: u32| {
+            table_constituencies(state, territory).into_iter().any(|one| !has_current_table(state, territory, one))
+        };
+        let late = with_stations.filter(|territory| lacks_table(territory.number));
+        let late: Vec<&str> = late.map(|territory| names::title(&territory.title, language)).collect();
+        (!late.is_empty())
+            .then(|| say!(language, "no up-to-date table: {territories}", territories = abbreviate(&late)))
+    }
+}
+
+/// Returns the constituencies whose counts a territory's stations show. The territory signs one table for each.
+pub(super) fn table_constituencies(state: &State, territory: u32) -> Vec<u32> {
+    let definition = state.definition();
+    let stations = definition.stations_in(territory).into_iter();
+    let mut shown: Vec<u32> = stations.map(|station| definition.shown_constituency(station)).collect();
+    shown.retain(|constituency| *constituency != 0);
+    shown.sort_unstable();
+    shown.dedup();
+    shown
+}
+
+/// Returns whether the territory has a table that still matches all its protocols.
+pub(super) fn has_current_table(state: &State, territory: u32, constituency: u32) -> bool {
+    state.territorial_table(territory, constituency).is_some_and(|table| {
+        let check = check_territorial_table(state, &table.body, &state.legal());
+        check.void_sources.is_empty() && check.lines.is_empty() && check.counts.is_empty() && check.uncovered.is_empty()
+    })
+}

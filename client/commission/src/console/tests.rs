@@ -1,0 +1,181 @@
+use super::board::{Problem, rank_stations};
+use super::proposal::{Objection, review};
+use super::queue::{QueueError, QueueItem};
+use super::*;
+use crate::service::{Board, Contact, DayStage, EnrolmentState, Heartbeat, StationStatus};
+use std::collections::BTreeMap;
+use std::path::Path;
+use tamga_author::author::{Draft, DraftSet, RecordBuilder};
+use tamga_ledger::ids::{Digest, PublicKey};
+use tamga_ledger::kinds::{ActEffect, Counters, Issuer, Phase};
+use tamga_ledger::record::Scope;
+use tamga_ledger::verdict::Refusal;
+use tamga_platform::blocking::Inline;
+use tamga_platform::clock::SystemClock;
+use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
+use tamga_test_election::{World, key, public, record_key, unit};
+use tamga_verify::source::DirectorySource;
+use tamga_words::Language;
+
+fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Console>> {
+    let console = Console::open(ConsolePlan {
+        election: world.state.election_id(),
+        source: Box::new(DirectorySource::new(Arc::new(OsDisk), folder)),
+        connect: Box::new(|_| Err(Message::Text("no nodes".to_owned()))),
+        service: None,
+        keys: Vec::new(),
+        folder: folder.to_owned(),
+        disk: Arc::new(OsDisk),
+        clock: Arc::new(SystemClock),
+        entropy: Arc::new(OsEntropy),
+        blocking: Arc::new(Inline),
+    })?;
+    Arc::make_mut(&mut console.view.lock()).state = Arc::new(world.state.clone());
+    Ok(console)
+}
+
+fn draft_annulment(election: ElectionId, signers: &[PublicKey]) -> Draft {
+    let act = legal_act("1", Issuer::Court, ActEffect::Annul);
+    RecordBuilder::new(election, Arc::new(OsEntropy)).legal_act(signers, Scope::Station(1), &act).unwrap()
+}
+
+/// Returns an item for `signers`, which only the first of them has signed.
+fn signed_item(world: &World, signers: &[ed25519_dalek::SigningKey]) -> QueueItem {
+    let election = world.state.election_id();
+    let draft = draft_annulment(election, &signers.iter().map(public).collect::<Vec<_>>());
+    let mut item = QueueItem::new(DraftSet::new(vec![draft]).unwrap(), &election, 0).unwrap();
+    item.add_signatures(item.set.sign_with(&signers[0]).unwrap()).unwrap();
+    item
+}
+
+#[test]
+fn signatures_survive_a_restart_and_only_valid_ones_are_kept() {
+    let world = World::defined_4(&Plan4::new());
+    let election = world.state.election_id();
+    let folder = tempfile::tempdir().unwrap();
+    let console = open_console(folder.path(), &world).unwrap();
+    assert!(open_console(folder.path(), &world).is_err(), "two consoles share a folder");
+    let add = |bytes: &[u8]| console.queue.lock().add_file(bytes, &election, 0);
+    let signers = [1, 2, 3].map(|number| public(&record_key(number)));
+    let draft = draft_annulment(election, &signers);
+    let id = add(draft.bytes()).unwrap();
+
+    let share = draft.share(&record_key(2)).unwrap();
+    assert_eq!(add(&serde_json::to_vec(&share).unwrap()).unwrap(), id);
+    let of_other_draft = draft_annulment(election, &signers).share(&record_key(1)).unwrap();
+    let in_other_name = tamga_author::author::Share { key: signers[2], ..share };
+    for wrong in [of_other_draft, in_other_name] {
+        assert!(matches!(add(&serde_json::to_vec(&wrong).unwrap()), Err(QueueError::SignatureInvalid)));
+    }
+    assert!(matches!(add(b"[]"), Err(QueueError::SignatureInvalid)));
+    assert!(matches!(add(&draft.bytes()[1..]), Err(QueueError::UnknownFile)));
+    assert!(matches!(add(draft_annulment(ElectionId([7; 32]), &signers).bytes()), Err(QueueError::OtherElection)));
+    let builder = RecordBuilder::new(election, Arc::new(OsEntropy));
+    let protocol = builder.draft(Scope::Unit(unit(1)), &signers, &protocol_4(1, &[3, 0, 0, 0, 0], &[])).unwrap();
+    assert!(matches!(add(protocol.bytes()), Err(QueueError::UnsupportedKind)));
+
+    drop(console);
+    let items = open_console(folder.path(), &world).unwrap().queue.lock().items();
+    assert_eq!(items.iter().map(|item| item.id).collect::<Vec<Digest>>(), [id]);
+    assert_eq!(items[0].signatures.keys().copied().collect::<Vec<_>>(), [signers[1].id()]);
+}
+
+#[test]
+fn the_service_cannot_put_a_record_in_the_queue_or_bring_back_a_discarded_one() {
+    let world = World::defined_4(&Plan4::new());
+    let folder = tempfile::tempdir().unwrap();
+    let console = open_console(folder.path(), &world).unwrap();
+    let genuine = signed_item(&world, &[record_key(1), record_key(2)]);
+    let unsigned = QueueItem { signatures: BTreeMap::new(), ..genuine.clone() };
+    let by_stranger = signed_item(&world, &[key(999_999), record_key(2)]);
+    let mut forged = genuine.to_bytes();
+    *forged.last_mut().unwrap() ^= 1;
+    for letter in [unsigned.to_bytes(), by_stranger.to_bytes(), forged, Vec::new()] {
+        courier::receive(&console, &letter);
+    }
+    assert!(console.queue.lock().items().is_empty());
+
+    courier::receive(&console, &QueueItem { is_discarded: true, ..genuine.clone() }.to_bytes());
+    assert!(console.queue.lock().get(&genuine.id).unwrap().is_open(&world.state));
+    console.queue.lock().set_discarded(&genuine.id, true).unwrap();
+    courier::receive(&console, &genuine.to_bytes());
+    assert!(!console.queue.lock().get(&genuine.id).unwrap().is_open(&world.state));
+}
+
+#[test]
+fn an_act_that_is_repeated_or_wrongly_signed_is_held_back() {
+    let mut world = World::open_4(&Plan4::new(), &[1]);
+    let review_by = |world: &World, organisation: u32| {
+        let key = public(&record_key(organisation));
+        let number = world.state.next_number(&key.id()).unwrap();
+        let draft = draft_annulment(world.state.election_id(), &[key]).with_sequence(number).unwrap();
+        review(&world.state, &draft, world.time_ms)
+    };
+    assert_eq!(review_by(&world, 1), Ok(Vec::new()));
+    assert!(matches!(review_by(&world, 2), Err(Objection::Refused(refusal)) if refusal != Refusal::SequenceUsed));
+    let act = legal_act("1", Issuer::Court, ActEffect::Annul);
+    assert!(world.by_organisations(&[1], Scope::Station(1), &act).is_accepted());
+    assert_eq!(review_by(&world, 1), Err(Objection::RepeatedAct));
+}
+
+fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<Problem>)> {
+    let rows = rank_stations(&world.state, &BTreeMap::new(), live, world.time_ms);
+    rows.into_iter().map(|row| (row.station.number, row.problems.into_iter().collect())).collect()
+}
+
+#[test]
+fn the_board_lists_the_worst_stations_first() {
+    use Problem::*;
+    let plan = Plan4::new();
+    assert!(problems(&World::defined_4(&plan), None).iter().all(|(_, problems)| problems == &[NotEnrolled]));
+
+    let mut world = World::open_4(&plan, &[1, 2, 3]);
+    assert!(world.report(unit(2), Phase::OfflineStart, Counters::default()).is_accepted());
+    assert_eq!(problems(&world, None), [(4, vec![NotOpened]), (2, vec![Offline]), (1, vec![]), (3, vec![])]);
+
+    let heartbeat = Heartbeat { stage: DayStage::Open, is_offline: false, not_sent: 0, has_voter_list: true };
+    let status = |station, at_ms| StationStatus {
+        station,
+        state: EnrolmentState::Enrolled,
+        waiting_requests: 0,
+        chair: None,
+        contact: Some(Contact { at_ms, heartbeat }),
+    };
+    // The service's clock differs from the ledger's, and only the service's dates the heartbeats.
+    let live = Board { now_ms: 600_000, stations: vec![status(1, 590_000), status(3, 400_000)] };
+    let expected = [(4, vec![NotOpened]), (3, vec![NoContact]), (2, vec![Offline]), (1, vec![])];
+    assert_eq!(problems(&world, Some(&live)), expected);
+
+    world.admit(1, 1, 0..3);
+    world.close_4(1, [3, 0]);
+    let evening =
+        [(4, vec![NotOpened]), (2, vec![Offline, NotClosed]), (3, vec![NotClosed]), (1, vec![ProtocolMissing])];
+    assert_eq!(problems(&world, None), evening);
+    let annulment = legal_act("1", Issuer::Court, ActEffect::Annul);
+    assert!(world.by_organisations(&[1], Scope::Station(4), &annulment).is_accepted());
+    assert_eq!(problems(&world, None).last(), Some(&(4, vec![])));
+}
+
+#[test]
+fn each_step_says_what_blocks_it() {
+    let blockers = |world: &World, id: &str| {
+        let mut steps = steps::list_steps(&world.state, world.time_ms, Language::En).into_iter();
+        steps.find(|step| step.id == id).map(|step| (step.is_done, step.blockers.join("\n"))).unwrap()
+    };
+    let plan = Plan4::new();
+    let world = World::defined_4(&plan);
+    assert_eq!(blockers(&world, "definition"), (true, String::new()));
+    assert_eq!(blockers(&world, "enrolment"), (false, "stations that are not enrolled: 1, 2, 3, 4".to_owned()));
+    assert!(blockers(&world, "seal-roll").1.contains("holders"));
+
+    let mut world = World::open_4(&plan, &[1]);
+    assert!(blockers(&world, "enrolment").0 && blockers(&world, "seal-roll").0);
+    assert!(blockers(&world, "seal-voting").1.contains("units that are not closed: 1/1"));
+    world.close_4(1, [0, 0]);
+    world.time_ms = world.time_ms.max(tamga_test_election::EMBARGO_MS);
+    world.publish_admissions();
+    assert_eq!(blockers(&world, "seal-voting"), (false, String::new()));
+    assert!(!blockers(&world, "seal-results").1.is_empty());
+}
