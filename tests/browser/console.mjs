@@ -1,0 +1,83 @@
+// @ts-check
+// The steps that people take at a commission's console, in Russian and with the keyboard alone.
+import { expect, fill, go, press, tabTo, tick } from "./keyboard.mjs";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+/** Opens a page from the navigation. @param {Page} page @param {string} path such as "/acts", or "" for the board */
+export async function navigate(page, path) {
+  await page.bringToFront();
+  await press(page, `nav.pages a[href="/ru${path}"]`);
+}
+
+/** Waits until a live page shows an element. @param {Page} page @param {string} selector */
+export async function shows(page, selector) {
+  await page.waitForSelector(selector).catch(async () => {
+    throw new Error(`${selector} has not appeared on ${page.url()}:\n${await page.innerText("main")}`);
+  });
+}
+
+/** Chooses the option of a list that contains a text. @param {Page} page @param {string} selector @param {string} text */
+export async function choose(page, selector, text) {
+  await tabTo(page, selector);
+  const isChosen = async () => (await page.locator(`${selector} option:checked`).innerText()).includes(text);
+  for (let step = 0; step < 50 && !(await isChosen()); step += 1) await page.keyboard.press("ArrowDown");
+  expect(await isChosen(), `${selector} has no option "${text}" on ${page.url()}`);
+}
+
+/** Picks a file in the dialog that the keyboard opens. @param {Page} page @param {string} selector @param {string | string[]} files */
+export async function attach(page, selector, files) {
+  await tabTo(page, selector);
+  const [dialog] = await Promise.all([page.waitForEvent("filechooser"), page.keyboard.press("Space")]);
+  await dialog.setFiles(files);
+}
+
+/** Asks another organisation to sign the form's record. @param {Page} page @param {string} organisation */
+export const addSigner = (page, organisation) => tick(page, `input[name=with][value=${organisation}]`);
+
+/** Submits a form, which must lead to its record in the queue. @param {Page} page */
+export async function review(page, button = "#review") {
+  await press(page, button);
+  expect(page.url().includes("/queue/"), `the form was not accepted:\n${await page.innerText("main")}`);
+}
+
+/** Signs the record that the page shows. The ledger must have no objection and no flag for it. @param {Page} page */
+export async function sign(page, passphrase = "") {
+  expect((await page.locator("#objection, .flags").count()) === 0, await page.innerText("main"));
+  await fill(page, "#passphrase0", passphrase);
+  await go(page);
+  expect((await page.locator("form.sign").count()) === 0, `the signature was not accepted:\n${await page.innerText("main")}`);
+}
+
+/** Waits until the record that the page shows is in the ledger, without a flag. @param {Page} page */
+export async function recorded(page) {
+  await page.bringToFront();
+  await shows(page, "#progress [data-progress=recorded]");
+  expect((await page.locator(".flags").count()) === 0, await page.innerText("main"));
+}
+
+/** Waits for a record from another console, and opens it. @param {Page} page */
+export async function openIncoming(page) {
+  await navigate(page, "/queue");
+  await shows(page, "#queue a");
+  await press(page, "#queue a");
+}
+
+/**
+ * Fills in the form for an act, and stops before it is submitted.
+ * @param {Page} page @param {string} kind @param {string} number @param {Record<string, string>} choices option texts by list
+ */
+export async function fillAct(page, kind, number, choices) {
+  await navigate(page, "/acts");
+  await press(page, `a[href="/ru/acts/new/${kind}"]`);
+  for (const [selector, text] of Object.entries(choices)) await choose(page, selector, text);
+  await fill(page, "#number", number);
+  await fill(page, "#text", `Решение ${number}`);
+}
+
+/** Opens the form for a stage's seal, as soon as nothing blocks it. @param {Page} page @param {string} stage */
+export async function openSeal(page, stage) {
+  await navigate(page, "/next");
+  await shows(page, `#step-seal-${stage}:not(:has(.hint))`);
+  await press(page, `#step-seal-${stage} a`);
+}

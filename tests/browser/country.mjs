@@ -1,0 +1,291 @@
+// @ts-check
+// A whole election in the browser, against real nodes: in Russian, at 1366×768, with the keyboard alone. Two stations enrol, vote,
+// count and finish, a district decides a complaint, and the central commission seals the results with a second organisation.
+// From the moment that the programs run until that seal, nobody uses a terminal or carries a file. An epilogue then seals the
+// archive with keys that are kept offline.
+//
+//   node country.mjs TAMGA TAMGA-NODE CHROMIUM OUT      the programs, and a folder for screenshots
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { chromium } from "playwright-core";
+import { addSigner, attach, fillAct, navigate, openIncoming, openSeal, recorded, review, shows, sign } from "./console.mjs";
+import { CANDIDATES, DISTRICT, ELECTION, country, voter } from "./country-world.mjs";
+import { enrolStation, waitForDesk } from "./enrolment.mjs";
+import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from "./keyboard.mjs";
+import { admitVoter, closePolls, enterProtocol, fileComplaint, finishDay, openPolls } from "./station-day.mjs";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv.slice(2);
+mkdirSync(out, { recursive: true });
+const DISTRICT_PASSPHRASE = "алай тоолору бийик турат";
+const PASSPHRASES = ["тоо суу талаа бир", "көл жол асман эки", "таш кар шамал үч"];
+const MEMBERS = [
+  "5001;Асанова Айгүл;председатель;+996 555 500101",
+  "5001;Беков Нурлан;секретарь;+996 555 500102",
+  "5001;Исаева Чолпон;член комиссии;",
+  "5002;Осмонов <b>Тилек</b>;председатель;+996 700 500201",
+  "5002;Усенова Бермет;секретарь;+996 700 500202",
+  "5002;Жумаев Эрмек;член комиссии;",
+];
+const startedMs = Date.now();
+/** @param {string} what */
+const step = (what) => console.log(`${String(Math.round((Date.now() - startedMs) / 1000)).padStart(4)} s  ${what}`);
+
+const world = await country(tamga, tamgaNode, { districtPassphrase: DISTRICT_PASSPHRASE });
+await world.serving("enrolment", "serve", ELECTION, "--folder", "enrolment", "--listen", "127.0.0.1:0", "--registry", await world.startRegistry());
+await world.run(tamga, "enrolment", "access", "--folder", "enrolment", "--territory", String(DISTRICT), "--out", "district.access");
+await world.run(tamga, "enrolment", "access", "--folder", "enrolment", "--organisation", "university", "--out", "university.access");
+writeFileSync(join(world.folder, "members.csv"), ["№ УИК;ФИО;Должность;Телефон", ...MEMBERS, ""].join("\r\n"));
+
+const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
+const context = await browser.newContext({ viewport: { width: 1366, height: 768 }, locale: "ru" });
+context.setDefaultTimeout(90000);
+/** @type {string[]} */
+const scriptErrors = [];
+context.on("weberror", (error) => { scriptErrors.push(String(error.error())); });
+/** @param {Page} page @param {string} name */
+const shoot = (page, name) => page.screenshot({ path: join(out, `country-${name}.png`), fullPage: true });
+/** Checks a console's page with axe-core and for sideways scrolling, and takes a screenshot. @param {Page} page @param {string} name */
+async function inspect(page, name) {
+  await shoot(page, name);
+  await checkAccessibility(page);
+  expect(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), `${name} is wider than the screen`);
+}
+/** @param {string} name @param {string} key @param {string} access */
+const startConsole = (name, key, access) => world.serving("--lang", "ru", "commission", ELECTION, "--folder", `${name}-console`, "--key", key, "--enrolment", access);
+/** Opens a console, and waits until it has audited the ledger. @param {{ said: { address: string } }} program */
+async function openConsole({ said }) {
+  const page = await context.newPage();
+  await page.goto(said.address);
+  await shows(page, "#board [data-station]");
+  await page.reload();
+  return page;
+}
+
+const centralProgram = await startConsole("central", world.keys.cec, "enrolment/central.access");
+let central = await openConsole(centralProgram);
+const district = await openConsole(await startConsole("district", world.keys.district, "district.access"));
+const universityProgram = await startConsole("university", world.keys.university, "university.access");
+const university = await openConsole(universityProgram);
+const stations = await Promise.all(world.stations.map(async ({ number }) => {
+  const { said } = await world.serving("station", "--folder", `station-${number}`);
+  const page = await context.newPage();
+  const shot = number === 5001 ? (/** @type {string} */ name) => shoot(page, `station-${name}`) : undefined;
+  return { number, url: /** @type {string} */ (said.address), page, passphrases: PASSPHRASES, shot };
+}));
+const [school, club] = stations;
+
+step("the programs have started; the district imports its members and prints the sheets");
+await navigate(district, "/enrolment");
+await attach(district, "#table", join(world.folder, "members.csv"));
+await press(district, "#import");
+await reads(district, "Участков: 2. Членов комиссий: 6.");
+await press(district, "#sheets");
+await inspect(district, "sheets");
+const sheets = [];
+for (const { number } of stations) {
+  const read = async (/** @type {string} */ part) => (await district.innerText(`[data-station="${number}"] .sheet-${part}`)).trim();
+  sheets.push({ station: number, address: await read("address"), code: await read("code"), genesis: await read("digest") });
+}
+await navigate(district, "");
+await reads(district, "Осмонов <b>Тилек</b> +996 700 500201", "[data-station='5002'][data-problem=not-enrolled]");
+await inspect(district, "board-before");
+
+step("the stations enrol");
+const formCodes = [];
+for (const [index, { page, url }] of stations.entries()) {
+  await page.bringToFront();
+  formCodes.push(await enrolStation(page, { url, sheet: sheets[index], passphrases: PASSPHRASES }));
+}
+
+step("the district approves both key forms, and the university signs on its own console");
+await navigate(district, "/enrolment");
+await shows(district, "[data-request='5001']");
+await shows(district, "[data-request='5002']");
+const requestsPage = await district.content();
+expect(formCodes.every((code) => !requestsPage.includes(code)), "the console gives a form code away");
+await fill(district, "#codes", formCodes.join("\n"));
+await press(district, "#approve");
+await reads(district, "Выберите ещё одну организацию", ".error");
+await addSigner(district, "university");
+await inspect(district, "enrolment");
+await review(district, "#approve");
+await fill(district, "#passphrase0", "не та парольная фраза");
+await go(district);
+await shows(district, "#passphrase0-error");
+await sign(district, DISTRICT_PASSPHRASE);
+await openIncoming(university);
+await reads(university, "5002 · Нура, клуб", "#record");
+await inspect(university, "second-signature");
+await sign(university);
+await recorded(district);
+
+step("the stations open, one after the other");
+for (const { page } of stations) await waitForDesk(page);
+await school.page.bringToFront();
+await openPolls(school);
+await navigate(central, "");
+await shows(central, "tbody tr:first-child[data-station='5002'][data-problem=not-opened] + tr[data-station='5001']:not([data-problem])");
+await inspect(central, "board-opening");
+await press(central, "[data-station='5002'] th a");
+await inspect(central, "station");
+await club.page.bringToFront();
+await openPolls(club, { seals: "П-003 П-004" });
+
+step("seven voters vote, one of them away from home, and a member complains");
+for (const index of [0, 1, 2]) await admitVoter(club, { number: voter(5002, index).number });
+await fileComplaint(club, { text: "Агитация у входа на участок." });
+await school.page.bringToFront();
+for (const index of [0, 1, 2]) await admitVoter(school, { number: voter(5001, index).number });
+await admitVoter(school, voter(5002, 5));
+
+step("the central commission ends the extended voting");
+await navigate(central, "/next");
+await reads(central, "5001/1, 5002/1", "#step-seal-voting");
+await inspect(central, "next-voting");
+for (const { number } of stations) {
+  await fillAct(central, "cancel", `О-${number}`, { "#act": `П-${number}` });
+  await review(central);
+  await sign(central);
+  await recorded(central);
+}
+
+step("the stations close and count");
+const counts = [[3, 1, 0, 0], [1, 0, 2, 0]];
+for (const [index, station] of stations.entries()) {
+  await station.page.bringToFront();
+  await closePolls(station);
+  if (station === club) {
+    await navigate(district, "");
+    await shows(district, "tbody tr:first-child[data-station='5002'][data-problem=protocol-missing]");
+    await reads(district, "Протокол получен", "[data-station='5001']");
+    await inspect(district, "board-evening");
+    await station.page.bringToFront();
+  }
+  await enterProtocol(station, { votes: counts[index], received: 10 });
+  await finishDay(station);
+}
+
+step("the central commission seals the voting, and sees that annulling a station would change the outcome");
+await openSeal(central, "voting");
+await review(central);
+await sign(central);
+await recorded(central);
+await fillAct(central, "annul", "А-1;", { "#place": "Сары-Таш" });
+await press(central, "#review");
+await shows(central, "#number-error");
+await inspect(central, "act-form");
+await fill(central, "#number", "А-1");
+await review(central);
+const effect = await central.locator("#effect tbody tr").first().locator("td").allInnerTexts();
+expect(effect.join() === "4,1", `the leader's votes before and after the annulment: ${effect}`);
+await inspect(central, "act-effect");
+await press(central, "#discard");
+
+step("the results cannot be sealed unnoticed while a complaint is open, so the district decides it");
+await openSeal(central, "results");
+await shows(central, "#losses");
+await navigate(district, "/cases");
+await reads(district, "осталось 71 ч", "[data-open]");
+await inspect(district, "cases");
+await press(district, "[data-open] a");
+await tick(district, "#step-4");
+await fill(district, "#text", "Агитация не подтвердилась.");
+await inspect(district, "case");
+await review(district);
+await sign(district, DISTRICT_PASSPHRASE);
+await recorded(district);
+
+step("the district signs its table");
+await navigate(district, "/tables");
+await inspect(district, "tables");
+await review(district, `[data-territory='${DISTRICT}'] button`);
+await inspect(district, "table");
+await sign(district, DISTRICT_PASSPHRASE);
+await recorded(district);
+
+step("the central commission and the university seal the results");
+await navigate(central, "/next");
+await shows(central, "#step-cases.done ~ #step-tables.done");
+await openSeal(central, "results");
+await addSigner(central, "university");
+await review(central);
+await sign(central);
+await openIncoming(university);
+await reads(university, `: ${CANDIDATES[0]}`, "#result .outcome");
+await inspect(university, "results-seal");
+await sign(university);
+await recorded(central);
+await navigate(central, "/next");
+await shows(central, "#step-seal-results.done");
+await inspect(central, "next-results");
+
+step("anybody can verify the election, and nothing in it is flagged");
+const irregularities = await world.irregularities();
+expect(irregularities.length === 0, JSON.stringify(irregularities));
+const [result] = JSON.parse(await world.run(tamga, "--json", "results", ELECTION)).certain.constituencies;
+expect(result.outcome === "elected" && result.counts.join() === "4,1,2,0,0", JSON.stringify(result));
+
+step("epilogue: keys are drafted from request files, and discarded drafts stay out of the ledger");
+await world.kill(universityProgram.child);
+await Promise.all([district, university, ...stations.map(({ page }) => page)].map((page) => page.close()));
+await world.run(tamga, "key", "new", "--clear", "--class", "observer", "--out", "observer");
+await navigate(central, "/keys");
+await attach(central, "#requests", join(world.folder, "members.csv"));
+await press(central, "#register");
+await shows(central, "#requests-error");
+await attach(central, "#requests", join(world.folder, "observer.request"));
+await addSigner(central, "observers");
+await inspect(central, "keys");
+await review(central, "#register");
+await reads(central, "наблюдатель", "#record");
+await press(central, "#discard");
+await navigate(central, "/acts");
+expect(!(await central.innerText("#acts")).includes("А-1"), "the discarded act was recorded");
+await inspect(central, "acts");
+
+step("epilogue: the archive's seal survives a crash, and waits for two keys that are kept offline");
+/** Follows a link to a file, and saves it. @param {Page} page @param {string} selector @param {string} name */
+async function save(page, selector, name) {
+  await tabTo(page, selector);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.keyboard.press("Enter")]);
+  await download.saveAs(join(world.folder, name));
+}
+/** Adds a file to a console's queue. @param {Page} page @param {string} name */
+async function addFile(page, name) {
+  await navigate(page, "/queue");
+  await attach(page, "#file", join(world.folder, name));
+  await press(page, "#add");
+}
+await openSeal(central, "archive");
+await addSigner(central, "university");
+await addSigner(central, "observers");
+await review(central);
+await sign(central);
+await world.kill(centralProgram.child);
+await shows(central, "#stopped");
+await central.close();
+central = await openConsole(await startConsole("central", world.keys.cec, "enrolment/central.access"));
+await openIncoming(central);
+await save(central, "#draft", "archive.cbor");
+await world.run(tamga, "record", "sign", "archive.cbor", "--key", world.keys.university, "--out", "university.share");
+mkdirSync(join(world.folder, "no-ledger"));
+const offline = await context.newPage();
+await offline.goto((await world.serving("--lang", "ru", "commission", "./no-ledger", "--folder", "offline-console", "--key", world.keys.observers)).said.address);
+await addFile(offline, "archive.cbor");
+await inspect(offline, "offline");
+await sign(offline);
+await save(offline, "#actions a[href*='/signature/']", "observers.share");
+await addFile(central, "members.csv");
+await shows(central, "#file-error");
+await inspect(central, "queue");
+await addFile(central, "university.share");
+await shows(central, "[data-progress=unsigned]");
+await addFile(central, "observers.share");
+await recorded(central);
+
+expect(scriptErrors.length === 0, scriptErrors.join("\n"));
+step("done");
+await browser.close();
+process.exit(0);
