@@ -134,11 +134,13 @@ await club.page.bringToFront();
 await openPolls(club, { seals: "П-003 П-004" });
 
 step("seven voters vote, one of them away from home, and a member complains");
-for (const index of [0, 1, 2]) await admitVoter(club, { number: voter(5002, index).number });
+/** @param {typeof club} station @param {number} home @param {number} index */
+const admit = async (station, home, index) => expect((await admitVoter(station, voter(home, index))) === "ballot", `voter ${index} of ${home} got no ballot`);
+for (const index of [0, 1, 2]) await admit(club, 5002, index);
 await fileComplaint(club, { text: "Агитация у входа на участок." });
 await school.page.bringToFront();
-for (const index of [0, 1, 2]) await admitVoter(school, { number: voter(5001, index).number });
-await admitVoter(school, voter(5002, 5));
+for (const index of [0, 1, 2]) await admit(school, 5001, index);
+await admit(school, 5002, 5);
 
 step("the central commission ends the extended voting");
 await navigate(central, "/next");
@@ -163,7 +165,7 @@ for (const [index, station] of stations.entries()) {
     await inspect(district, "board-evening");
     await station.page.bringToFront();
   }
-  await enterProtocol(station, { votes: counts[index], received: 10 });
+  await enterProtocol(station, { votes: counts[index] });
   await finishDay(station);
 }
 
