@@ -1,1 +1,316 @@
-//! Tests of the paper audit.
+//! The paper audit on small ledgers. At each step, `tamga` and the Python checker must compute the same status.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use serde_json::Value;
+use std::process::Command;
+use tamga_client::counting::{AuditCode, CountsByConstituency, UnitSeed, hide_cells};
+use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes};
+use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer, Protocol};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::trust::Trust;
+use tamga_paper_audit::{ConstituencyAudit, Decision, Finding, remaining_units, status};
+use tamga_test_election::audited::publish;
+use tamga_test_election::copy::Copy;
+use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
+use tamga_test_election::{World, sign_genesis, unit};
+
+const STATIONS: u32 = 24;
+const REPORTED: [u64; 5] = [10, 1, 1, 0, 0];
+
+struct Election {
+    world: World,
+    trust: Trust,
+}
+
+impl Election {
+    fn open(plan: &Plan4, stations: &[u32]) -> Self {
+        let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
+        Self { world: World::open_4(plan, stations), trust }
+    }
+
+    /// A presidential election whose majority is measured against line 2. Every station reports [`REPORTED`].
+    fn presidential() -> Self {
+        let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+        plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
+        let choices = plan.choices();
+        choices.majority_base = Base::Line("2".to_owned());
+        choices.share_base = Base::Line("2".to_owned());
+        choices.against_all = AgainstAllRule::FailsIfAhead;
+        choices.cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
+        let stations: Vec<u32> = (1..=STATIONS).collect();
+        let mut election = Self::open(&plan, &stations);
+        let world = &mut election.world;
+        stations.iter().for_each(|station| world.admit(*station, *station, 0..12));
+        stations.iter().for_each(|station| world.close_4(*station, [12, 0]));
+        assert!(world.seal_voting_4().is_accepted());
+        stations.iter().for_each(|station| assert!(world.count_4(*station, &REPORTED, &[]).is_accepted()));
+        election
+    }
+
+    /// Two seats, at most one for each sex. Stations 3 and 4 have hidden cells for constituency 1.
+    fn parliamentary() -> Self {
+        let mut election = Self::open(&Plan4::new(), &[1, 2, 3, 4]);
+        let world = &mut election.world;
+        world.admit(1, 1, 0..20);
+        world.admit(2, 2, 0..20);
+        world.admit(3, 1, 20..26);
+        world.admit(4, 2, 20..26);
+        for (station, ballots) in [(1, 20), (2, 20), (3, 6), (4, 6)] {
+            world.close_4(station, [ballots, 0]);
+        }
+        assert!(world.seal_voting_4().is_accepted());
+        for station in [1, 2] {
+            assert!(world.count_4(station, &[10, 6, 4, 0, 0], &[(2, [0; 5])]).is_accepted());
+            assert!(world.count_4(station + 2, &[], &[(1, [3, 1, 2, 0, 0]), (2, [0; 5])]).is_accepted());
+        }
+        assert_eq!(world.release_totals(&[1, 2]), [1]);
+        election
+    }
+
+    /// Returns a copy of the election that can continue differently.
+    fn fork(&self) -> Self {
+        let World { state, time_ms, sequence, leaves } = &self.world;
+        let world = World { state: state.clone(), time_ms: *time_ms, sequence: *sequence, leaves: leaves.clone() };
+        Self { world, trust: self.trust.clone() }
+    }
+
+    fn plan(&mut self) {
+        let roll_ms = self.world.time_ms + 60_000;
+        let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
+        assert!(self.world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
+    }
+
+    fn roll_dice(&mut self) {
+        self.world.time_ms += 60_000;
+        let seed = AuditSeed { plan: self.audit().plan, dice: "31415926535897932384".to_owned() };
+        assert!(self.world.by_organisations(&[1, 2, 3], Scope::Election, &seed).is_accepted());
+    }
+
+    fn audit(&self) -> ConstituencyAudit {
+        status(&self.world.state).unwrap().constituencies.remove(0)
+    }
+
+    fn remaining(&self) -> Vec<UnitId> {
+        remaining_units(&self.world.state, &self.audit())
+    }
+
+    fn report(&mut self, unit: UnitId, change: impl FnOnce(&mut AuditCount)) {
+        let condition = BallotCondition::Intact as u8;
+        let mut count = AuditCount { plan: self.audit().plan, condition, counts: vec![], mismatches: vec![], line: 0 };
+        change(&mut count);
+        let verdict = self.world.by_organisations(&[2, 3], Scope::Unit(unit), &count);
+        assert!(verdict.is_accepted(), "{verdict}");
+    }
+
+    /// Reports the ballots of a presidential station.
+    fn count(&mut self, unit: UnitId, counts: [u64; 5]) {
+        self.report(unit, |count| {
+            count.counts = counts.to_vec();
+            count.line = 12;
+        });
+    }
+
+    /// Counts whatever the audit asks for until it ends.
+    fn finish(&mut self, paper: [u64; 5]) -> Decision {
+        while let Some(unit) = self.remaining().pop() {
+            self.count(unit, paper);
+        }
+        self.audit().decision
+    }
+
+    fn correct(&mut self, station: u32, counts: [u64; 5]) {
+        let protocol = Protocol { explanation: 1, ..protocol_4(station, &counts, &[]) };
+        assert!(self.world.file_protocol(station, &protocol).is_accepted());
+    }
+
+    fn write_copy(&self) -> Desk {
+        let desk = Desk::new();
+        let note = publish(&self.trust, &self.world, 4);
+        let archive = vec![(self.world.state.size().get(), note.clone())];
+        Copy { note, archive, ..Copy::from_leaves(&self.world.leaves) }.write(&desk.path("copy"));
+        desk
+    }
+
+    fn tamga(&self, desk: &Desk, command: &str, options: &str) -> Ran {
+        let line = format!("{command} copy --genesis {} {options}", self.world.state.election_id());
+        desk.tamga(&line.split_whitespace().collect::<Vec<_>>())
+    }
+
+    /// Checks the decision, and that `tamga audit` and the Python checker derive the same status from a copy.
+    #[track_caller]
+    fn assert_all_agree(&self, decision: Decision) {
+        let expected = status(&self.world.state).unwrap();
+        assert_eq!(expected.decision, decision, "{expected:#?}");
+        let expected = serde_json::to_value(expected).unwrap();
+        let desk = self.write_copy();
+        let ran = self.tamga(&desk, "audit", "--json");
+        assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap()["paper_audit"], expected, "{ran:?}");
+        let Some(mut python) = python() else { return };
+        python.args(["-B", "-m", "tamga_check", "paper-audit"]).arg(desk.path("copy"));
+        python.arg(self.world.state.election_id().to_string());
+        let output = python.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/checker")).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), expected);
+    }
+}
+
+/// Returns a Python interpreter that has the checker's dependencies, if there is one.
+fn python() -> Option<Command> {
+    let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
+    let probe = Command::new(&python).args(["-c", "import blake3, cryptography"]).output();
+    if probe.is_ok_and(|output| output.status.success()) {
+        return Some(Command::new(python));
+    }
+    assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{python} lacks the checker's dependencies");
+    eprintln!("SKIPPED: the comparison with the Python checker; see tests/checker/README.md");
+    None
+}
+
+#[track_caller]
+fn assert_prints(ran: &Ran, code: i32, parts: &[&str]) {
+    assert_eq!(ran.code, code, "{ran:?}");
+    for part in parts {
+        assert!(ran.out.contains(part) || ran.err.contains(part), "{part:?} is not in {ran:?}");
+    }
+}
+
+#[test]
+fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
+    let mut election = Election::presidential();
+    assert_eq!(status(&election.world.state), None);
+    let desk = election.write_copy();
+    assert_prints(&election.tamga(&desk, "paper-audit size", ""), 0, &["Draws: 6.", "of 24", "Smallest margin: 192"]);
+    assert_prints(&election.tamga(&desk, "paper-audit status", ""), 2, &["no paper audit has been planned"]);
+    assert_prints(&election.tamga(&desk, "paper-audit size", "--constituency 2"), 2, &["constituency 2"]);
+
+    election.plan();
+    assert_eq!(election.audit().decision, Decision::AwaitingSeed);
+    election.roll_dice();
+    let first = election.audit();
+    assert_eq!((first.decision, first.draws, first.risk_ppm), (Decision::Counting, 6, 1_000_000));
+
+    // A correction after the dice roll neither changes the draw nor hides the discrepancy.
+    let drawn = first.sample[0].unit;
+    election.correct(drawn.station, [3, 8, 1, 0, 0]);
+    assert_eq!(election.audit(), first);
+    election.count(drawn, [3, 8, 1, 0, 0]);
+    election.assert_all_agree(Decision::DrawMore);
+    assert_eq!(election.finish(REPORTED), Decision::Confirmed);
+    let confirmed = election.audit();
+    assert!(confirmed.units_counted < STATIONS / 2 && (1..=50_000).contains(&confirmed.risk_ppm), "{confirmed:#?}");
+    let desk = election.write_copy();
+    let discrepancy = format!("{drawn}: Differs from the protocol (Candidate 1: -7; Candidate 2: +7)");
+    for (command, options) in [("paper-audit status", ""), ("audit", "--html audit.html")] {
+        assert_prints(&election.tamga(&desk, command, options), 0, &["Outcome confirmed", &discrepancy]);
+    }
+    assert!(std::fs::read_to_string(desk.path("audit.html")).unwrap().contains(&discrepancy));
+
+    // Annulments take votes from the margins, so the same sample no longer suffices.
+    let mut annulled = election.fork();
+    for station in 1..=5 {
+        let act = legal_act(&station.to_string(), Issuer::Central, ActEffect::Annul);
+        assert!(annulled.world.by_organisations(&[1, 2], Scope::Station(station), &act).is_accepted());
+    }
+    assert!(annulled.audit().draws > confirmed.draws);
+    annulled.assert_all_agree(annulled.audit().decision);
+
+    // A new outcome needs a new plan, and if the old outcome returns, so does its audit.
+    let others: Vec<u32> = (1..=STATIONS).filter(|station| *station != drawn.station).take(9).collect();
+    others.iter().for_each(|station| election.correct(*station, [0, 11, 1, 0, 0]));
+    election.assert_all_agree(Decision::Restart);
+    election.plan();
+    election.roll_dice();
+    election.assert_all_agree(Decision::CountEverything);
+    election.correct(others[0], REPORTED);
+    assert_eq!(election.audit(), confirmed);
+}
+
+#[test]
+fn false_protocols_and_broken_seals_lead_to_a_full_count() {
+    let mut election = Election::presidential();
+    election.plan();
+    election.roll_dice();
+
+    let mut broken = election.fork();
+    broken.report(broken.audit().sample[0].unit, |count| count.condition = BallotCondition::SealsBroken as u8);
+    broken.assert_all_agree(Decision::CountEverything);
+    assert_eq!(broken.remaining().len() as u32, STATIONS - 1);
+    assert_eq!(broken.finish(REPORTED), Decision::Confirmed);
+    assert_eq!(broken.audit().risk_ppm, 0);
+
+    // The votes are right here, but twice as many voters took part as the protocols say.
+    let mut understated = election.fork();
+    while let Some(unit) = understated.remaining().pop() {
+        understated.report(unit, |count| {
+            count.counts = REPORTED.to_vec();
+            count.line = 24;
+        });
+    }
+    understated.assert_all_agree(Decision::NotConfirmed);
+
+    assert_eq!(election.finish([5, 6, 1, 0, 0]), Decision::NotConfirmed);
+    let ran = election.tamga(&election.write_copy(), "paper-audit status", "");
+    assert_prints(&ran, 1, &["Outcome not confirmed", "Units counted: 24 of 24"]);
+}
+
+#[test]
+fn a_hidden_cell_that_does_not_match_counts_as_its_largest_error() {
+    let mut election = Election::parliamentary();
+    election.plan();
+    election.roll_dice();
+    assert_eq!(election.audit().named, [1, 2]);
+    for station in [1, 2] {
+        election.report(unit(station), |count| count.counts = vec![10, 6, 4, 0, 0]);
+    }
+    election.report(unit(3), |count| count.mismatches = vec![1]);
+    let mismatch = election.audit().discrepancies().next().unwrap().count.clone().unwrap();
+    assert_eq!((mismatch.finding, mismatch.taint_ppm), (Finding::HiddenMismatch, 1_000_000));
+    assert!(mismatch.differences.is_empty());
+
+    // The lead of 14 votes survives one cell of 6 ballots that is entirely wrong, but not two.
+    let mut both = election.fork();
+    both.report(unit(4), |count| count.mismatches = vec![1]);
+    both.assert_all_agree(Decision::NotConfirmed);
+    election.report(unit(4), |_| {});
+    election.assert_all_agree(Decision::Confirmed);
+}
+
+#[test]
+fn the_printed_audit_code_opens_only_the_true_counts_of_its_unit() {
+    let world = World::defined_4(&Plan4::new());
+    let election = world.state.election_id();
+    let counts = CountsByConstituency::from([(1, vec![3, 1, 2, 0, 0])]);
+    let seed = UnitSeed::new([0xab; 32]);
+    let (cells, _) = hide_cells(&seed, &election, unit(4), world.state.definition(), &counts, None).unwrap();
+
+    let desk = Desk::new();
+    desk.write("unit.seed", &"ab".repeat(32));
+    let line = format!("paper-audit code --seed unit.seed --station 4 --genesis {election} --json");
+    let printed: Value = serde_json::from_str(&desk.tamga(&line.split(' ').collect::<Vec<_>>()).out).unwrap();
+    let text = printed["code"].as_str().unwrap();
+    let code = AuditCode::from_text(&text.to_uppercase(), &election, unit(4)).unwrap();
+    assert_eq!(code.commit(1, &[3, 1, 2, 0, 0]).unwrap(), cells[0].commitment);
+    assert_eq!(code.commit(2, &[0; 5]).unwrap(), cells[1].commitment);
+    assert_ne!(code.commit(1, &[2, 2, 2, 0, 0]).unwrap(), cells[0].commitment);
+
+    assert!(AuditCode::from_text(text, &election, unit(3)).is_none());
+    let mistyped = format!("{}{}", if text.starts_with('0') { '1' } else { '0' }, &text[1..]);
+    for wrong in [&mistyped, &text[5..], ""] {
+        assert!(AuditCode::from_text(wrong, &election, unit(4)).is_none());
+    }
+}
+
+#[test]
+fn a_forecast_takes_percentages_as_people_write_them() {
+    let desk = Desk::new();
+    let forecast = |margin: &str| desk.tamga(&["paper-audit", "forecast", "--stations", "2500", "--margin", margin]);
+    for margin in ["4", "4.0", "4,00 %"] {
+        assert_prints(&forecast(margin), 0, &["Draws: 77. Units to count: about 76 of 2500"]);
+    }
+    assert_prints(&forecast("0.01"), 0, &["all 2500"]);
+    for margin in ["0", "101", "0.00001", "four", ""] {
+        assert_prints(&forecast(margin), 2, &["write a percentage"]);
+    }
+}

@@ -1,6 +1,176 @@
 //! Arguments of `tamga paper-audit`.
 
-use clap::Args;
+use crate::commands::record::signing_args::NumberingArgs;
+use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs};
+use clap::{Args, Subcommand};
+use std::path::PathBuf;
+use tamga_client::author::TypedTime;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{AUDIT_DICE, RISK_LIMIT_PPM_MAX};
 
 #[derive(Debug, Args)]
-pub(crate) struct PaperAuditArgs {}
+pub(crate) struct PaperAuditArgs {
+    #[command(subcommand)]
+    pub(crate) command: PaperAuditCommand,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PaperAuditCommand {
+    /// Estimate the size of the sample for an expected margin, before the election. Works offline.
+    Forecast(ForecastArgs),
+    /// Estimate the size of the sample for the result in a ledger.
+    Size(SizeArgs),
+    /// Draft the plan, which fixes the protocols and announces the dice roll. A quorum of organisations signs.
+    Plan(PlanArgs),
+    /// Draft the record of the public dice roll. A quorum of organisations signs.
+    Seed(DiceArgs),
+    /// Show the sample, the discrepancies and the risk. Exits with 0 if the outcome is confirmed, 1 if a full count
+    /// does not confirm it, and 2 otherwise.
+    Status(StatusArgs),
+    /// Serve the page on which an audit board enters and signs its counts.
+    Board(BoardArgs),
+    /// Print the audit code that is sealed with a unit's ballots, from the unit's seed file. Works offline.
+    Code(CodeArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RiskLimitArgs {
+    /// The highest acceptable chance of confirming a wrong outcome, in per cent.
+    #[arg(long = "risk-limit", value_name = "PERCENT", default_value = "5", value_parser = parse_risk_limit)]
+    pub(crate) ppm: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ForecastArgs {
+    /// The smallest lead that decides the outcome, in per cent of all ballots. For a majority of 54 %, it is 8.
+    #[arg(long, value_name = "PERCENT", value_parser = parse_margin)]
+    pub(crate) margin: u32,
+    /// The number of stations in the constituency.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) stations: u32,
+    #[command(flatten)]
+    pub(crate) risk_limit: RiskLimitArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SizeArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// A constituency to audit. May be repeated. Default: all whose outcome is decided and has no audit yet.
+    #[arg(long = "constituency", value_name = "N")]
+    pub(crate) constituencies: Vec<u32>,
+    #[command(flatten)]
+    pub(crate) risk_limit: RiskLimitArgs,
+    #[command(flatten)]
+    pub(crate) cache: AuditCacheArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct QuorumDraftArgs {
+    /// An organisation that will sign. Repeat it until the organisations form a quorum.
+    #[arg(long, value_name = "NAME", required = true)]
+    pub(crate) by: Vec<String>,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+    #[command(flatten)]
+    pub(crate) numbering: NumberingArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PlanArgs {
+    #[command(flatten)]
+    pub(crate) size: SizeArgs,
+    /// When the dice will be rolled in public, in Bishkek time: 14:00 (today) or 2027-01-26 14:00.
+    #[arg(long, value_name = "TIME")]
+    pub(crate) roll_at: TypedTime,
+    #[command(flatten)]
+    pub(crate) draft: QuorumDraftArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DiceArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The digits of 20 to 100 ten-sided dice, in the order in which they were rolled. Spaces are ignored.
+    #[arg(long, value_name = "DIGITS", value_parser = parse_dice)]
+    pub(crate) dice: String,
+    /// The record id of the plan. Default: the only plan that is waiting for its dice roll.
+    #[arg(long, value_name = "ID")]
+    pub(crate) plan: Option<RecordId>,
+    #[command(flatten)]
+    pub(crate) cache: AuditCacheArgs,
+    #[command(flatten)]
+    pub(crate) draft: QuorumDraftArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StatusArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    #[command(flatten)]
+    pub(crate) cache: AuditCacheArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct BoardArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The record.key of an organisation on the board. Give at least two. The page asks for their passphrases.
+    #[arg(long = "key", value_name = "FILE", required = true)]
+    pub(crate) keys: Vec<PathBuf>,
+    /// The port on this machine. Default: any free port.
+    #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
+    pub(crate) port: u16,
+    #[command(flatten)]
+    pub(crate) nodes: NodeArgs,
+    /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) memory: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CodeArgs {
+    /// The seed file with which the unit's hand protocol was drafted.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) seed: PathBuf,
+    /// The station's number.
+    #[arg(long, value_name = "N")]
+    pub(crate) station: u32,
+    /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub(crate) unit: u32,
+    #[command(flatten)]
+    pub(crate) pinned: GenesisArgs,
+}
+
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("paper_audit_argument")]
+enum ArgumentError {
+    #[error("write a percentage above 0 and up to {0}, with at most four decimal places")]
+    Percentage(u32),
+    #[error("write one digit for each die, from 20 to 100 digits in all")]
+    Dice,
+}
+
+fn parse_risk_limit(text: &str) -> Result<u32, ArgumentError> {
+    parse_percentage(text, RISK_LIMIT_PPM_MAX)
+}
+
+fn parse_margin(text: &str) -> Result<u32, ArgumentError> {
+    parse_percentage(text, 1_000_000)
+}
+
+/// Converts a percentage such as `5`, `0.5` or `2,5%` to parts per million.
+fn parse_percentage(text: &str, max_ppm: u32) -> Result<u32, ArgumentError> {
+    let text = text.trim().trim_end_matches('%').trim_end();
+    let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
+    let ppm = format!("{whole}{fraction:0<4}").parse().ok().filter(|_| fraction.len() <= 4);
+    ppm.filter(|ppm| (1..=max_ppm).contains(ppm)).ok_or(ArgumentError::Percentage(max_ppm / 10_000))
+}
+
+fn parse_dice(text: &str) -> Result<String, ArgumentError> {
+    let dice: String = text.split_whitespace().collect();
+    let is_valid = AUDIT_DICE.contains(&dice.len()) && dice.bytes().all(|die| die.is_ascii_digit());
+    if is_valid { Ok(dice) } else { Err(ArgumentError::Dice) }
+}

@@ -16,7 +16,7 @@ pub(super) mod family;
 pub(super) mod governance_args;
 pub(super) mod legal_args;
 mod proposal;
-mod propose;
+pub(super) mod propose;
 mod sets;
 mod sign;
 mod signatures;

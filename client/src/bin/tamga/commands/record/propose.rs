@@ -18,7 +18,7 @@ use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
 
 /// Assigns a sequence number to a draft, writes it and prints what is to be signed.
-pub(super) fn write_draft(
+pub(crate) fn write_draft(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,
     (draft, numbering): (Draft, &NumberingArgs),

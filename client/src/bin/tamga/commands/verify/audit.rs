@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::report::audit::{
-    AuditPage, not_proven, page_with_result, program_word, sentence, step_back_sentence,
+    AuditPage, not_proven, page_with_result, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
 use tamga_client::report::{Program, programs, summary_lines};
 use tamga_client::verify::{CertainView, VerifiedSource, VerifyError};
@@ -23,6 +23,7 @@ use tamga_ledger::audit::Report;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::tally::CertainResult;
 use tamga_ledger::time::StepBack;
+use tamga_paper_audit::AuditStatus;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
 
@@ -42,6 +43,9 @@ struct AuditOutput {
     /// The certain result of each constituency. Empty unless the audit passed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     certain: Vec<CertainResult>,
+    /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    paper_audit: Option<AuditStatus>,
     audit: Value,
 }
 
@@ -81,6 +85,10 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
     }
     let definition = audited.state.definition();
     let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
+    let paper_audit = tamga_paper_audit::status(&audited.state).filter(|_| report.ok);
+    let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, output.language()));
+    let sections =
+        [(output.language().say("Result"), result), (output.language().say("Paper audit"), paper.unwrap_or_default())];
     let content = AuditOutput {
         checkpoint,
         confidential: audited.confidential,
@@ -88,9 +96,10 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
         programs,
         steps_back: audited.state.steps_back().to_vec(),
         certain: if report.ok { certain.constituencies } else { Vec::new() },
+        paper_audit,
         audit: report_to_json(report),
     };
-    let text = || format_audit(&content, report, &result, arguments.findings, output.language());
+    let text = || format_audit(&content, report, &sections, arguments.findings, output.language());
     let (outcome, weight) = audit_outcome(report);
     output.print("audit", outcome, &content, text);
     weight.map_or(Ok(()), |weight| Err(Failure::Reported(weight)))
@@ -114,7 +123,7 @@ fn report_to_json(report: &Report) -> Value {
 fn format_audit(
     content: &AuditOutput,
     report: &Report,
-    result: &[String],
+    sections: &[(&str, Vec<String>)],
     listed: usize,
     language: Language,
 ) -> String {
@@ -149,9 +158,9 @@ fn format_audit(
             format!("  - {} {}: {description} {digest}", program.node, program.organisation).trim_end().to_owned()
         }));
     }
-    if !result.is_empty() {
-        lines.push(format!("{}:", language.say("Result")));
-        lines.extend(result.iter().map(|line| format!("  {line}")));
+    for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
+        lines.push(format!("{title}:"));
+        lines.extend(section.iter().map(|line| format!("  {line}")));
     }
     lines.push(format!("{}:", language.say("this audit does not prove")));
     lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.localize(what.text()))));

@@ -65,7 +65,7 @@ pub(crate) fn create_seed_if_missing(path: &Path, disk: &Arc<dyn Disk>) -> Resul
     Ok(true)
 }
 
-pub(super) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, Failure> {
+pub(crate) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, Failure> {
     let text = Zeroizing::new(read_file(disk, path, 80)?);
     let mut bytes = Zeroizing::new([0; 32]);
     let decoded = hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice());

@@ -1,0 +1,154 @@
+//! `tamga paper-audit board`: connects the audit board's pages to a node.
+
+use super::NAME;
+use super::args::BoardArgs;
+use crate::support::args::{AuditCacheArgs, NodeArgs};
+use crate::support::audit_cache::audit_quietly;
+use crate::support::error::{CliResult, Failure, describe_failure, library_error, usage_error};
+use crate::support::labels::translate_verdict;
+use crate::support::ledger::{record_builder, require_rules_4};
+use crate::support::output::Output;
+use crate::support::preview::number_draft;
+use crate::support::sender::NodeClient;
+use crate::support::source::{open_source, scratch_space};
+use serde::Serialize;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tamga_client::source::Source;
+use tamga_client::station::pages::kit::LocalServer;
+use tamga_client::verify::VerifiedSource;
+use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages};
+use tamga_keys::{Key, KeyFile, Purpose, check_mode};
+use tamga_ledger::ids::{ElectionId, PublicKey};
+use tamga_ledger::kinds::AuditCount;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::State;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::process::open_browser;
+use tamga_words::{Language, say};
+
+/// The ledger as the board's pages see it: read with a full audit, and written through the nodes.
+struct NodeLedger {
+    source: Box<dyn Source>,
+    election: ElectionId,
+    nodes: NodeArgs,
+    cache: AuditCacheArgs,
+    disk: Arc<dyn Disk>,
+    output: Output,
+}
+
+impl NodeLedger {
+    fn open(&self) -> Result<VerifiedSource<'_>, Failure> {
+        Ok(VerifiedSource::open(&*self.source, &self.election)?.with_scratch(scratch_space(&self.disk)))
+    }
+
+    fn audit(&self) -> Result<State, Failure> {
+        let (audited, _) = audit_quietly(&self.open()?, &self.cache, &self.output)?;
+        if audited.report.ok {
+            return Ok(audited.state);
+        }
+        Err(usage_error!("cli.board_ledger_invalid", "the ledger does not pass its audit: run tamga audit to see why"))
+    }
+
+    /// Signs and submits a count, and waits for its publication. Returns the verdict if the count is rejected.
+    fn record(&self, unit: UnitId, count: &AuditCount, keys: &[(PublicKey, Key)]) -> Result<Option<String>, Failure> {
+        let opened = self.open()?;
+        let board: Vec<PublicKey> = keys.iter().map(|(public, _)| *public).collect();
+        let draft = record_builder(&opened).audit_count(&board, unit, count).map_err(library_error)?;
+        let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.output)?;
+        if outlook.is_refused() {
+            return Ok(outlook.expected().map(str::to_owned));
+        }
+        let shares = keys.iter().map(|(_, key)| draft.share_with(key.signer()));
+        let shares = shares.collect::<Result<Vec<_>, _>>().map_err(library_error)?;
+        let submission = draft.merge(&shares).map_err(library_error)?;
+        let client = NodeClient::new(opened.trust.clone(), &self.nodes, &*self.source)?;
+        let answer = client.submit_for_verdict(&submission)?;
+        if !answer.accepted {
+            return Ok(Some(answer.verdict));
+        }
+        client.wait_for_publication(&submission.signed.id(), answer.leaf, &self.output);
+        Ok(None)
+    }
+}
+
+impl BoardLedger for NodeLedger {
+    fn read(&self, language: Language) -> Result<State, String> {
+        self.audit().map_err(|failure| describe_failure(&failure, language))
+    }
+
+    fn submit(
+        &self,
+        unit: UnitId,
+        count: &AuditCount,
+        keys: &[(PublicKey, Key)],
+        language: Language,
+    ) -> Result<(), String> {
+        let rejection = self.record(unit, count, keys).map_err(|failure| describe_failure(&failure, language))?;
+        rejection.map_or(Ok(()), |verdict| Err(translate_verdict(&verdict, language)))
+    }
+}
+
+pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    #[derive(Serialize)]
+    struct BoardOutput {
+        /// The URL for the browser on this machine. It must be kept secret.
+        address: String,
+    }
+    let ledger = NodeLedger {
+        source: open_source(&arguments.place.source, disk)?,
+        election: arguments.place.pinned.genesis,
+        nodes: NodeArgs { nodes: arguments.nodes.nodes.clone() },
+        cache: AuditCacheArgs { afresh: false, memory: arguments.memory.clone() },
+        disk: Arc::clone(disk),
+        output: *output,
+    };
+    require_rules_4(&ledger.open()?)?;
+    let state = ledger.audit()?;
+    let members = read_members(&arguments.keys, &state, disk)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
+    runtime.block_on(async {
+        let token = hex::encode(random_bytes::<32>(&OsEntropy));
+        let server = LocalServer::bind(arguments.port, token, output.language()).await.map_err(library_error)?;
+        server.handle().mount(board_pages(Box::new(ledger), state, members));
+        let content = BoardOutput { address: server.handle().address() };
+        output.print(NAME, "serving", &content, || {
+            say!(
+                output.language(),
+                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
+                address = content.address
+            )
+        });
+        // The address has been printed, so the board can open it by hand if this fails.
+        let _ = open_browser(&content.address);
+        server.serve().await.map_err(library_error)
+    })
+}
+
+/// Reads the board's key files, which must be the current record keys of at least two organisations.
+fn read_members(paths: &[PathBuf], state: &State, disk: &Arc<dyn Disk>) -> Result<Vec<BoardMember>, Failure> {
+    let mut members: Vec<BoardMember> = Vec::new();
+    for path in paths {
+        let key = KeyFile::read_path(&**disk, path, Purpose::Record).map_err(library_error)?;
+        check_mode(path).map_err(library_error)?;
+        let owner = state.nodes().organisations().find(|(_, known)| known.record_key == key.public_key());
+        let (name, _) = owner.ok_or_else(|| {
+            usage_error!(
+                "cli.board_key_unknown",
+                "{path} is not the record key of one of the election's organisations",
+                path = path.display()
+            )
+        })?;
+        if members.iter().all(|member| member.organisation != name) {
+            members.push(BoardMember { organisation: name.to_owned(), key });
+        }
+    }
+    if members.len() < 2 {
+        return Err(usage_error!(
+            "cli.board_too_small",
+            "an audit board needs the keys of at least two different organisations: add one with --key"
+        ));
+    }
+    Ok(members)
+}

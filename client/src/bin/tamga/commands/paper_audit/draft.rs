@@ -1,0 +1,74 @@
+//! `tamga paper-audit plan` and `seed`. Their drafts are signed and submitted with `tamga record`.
+
+use super::args::{DiceArgs, PlanArgs, QuorumDraftArgs};
+use super::size::{estimate_selected, format_estimates};
+use super::with_audited_ledger;
+use crate::commands::record::family::CommandFamily;
+use crate::commands::record::propose::write_draft;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::ledger::record_builder;
+use crate::support::output::Output;
+use crate::support::signers::organisation_record_keys;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tamga_client::verify::VerifiedSource;
+use tamga_ledger::ids::{PublicKey, RecordId};
+use tamga_ledger::kinds::{AuditPlan, AuditSeed};
+use tamga_ledger::state::State;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+
+pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let PlanArgs { size, roll_at, draft: drafting } = arguments;
+    with_audited_ledger(&size.place, &size.cache, disk, output, |opened, _, state| {
+        let signers = quorum_keys(opened, drafting)?;
+        let now_ms = SystemClock.now_ms();
+        let roll_ms = roll_at.on_day_of(now_ms);
+        if roll_ms <= now_ms {
+            return Err(usage_error!(
+                "cli.dice_roll_in_past",
+                "the dice must be rolled after the plan is published: give a later time with --roll-at"
+            ));
+        }
+        let estimates = estimate_selected(size, state)?;
+        output.print_early(&format_estimates(&estimates, size.risk_limit.ppm, output.language()));
+        let constituencies = estimates.iter().map(|estimate| estimate.constituency).collect();
+        let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };
+        let draft = record_builder(opened).audit_plan(&signers, &plan).map_err(library_error)?;
+        write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+    })
+}
+
+pub(super) fn draft_seed(arguments: &DiceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let drafting = &arguments.draft;
+    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |opened, _, state| {
+        let signers = quorum_keys(opened, drafting)?;
+        let seed = AuditSeed { plan: select_plan(state, arguments.plan)?, dice: arguments.dice.clone() };
+        let draft = record_builder(opened).audit_seed(&signers, &seed).map_err(library_error)?;
+        write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+    })
+}
+
+/// Returns the published plan that is waiting for its dice roll. If there are several, `wanted` has to name one.
+fn select_plan(state: &State, wanted: Option<RecordId>) -> Result<RecordId, Failure> {
+    let audits = tamga_paper_audit::status(state).map(|status| status.constituencies).unwrap_or_default();
+    let waiting = audits.iter().filter(|audit| audit.seed.is_none() && wanted.is_none_or(|id| id == audit.plan));
+    let plans: Vec<RecordId> = waiting.map(|audit| audit.plan).collect::<BTreeSet<_>>().into_iter().collect();
+    match plans[..] {
+        [only] => Ok(only),
+        [] => Err(usage_error!("cli.no_plan_awaits_dice", "no such published plan is waiting for its dice roll")),
+        _ => Err(usage_error!(
+            "cli.plan_ambiguous",
+            "several plans are waiting for their dice roll. Name one with --plan: {plans}",
+            plans = plans.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+        )),
+    }
+}
+
+fn quorum_keys(opened: &VerifiedSource<'_>, drafting: &QuorumDraftArgs) -> Result<Vec<PublicKey>, Failure> {
+    let keys = organisation_record_keys(opened, &drafting.by)?;
+    if opened.trust.policy().satisfied_by_organisations(drafting.by.iter().map(String::as_str)) {
+        return Ok(keys);
+    }
+    Err(usage_error!("cli.paper_audit_needs_quorum", "a quorum of organisations must sign: add more signers with --by"))
+}
