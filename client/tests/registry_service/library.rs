@@ -14,7 +14,7 @@ use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, PublicKey, RollLeaf, Signature};
-use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, Kind};
+use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, Kind, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{Signer, SignerError, public_key};
 use tamga_ledger::state::State;
@@ -270,4 +270,21 @@ async fn keys_carried_into_the_second_round_work_until_they_are_revoked() {
     revoke(&mut world, "device 1");
     server.update(&world, world.checkpoint(&ORGANISATIONS)).unwrap();
     assert!(matches!(ask(&client, 1, "device 1", VOTER).await, Err(RegistryError::Revoked)));
+}
+
+#[tokio::test]
+async fn a_replacement_device_takes_over_from_the_old_one() {
+    let mut world = found_second_round(World::prepared());
+    let server = Server::start(&world, ROLL).await;
+    let request = Grant::new(HolderClass::Device, Scope::Unit(unit(1))).possess(world.scribe.election(), &key("spare"));
+    let keys = [(public_key(&key("device 1")).id(), request)];
+    let signers = [0, 1].map(|index| key(&format!("{}/record", ORGANISATIONS[index])));
+    let public = signers.each_ref().map(public_key);
+    let draft = world.scribe.replace_keys(&public, Scope::Station(1), &keys, RotationReason::Lost).unwrap();
+    world.accept(draft.sign(&signers.each_ref()).unwrap());
+    server.update(&world, world.checkpoint(&ORGANISATIONS)).unwrap();
+
+    assert_eq!(home_station(ask(&server.client(&world, "spare"), 1, "spare", VOTER).await), Some(1));
+    let old = ask(&server.client(&world, "device 1"), 1, "device 1", VOTER).await;
+    assert!(matches!(old, Err(RegistryError::Revoked)));
 }

@@ -222,7 +222,8 @@ impl FollowedState {
     }
 
     fn apply(&mut self, position: u64, record: &Record) {
-        if !self.applied.insert(position) {
+        // A replacement is applied again for each source, because the previous one may have withheld the old key.
+        if record.kind != Kind::KeyReplacement as u16 && !self.applied.insert(position) {
             return;
         }
         self.add_keys(granted_keys(record));

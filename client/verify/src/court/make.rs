@@ -354,7 +354,7 @@ mod tests {
     use tamga_ledger::entry::Payload;
     use tamga_ledger::hidden::{EncryptionKey, KeyProof};
     use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
-    use tamga_ledger::kinds::{Holder, KeyGrant};
+    use tamga_ledger::kinds::{Holder, KeyGrant, ReplacementKey};
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
     use tamga_ledger::verdict::Verdict;
 
@@ -418,6 +418,29 @@ mod tests {
             registration(COMMISSION, 3, HolderClass::Territorial),
             registration(2, 4, HolderClass::Member),
             registration(3, 5, HolderClass::Member),
+            entry(Kind::Statement, Scope::Station(1), 4, Vec::new()),
+        ];
+        assert_eq!(leaves_for_station_1(entries), [1, 3, 5]);
+    }
+
+    fn replacement(signer: u8, old: u8, new: u8) -> Vec<u8> {
+        let key = ReplacementKey {
+            old: PublicKey([old; 32]).id(),
+            key: PublicKey([new; 32]),
+            class: HolderClass::Member as u8,
+            scope: Scope::Station(2),
+            possession: NO_SIGNATURE,
+        };
+        entry(Kind::KeyReplacement, Scope::Station(2), signer, KeyReplacement { keys: vec![key], reason: 1 }.to_bytes())
+    }
+
+    #[test]
+    fn a_bundle_has_the_replacement_that_registered_a_signer_and_the_key_that_signed_it() {
+        let entries = vec![
+            registration(COMMISSION, 2, HolderClass::Member),
+            registration(COMMISSION, 3, HolderClass::Member),
+            replacement(2, 8, 4),
+            replacement(3, 9, 5),
             entry(Kind::Statement, Scope::Station(1), 4, Vec::new()),
         ];
         assert_eq!(leaves_for_station_1(entries), [1, 3, 5]);
