@@ -38,8 +38,7 @@ for (const site of ["https://site.example", "https://site.example/kg"]) {
       "#said": said, "#node": node, "#verify-receipt": button, "#verify-result": { dataset: {} },
       "#receipt-file": { files: [] }, "#receipt": { value: "P2DJZ-JACR0" },
     };
-    const crypto = { subtle: { importKey: async () => ({}) } };
-    run(site, { Tamga: {}, Court: {}, crypto, location: { assign } }, parts);
+    run(site, { Tamga: { hasEd25519: async () => true }, Court: {}, location: { assign } }, parts);
     press({ preventDefault() {}, currentTarget: button });
   });
   assert.deepEqual([node.value, place], [site, `${site}/ru/find?q=P2DJZ-JACR0`]);

@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod any_phone;
 mod api;
 mod browser;
 mod catchup_kill;

@@ -31,6 +31,8 @@ pub(super) const LIVE: Asset = asset!("live.js", "text/javascript; charset=utf-8
 pub(super) const BLAKE3: Asset = asset!("blake3.js", "text/javascript; charset=utf-8");
 /// The script that verifies Merkle proofs, signed checkpoints and receipts.
 pub(super) const VERIFY: Asset = asset!("verify.js", "text/javascript; charset=utf-8");
+/// SHA-256 and Ed25519 for browsers whose WebCrypto lacks them. `tests/browser/fallback-build.mjs` generates it.
+pub(super) const FALLBACK: Asset = asset!("ed25519-fallback.js", "text/javascript; charset=utf-8");
 /// The script that verifies court bundles.
 pub(super) const COURT: Asset = asset!("court.js", "text/javascript; charset=utf-8");
 /// The script that handles the buttons of the verification page.
@@ -39,7 +41,7 @@ pub(super) const VERIFY_PAGE: Asset = asset!("verify-page.js", "text/javascript;
 const FILES: Asset = asset!("files.js", "text/javascript; charset=utf-8");
 const ICON: Asset = asset!("icon.svg", "image/svg+xml");
 
-const ALL: [Asset; 8] = [STYLE, LIVE, BLAKE3, VERIFY, COURT, VERIFY_PAGE, FILES, ICON];
+const ALL: [Asset; 9] = [STYLE, LIVE, BLAKE3, VERIFY, FALLBACK, COURT, VERIFY_PAGE, FILES, ICON];
 
 /// Returns the name and contents of every asset.
 pub(super) fn texts() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -55,8 +57,13 @@ impl Asset {
     /// Returns the asset's URL. It includes a content hash, so it can be cached forever and a new version gets a new
     /// URL.
     fn address(&self) -> String {
+        format!("/site/{}", self.relative_address())
+    }
+
+    /// Returns the asset's URL relative to any other asset.
+    pub(super) fn relative_address(&self) -> String {
         let digest = blake3::hash(self.text.as_bytes()).to_hex();
-        format!("/site/{}?{}", self.name, &digest[..12])
+        format!("{}?{}", self.name, &digest[..12])
     }
 }
 

@@ -26,7 +26,7 @@ pub(super) fn embed_script_messages(lang: Lang) -> Markup {
 }
 
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
-/// number to its name.
+/// number to its name, and `fallback` identifies the script that is loaded only if WebCrypto cannot check signatures.
 ///
 /// The strings are embedded in a `<script>` element. They are all built in, and a test checks that none of them closes
 /// that element.
@@ -37,6 +37,8 @@ fn script_messages(lang: Lang) -> Value {
         .collect();
     let mut messages: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();
     messages["kinds"] = json!(kinds);
+    messages["fallback"] =
+        json!({ "file": assets::FALLBACK.relative_address(), "integrity": assets::FALLBACK.integrity() });
     messages
 }
 
@@ -137,7 +139,7 @@ pub(super) fn verify(scene: Scene) -> Response {
         p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
         p {
             (scene.say("Read the script")) ": "
-            @for script in SCRIPTS { a href=(format!("/site/{}", script.name)) { (script.name) } " " }
+            @for script in SCRIPTS.iter().chain([&assets::FALLBACK]) { a href=(format!("/site/{}", script.name)) { (script.name) } " " }
         }
     };
     PageContent::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
@@ -221,7 +223,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {
                     script id=(id) type="text/plain" { (PreEscaped(BASE64.encode(bytes))) }
                 }
-                @for script in SCRIPTS { script { (constant(script.text)) } }
+                @for script in [&assets::FALLBACK].into_iter().chain(&SCRIPTS) { script { (constant(script.text)) } }
             }
         }
     }
@@ -317,6 +319,25 @@ mod tests {
     #[test]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::run_script("signatures.mjs");
+    }
+
+    #[test]
+    fn the_script_follows_the_signature_vectors_with_and_without_webcrypto() {
+        crate::tests::run_script("fallback-vectors.mjs");
+    }
+
+    #[test]
+    fn the_fallback_script_is_built_from_the_pinned_packages() {
+        assert!(
+            !assets::FALLBACK.text.contains("</") && !assets::FALLBACK.text.contains("<!--"),
+            "it is embedded in HTML"
+        );
+        if std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/node_modules")).is_dir() {
+            crate::tests::run_script("fallback-build.mjs");
+        } else {
+            assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "run `npm ci` in tests/browser");
+            eprintln!("SKIPPED: it needs `npm ci` in tests/browser");
+        }
     }
 
     #[test]

@@ -336,7 +336,9 @@ script! {
     refuted: "FAILED: do not trust this data.";
     unchecked: "Not checked.";
     failed: "The check could not be finished: {0}";
-    insecure: "The browser has blocked the check: open the page over https or from a saved file.";
+    insecure: "This page came over an unencrypted connection, so someone on the network could have changed the check. \
+         For an important check, use https.";
+    scriptMissing: "This browser needs one more script, which could not be loaded. Try again: {0}";
     oldBrowser: "This browser cannot check signatures (Ed25519): use a newer one, or another device.";
     pinned: "The genesis record matches the id you entered: {0}";
     unpinned: "The election id came from the server; compare it with the one published on paper: {0}";
@@ -403,6 +405,7 @@ script! {
          Entries about its subject: {2}.";
     courtChain: "Signed states of the ledger in the bundle: {0}. Each extends the previous one.";
     courtEntry: "Record {0}: {1}, {2}, time {3}, verdict: {4}, id {5}.";
+    courtAnnuls: "Act {0} of {1} annuls the vote: {2} (record {3}). This file cannot show whether that act is still in force.";
     courtMore: "More records were checked in the same way but are not listed here: {0}.";
     courtSaid: "This text in the file is not signed: {0}";
     courtBodies: "The file includes confidential bodies of records ({0}), which were not checked here.";

@@ -10,6 +10,7 @@ var Court = (() => {
   const [DEFINITION_PART, STATIONS, LEGAL_ACT, CASE, REFUSED] = [2, 2, 16, 17, 2];
   // What may stand beside the subject: definition, keys, revocations, custody, decisions of the organisations, seals.
   const CONTEXT = [2, 3, 4, 18, 20, 21];
+  const ANNUL = 1;
   const [STATION, CONSTITUENCY, RECORDS] = [1, 2, 3];
 
   // An array of nine that begins with this text.
@@ -50,7 +51,7 @@ var Court = (() => {
   // Whether all entries stand at their leaves under this checkpoint, in both trees.
   async function included(bundle, note) {
     const { items } = bundle;
-    if (items.some(({ leaf }, i) => i > 0 && leaf <= items[i - 1].leaf) || items.at(-1).leaf >= note.size) refute("inclusion");
+    if (items.some(({ leaf }, i) => i > 0 && leaf <= items[i - 1].leaf) || items[items.length - 1].leaf >= note.size) refute("inclusion");
     for (const [name, tree] of Object.entries(Tamga.TREES)) {
       const leaves = [];
       for (const { leaf, entry } of items) leaves.push({ leaf, hash: await tree.leaf(entry) });
@@ -113,5 +114,14 @@ var Court = (() => {
     return what === CONSTITUENCY ? scope[1] === number : [LEGAL_ACT, CASE].includes(kind) && homes.get(number) === scope[1];
   }
 
-  return { BYTES_MAX, isOne, parse, included, extended, read };
+  // The accepted legal acts among these entries that annul a vote.
+  function annulments(entries) {
+    const acts = entries.filter(({ parsed }) => parsed.record && parsed.kind === LEGAL_ACT && parsed.verdict !== REFUSED);
+    return acts.flatMap(({ leaf, parsed }) => {
+      const [number, date, , , [effect]] = Tamga.cbor(parsed.body);
+      return effect === ANNUL ? [{ leaf, parsed, number, date }] : [];
+    });
+  }
+
+  return { BYTES_MAX, isOne, parse, included, extended, read, annulments };
 })();

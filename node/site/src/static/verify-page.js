@@ -63,9 +63,24 @@
     }
   }
 
-  // Many browsers have Ed25519 only since 2025, and old phones keep old ones. Asked with a key that is one (the curve's base point).
-  const POINT = Uint8Array.from({ length: 32 }, (_, i) => (i === 0 ? 0x58 : 0x66));
-  const knowsSignatures = () => crypto.subtle.importKey("raw", POINT, { name: "Ed25519" }, false, ["verify"]).then(() => true, () => false);
+  const ownAddress = document.currentScript.src;
+
+  // Makes SHA-256 and Ed25519 available where WebCrypto lacks them. A saved page has the script inside; other pages fetch it now.
+  async function loadFallback() {
+    if (globalThis.TamgaFallback || (await Tamga.hasEd25519())) return;
+    if (ownAddress && typeof BigInt === "function") {
+      const script = document.createElement("script");
+      script.src = new URL(SAID.fallback.file, ownAddress).href;
+      // Browsers cannot check the integrity of a script that they read from a disk.
+      if (own) script.integrity = SAID.fallback.integrity;
+      await new Promise((resolve, reject) => {
+        script.onload = resolve;
+        script.onerror = () => reject(new Error(say("scriptMissing", script.src)));
+        document.head.append(script);
+      });
+    }
+    if (!globalThis.TamgaFallback) throw new Error(say("oldBrowser"));
+  }
 
   // Runs a check and shows its report, however it ends.
   async function run(check, button) {
@@ -76,8 +91,8 @@
     place.textContent = say("working");
     const report = new Report();
     try {
-      if (!globalThis.crypto?.subtle) throw new Error(say("insecure"));
-      if (!(await knowsSignatures())) throw new Error(say("oldBrowser"));
+      await loadFallback();
+      if (location.protocol === "http:" && globalThis.isSecureContext === false) report.open("insecure");
       await check(report);
     } catch (error) {
       if (error instanceof Tamga.Refuted) report.bad(error.said, error.detail);
@@ -228,6 +243,7 @@
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);
     report.good(["", "courtStation", "courtConstituency", "courtRecords"][bundle.what], bundle.number || asked.length);
+    for (const { leaf, parsed, number, date } of Court.annulments(asked)) report.open("courtAnnuls", number, date, placeOf(parsed), leaf);
     report.good("courtIncluded", entries.length, note.size, asked.length);
     for (const { leaf, parsed } of asked.slice(0, SHOWN_MAX)) {
       const place = placeOf(parsed);

@@ -1,4 +1,5 @@
-// Checks what a node serves, believing nobody but the reader's election id. No library; read it from top to bottom.
+// Checks what a node serves, believing nobody but the reader's election id. Read it from top to bottom.
+// SHA-256 and Ed25519 come from WebCrypto, or from ed25519-fallback.js in a browser that lacks them.
 //
 //   election id ─► genesis record (BLAKE3) ─► trust policy ─► checkpoint (Ed25519 of k organisations)
 //        ─► roots of two trees ─► the record's place in both (SHA-256, BLAKE3)
@@ -31,7 +32,9 @@ var Tamga = (() => {
     for (const part of parts) { whole.set(part, at); at += part.length; }
     return whole;
   }
-  const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+  async function sha256(bytes) {
+    return globalThis.crypto?.subtle ? new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)) : TamgaFallback.sha256(bytes);
+  }
 
   // ---- canonical CBOR (FORMAT.md §2): numbers, byte strings, texts, arrays; shortest heads; nothing behind the end
   function cbor(bytes) {
@@ -251,7 +254,25 @@ var Tamga = (() => {
 
   const keyHash = async (name, type, key) => (await sha256(join(utf8(name), Uint8Array.of(10, type), key))).subarray(0, 4);
 
+  // Many browsers have Ed25519 only since 2025, and old phones keep old ones. The test imports a valid key: the curve's base point.
+  const BASE_POINT = Uint8Array.from({ length: 32 }, (_, i) => (i === 0 ? 0x58 : 0x66));
+  const hasEd25519 = () => globalThis.crypto?.subtle?.importKey("raw", BASE_POINT, { name: "Ed25519" }, false, ["verify"]).then(() => true, () => false);
+
+  // The y coordinates of the points of small order (FORMAT.md §4), and the prime that every canonical y is below. All are big-endian.
+  const PRIME = `7f${"f".repeat(60)}ed`;
+  const SMALL_ORDER = [
+    "0".repeat(64), "1".padStart(64, "0"), `7f${"f".repeat(60)}ec`,
+    "05fc536d880238b13933c6d305acdfd5f098eff289f4c345b027b2c28f95e826", "7a03ac9277fdc74ec6cc392cfa53202a0f67100d760b3cba4fd84d3d706a17c7",
+  ];
+  // WebCrypto implementations may accept points that are not canonical or have small order. The ledger does not.
+  function isWeakPoint(bytes) {
+    const y = hex(bytes.map((byte, i) => (i === 31 ? byte & 0x7f : byte)).reverse());
+    return y >= PRIME || SMALL_ORDER.includes(y);
+  }
+
   async function ed25519(key, signature, message) {
+    if (!(await hasEd25519())) return TamgaFallback.ed25519(key, signature, message);
+    if (isWeakPoint(key) || isWeakPoint(signature.subarray(0, 32))) return false;
     const imported = await crypto.subtle.importKey("raw", key, { name: "Ed25519" }, false, ["verify"]);
     return crypto.subtle.verify({ name: "Ed25519" }, imported, signature, message);
   }
@@ -323,7 +344,7 @@ var Tamga = (() => {
   }
 
   // Who must cosign a checkpoint of this size: the last policy whose record it covers.
-  const policyAt = (genesis, size) => genesis.policies.findLast(({ leaf }) => leaf === 0 || leaf < size).policy;
+  const policyAt = (genesis, size) => genesis.policies.filter(({ leaf }) => leaf === 0 || leaf < size).pop().policy;
 
   // The way from the genesis record's policy to today's (FORMAT.md §8): each decision is a record whose place is proven under a
   // checkpoint that satisfies the policy before it, and the one that it brings. Nothing of a step is believed before that. A step that is
@@ -336,7 +357,7 @@ var Tamga = (() => {
       const receipt = parseReceipt(step);
       const { kind, verdict, body } = parseEntry(receipt.entry);
       const [action, content] = body && kind === GOVERNANCE && verdict !== REFUSED ? cbor(body) : refute("history");
-      const policies = [genesis.policies.at(-1).policy];
+      const policies = [genesis.policies[genesis.policies.length - 1].policy];
       if (action === POLICY_EPOCH) policies.push(parsePolicy(content[1]));
       const note = await proven(receipt);
       for (const policy of policies) {
@@ -409,6 +430,6 @@ var Tamga = (() => {
 
   return {
     Refuted, refute, TREES, Node, cbor, hex, unhex, unbase64, same, text, parseNote, parseEntry, parseGenesis, parseReceipt, founded, policyAt, follow,
-    proven, included, rootsAt, cosigned, admission,
+    proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
   };
 })();
