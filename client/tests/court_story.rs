@@ -1,1 +1,251 @@
-//! Tests of the first sheet of the court's report.
+//! Tests the first sheet of the court's report: what it says from the file alone, and what it adds from the ledger.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use serde_json::{Value, json};
+use std::path::Path;
+use std::process::Command;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{ActEffect, Basis, Issuer, Protocol, ProtocolBasis};
+use tamga_ledger::record::Scope;
+use tamga_ledger::trust::Trust;
+use tamga_test_election::audited::publish;
+use tamga_test_election::copy::Copy;
+use tamga_test_election::counted::opening;
+use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
+use tamga_test_election::{World, sign_genesis};
+
+/// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
+struct Case {
+    plan: Plan4,
+    world: World,
+    desk: Desk,
+}
+
+impl Case {
+    fn new(hand_counts: [[u64; 5]; 3]) -> Self {
+        let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+        plan.founding.stations.truncate(3);
+        let mut world = World::open_4(&plan, &[1, 2, 3]);
+        let stations = || (1..).zip(hand_counts).map(|(station, counts)| (station, counts, counts.iter().sum::<u64>()));
+        stations().for_each(|(station, _, ballots)| world.admit(station, station, 0..ballots as u32));
+        stations().for_each(|(station, _, ballots)| world.close_4(station, [ballots, 0]));
+        assert!(world.seal_voting_4().is_accepted());
+        for (station, counts, ballots) in stations() {
+            let machine = opening(1, [ballots, 0, 0, 0, 0], &[(station, 1)], Basis::Machine);
+            assert!(world.by_members(station, &machine).is_accepted());
+            assert!(world.file_protocol(station, &protocol_4(station, &counts, &[])).is_accepted());
+        }
+        Self { plan, world, desk: Desk::new() }
+    }
+
+    /// Candidate 1 has a majority only with station 1.
+    fn close() -> Self {
+        Self::new([[27, 2, 1, 0, 0], [5, 6, 1, 0, 0], [5, 5, 2, 0, 0]])
+    }
+
+    fn act(&mut self, number: &str, scope: Scope, effect: ActEffect) -> RecordId {
+        assert!(self.world.by_organisations(&[1], scope, &legal_act(number, Issuer::Court, effect)).is_accepted());
+        self.world.state.acts().last().unwrap().id
+    }
+
+    fn refile(&mut self, basis: ProtocolBasis, counts: [u64; 5]) {
+        let protocol = Protocol { basis: basis as u8, explanation: 1, ..protocol_4(1, &counts, &[]) };
+        let verdict = self.world.file_protocol(1, &protocol);
+        assert!(verdict.is_accepted(), "{verdict}");
+    }
+
+    fn save_ledger(&self, folder: &str) {
+        let trust = Trust::from_submission(sign_genesis(&self.plan.election()), None).unwrap();
+        let note = publish(&trust, &self.world, 4);
+        let archive = vec![(self.world.state.size().get(), note.clone())];
+        drop(std::fs::remove_dir_all(self.desk.path(folder)));
+        Copy { note, archive, ..Copy::from_leaves(&self.world.leaves) }.write(&self.desk.path(folder));
+    }
+
+    fn run(&self, command: &str) -> Ran {
+        let genesis = self.world.state.election_id().to_string();
+        self.desk.tamga(&command.split(' ').chain(["--genesis", &genesis]).collect::<Vec<_>>())
+    }
+
+    fn output(&self, command: &str) -> String {
+        let ran = self.run(command);
+        assert_eq!(ran.code, 0, "{command}: {ran:?}");
+        ran.out
+    }
+
+    /// Saves the ledger as `copy`, and a bundle about this subject as `bundle`.
+    fn bundle(&self, subject: &str) {
+        self.save_ledger("copy");
+        self.output(&format!("bundle copy {subject} --out bundle"));
+    }
+
+    /// Returns the English summary sheet, as HTML with ordinary spaces.
+    fn first_sheet(&self, options: &str) -> String {
+        self.output(format!("verify bundle --html report.html --lang en {options}").trim());
+        let page = std::fs::read_to_string(self.desk.path("report.html")).unwrap();
+        page.split("<section").nth(1).unwrap().replace('\u{a0}', " ")
+    }
+
+    fn findings(&self) -> Value {
+        serde_json::from_str::<Value>(&self.output("verify bundle --ledger copy --json")).unwrap()["ledger"].take()
+    }
+}
+
+#[track_caller]
+fn assert_says(text: &str, present: &[&str], absent: &[&str]) {
+    for words in present {
+        assert!(text.contains(words), "{words:?} is not in:\n{text}");
+    }
+    for words in absent {
+        assert!(!text.contains(words), "{words:?} is in:\n{text}");
+    }
+}
+
+#[test]
+fn the_first_sheet_reports_an_annulment_and_what_it_decides() {
+    let mut case = Case::close();
+    case.act("12/3", Scope::Station(1), ActEffect::Annul);
+    case.bundle("--station 1");
+    let act = "Act 12/3 of 30.11.2025 (court; final), station 1: annuls the vote";
+    let counts = ["<td>30</td><td>27</td><td>−3</td>", "Sum of the differences: 6."];
+    let alone = case.first_sheet("");
+    let limits = ["This file contains an act that annuls the vote: station 1.", "This file cannot show it"];
+    assert_says(&alone, &[&[act], &counts[..], &limits].concat(), &["†", "In force", "Verified", "constituency"]);
+
+    let audited = case.first_sheet("--ledger copy");
+    let findings = [
+        "The vote is annulled: station 1. †",
+        "In force. †",
+        "Yes. The outcome depends",
+        "As it stands. Second round",
+        "If its annulment were cancelled. Elected",
+        "This file has every entry on this subject.",
+    ];
+    assert_says(&audited, &[&[act], &counts[..], &findings].concat(), &["differences: 6. †", "constituency"]);
+    assert_says(&case.output("verify bundle --ledger copy"), &findings, &[]);
+}
+
+/// The act that cancels an annulment is never in the station's bundle.
+#[test]
+fn only_the_ledger_says_whether_an_act_is_in_force() {
+    let mut case = Case::close();
+    let annulment = case.act("12/3", Scope::Station(1), ActEffect::Annul);
+    let suspension = case.act("14", Scope::Election, ActEffect::Suspend { act: annulment });
+    case.act("99", Scope::Station(2), ActEffect::Recount);
+    case.bundle("--station 1");
+    assert_says(&case.first_sheet(""), &["cannot show whether that act is still in force"], &["Act 14"]);
+    let suspended = ["No act in force annuls this vote. †", "suspended by act 14. †", "suspends act 12/3."];
+    assert_says(&case.first_sheet("--ledger copy"), &suspended, &["The vote is annulled", "Act 99"]);
+
+    case.act("15", Scope::Election, ActEffect::Cancel { act: suspension });
+    case.save_ledger("copy");
+    assert_says(&case.first_sheet("--ledger copy"), &["The vote is annulled", "cancelled by act 15. †"], &[]);
+}
+
+#[test]
+fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
+    let mut case = Case::close();
+    case.refile(ProtocolBasis::Hand, [26, 3, 1, 0, 0]);
+    case.act("7", Scope::Station(1), ActEffect::Recount);
+    case.bundle("--station 1");
+    case.save_ledger("earlier");
+    let correction = ["Stated reason: an arithmetic error.", "К 27 → 26, К 2 → 3.</li>"];
+    let awaited = "Act 7 orders a recount. Its protocol: none in this file.";
+    assert_says(&case.first_sheet(""), &[&correction[..], &[awaited]].concat(), &[]);
+    assert_eq!(case.findings()["influence"]["answer"], "undecided");
+
+    case.refile(ProtocolBasis::Recount, [25, 3, 2, 0, 0]);
+    case.save_ledger("copy");
+    let recount = ["К 26 → 25, К 1 → 2. †", "<td>30</td><td>25</td>", "differences: 10. †", "newer than this file"];
+    assert_says(&case.first_sheet("--ledger copy"), &[&correction[..], &recount].concat(), &["Its protocol:"]);
+    assert_eq!(case.findings()["later_entries"], json!([case.world.state.size().get() - 1]));
+
+    case.bundle("--station 1");
+    let older = case.run("verify bundle --ledger earlier");
+    assert!(older.code == 2 && older.err.contains("older than the bundle"), "{older:?}");
+}
+
+/// Whoever makes a bundle can leave out an act, and the rest still verifies.
+#[test]
+fn the_ledger_reveals_an_annulment_that_was_left_out() {
+    use tamga_client::source::{DirectorySource, Tree};
+    use tamga_ledger::tree::{Blake3Tree, SeveralProof, Sha256Tree, TileHashReader, TilePath};
+
+    let mut case = Case::close();
+    case.act("12/3", Scope::Station(1), ActEffect::Annul);
+    case.bundle("--station 1");
+    let path = case.desk.path("bundle");
+    let mut bundle = tamga_ledger::court::CourtBundle::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
+    let act = bundle.items.pop().unwrap().leaf;
+    let source = DirectorySource::new(std::sync::Arc::new(tamga_platform::disk::OsDisk), &case.desk.path("copy"));
+    let opened = tamga_client::verify::VerifiedSource::open(&source, &case.world.state.election_id()).unwrap();
+    let leaves: Vec<_> = bundle.items.iter().map(|item| item.leaf).collect();
+    let files = opened.files;
+    let size = opened.size();
+    let read = |tree| move |path: &TilePath| files.tile(tree, path);
+    let mut sha256 = TileHashReader::<Sha256Tree, _>::new(size, read(Tree::Sha256));
+    bundle.sha256 = SeveralProof::prove(&mut sha256, &leaves, size).unwrap();
+    let mut blake3 = TileHashReader::<Blake3Tree, _>::new(size, read(Tree::Blake3));
+    bundle.blake3 = SeveralProof::prove(&mut blake3, &leaves, size).unwrap();
+    std::fs::write(&path, bundle.to_bytes()).unwrap();
+
+    assert_says(&case.first_sheet(""), &["This file contains no act that annuls", "Not proven:"], &["12/3"]);
+    let omitted = format!("This file leaves out entries on this subject: {act}. †");
+    let findings = ["The vote is annulled: station 1. †", &omitted, &format!("Entry {act}. †")];
+    assert_says(&case.first_sheet("--ledger copy"), &findings, &[]);
+}
+
+#[test]
+fn a_station_cannot_change_the_outcome_only_if_no_recount_could() {
+    // Without station 3, candidate 1 is ahead of all others together by 60 votes, and then by 4.
+    for (others, answer) in [([30, 0, 0, 0, 0], "no"), ([16, 14, 0, 0, 0], "possibly")] {
+        let case = Case::new([others, others, [12, 0, 0, 0, 0]]);
+        case.bundle("--station 3");
+        let influence = &case.findings()["influence"];
+        assert_eq!((&influence["answer"], &influence["if_annulled"]["outcome"]), (&json!(answer), &json!("elected")));
+        let recount = if answer == "no" { "No recount here could" } else { "A recount here might" };
+        let sheet = case.first_sheet("--ledger copy");
+        assert_says(&sheet, &["The counts agree", "If the station were annulled. No change.", recount], &[]);
+    }
+}
+
+#[test]
+fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
+    let mut case = Case::close();
+    case.act("3", Scope::Constituency(1), ActEffect::Withdraw { position: 3 });
+    case.save_ledger("copy");
+    for command in ["results copy", "unit copy --station 1", "audit copy"] {
+        assert_says(&case.output(command).to_lowercase(), &[], &["constituenc", "seat"]);
+    }
+}
+
+/// Prints a crowded report in Chromium (`tests/browser/court-report.mjs`).
+#[test]
+fn each_summary_fits_one_sheet_of_paper_and_a_phone() {
+    let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/browser");
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let chromium = std::env::split_paths(&path).map(|folder| folder.join("chromium")).find(|file| file.is_file());
+    let Some(chromium) = chromium.filter(|_| scripts.join("node_modules/playwright-core").is_dir()) else {
+        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "chromium or the npm packages are missing");
+        return eprintln!("SKIPPED: it needs chromium, node, and `npm ci` in tests/browser");
+    };
+    let mut case = Case::close();
+    for round in 1..=3 {
+        case.refile(ProtocolBasis::Hand, [26 - round, 2 + round, 1, 0, 1]);
+    }
+    for round in 1..=3 {
+        case.act(&format!("{round}/2025"), Scope::Station(1), ActEffect::Recount);
+        case.refile(ProtocolBasis::Recount, [24 - round, 3, round, 1, 2]);
+    }
+    let annulment = case.act("12/3", Scope::Station(1), ActEffect::Annul);
+    case.act("14", Scope::Election, ActEffect::Cancel { act: annulment });
+    case.act("АД-1207/25", Scope::Station(1), ActEffect::Annul);
+    case.bundle("--station 1");
+    case.output("verify bundle --ledger copy --lang ky --html report.html");
+    let out = scripts.join("../../target/browser");
+    let arguments = [scripts.join("court-report.mjs"), chromium, case.desk.path("report.html"), out];
+    let output = Command::new("node").args(arguments).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}

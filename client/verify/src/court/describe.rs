@@ -2,9 +2,7 @@
 
 use super::figures::{describe_location, describe_record};
 use crate::evidence::Language;
-use crate::report::sheet::{
-    clock, details, head, list, local_time, rows, sheet, signers_table, verify_command, without_ids,
-};
+use crate::report::sheet::{clock, details, head, list, local_time, rows, signers_table, verify_command, without_ids};
 use crate::words::{class_word, place_in_words, record_in_words, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,13 +45,13 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
     text
 }
 
-/// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
-#[must_use]
-pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
-    sheet(&subject(&bundle.subject, Language::Ky), |language| section(bundle, verified, language))
-}
-
-fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Markup {
+/// Renders the full report in one language. `continuation` has the statements that did not fit on the summary sheet.
+pub(super) fn section(
+    bundle: &CourtBundle,
+    verified: &VerifiedCourt,
+    continuation: &Markup,
+    language: Language,
+) -> Markup {
     let election = verified.trust.election();
     let signers = Signers::new(verified);
     // A station has hundreds of identifications, so count them here and list them at the end.
@@ -78,6 +76,7 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
         @if !bundle.order.is_empty() {
             p { (language.say("By order of the court")) ": " (bundle.order) }
         }
+        (continuation)
         h2 { (language.say("What is claimed")) }
         p { (clock(language)) }
         (rows(&names, &claims))
@@ -240,7 +239,7 @@ const fn heading(heading: Heading, language: Language) -> &'static str {
     }
 }
 
-fn subject(subject: &Subject, language: Language) -> String {
+pub(super) fn subject(subject: &Subject, language: Language) -> String {
     match subject {
         Subject::Station(number) => say!(language, "Court bundle: station {number}", number),
         Subject::Constituency(number) => say!(language, "Court bundle: constituency {number}", number),

@@ -1,16 +1,20 @@
 //! Labels counts with the names from the election definition. The bundle includes the definition, and a judge has no
 //! ballot to look positions up on.
 
+use super::acts::describe_act;
 use crate::evidence::Language;
 use crate::report::is_single_office;
 use crate::words::{is_figure, record_in_words};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Body as _, Kind, Protocol, TotalOpening};
+use tamga_ledger::kinds::{Body as _, Constituency, Kind, LegalAct, Protocol, TotalOpening};
 use tamga_ledger::record::{Record, Scope};
 
 /// Describes a record with one line per figure. Returns `None` for kinds that have no description.
 pub(super) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
+    if record.kind == Kind::LegalAct as u16 {
+        return Some(describe_act(&LegalAct::from_bytes(&record.body).ok()?, record.scope, &[], definition, language));
+    }
     let words = record_in_words(record, language).ok().flatten()?;
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
@@ -47,12 +51,16 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
         // A refused record can have more or fewer counts than the ballot has positions. Assigning them in order would
         // attribute votes to the wrong candidates.
         let constituency = definition.constituency(constituency).filter(|one| one.positions() == counts.len())?;
-        let names = constituency.candidates.iter();
-        let names = names.map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
-        let last = [language.say("against all"), language.say("invalid")];
-        figures.extend(names.chain(last).zip(&counts).map(|(name, count)| format!("{name}: {count}")));
+        let labels = position_labels(constituency, language);
+        figures.extend(labels.iter().zip(&counts).map(|(name, count)| format!("{name}: {count}")));
     }
     Some(figures)
+}
+
+/// Returns the label of each ballot position: the candidates, "against all" and "invalid".
+pub(super) fn position_labels(constituency: &Constituency, language: Language) -> Vec<&str> {
+    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
+    names.chain([language.say("against all"), language.say("invalid")]).collect()
 }
 
 /// Describes the station or constituency that a court bundle is about, if the definition includes it.

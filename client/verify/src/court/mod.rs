@@ -5,13 +5,27 @@
 //! | `make` | [`make()`]: selects the entries, checkpoints and confidential bodies |
 //! | `figures` | labels counts with candidate names and form lines with their titles |
 //! | `describe` | what a bundle does and does not prove, in Kyrgyz, Russian and English, as text or HTML |
+//! | `acts` | describes legal acts and their effect |
+//! | `ledger` | [`LedgerFindings`]: what only an audit of the whole ledger can add to a bundle |
+//! | `influence` | whether one station can change the outcome |
+//! | `facts` | the acts and counts that a summary reports |
+//! | `summary` | the report's first sheet |
+//! | `report` | [`court_report`]: the summaries and the full report as one page |
 
+mod acts;
 mod describe;
+mod facts;
 mod figures;
+mod influence;
+mod ledger;
 mod make;
+mod report;
+mod summary;
 
-pub use describe::{court_page, describe_court_bundle, kind_name, verdict_in_words};
+pub use describe::{describe_court_bundle, kind_name, verdict_in_words};
+pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};
+pub use report::{court_page, court_report, court_summary};
 
 #[doc(hidden)]
 pub use crate::compat::court::*;

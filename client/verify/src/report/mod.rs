@@ -37,14 +37,15 @@ pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tabl
 pub use labels::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
+pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 pub use programs::{Program, programs};
 pub use receipt::receipt_page;
 pub use sheet::text_page;
 pub use tamga_tables::write::no_formula;
 pub use unit::{
-    CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes, table_reports,
-    unit_report,
+    CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes,
+    correction_reason_word, table_reports, unit_report,
 };
 
 #[doc(hidden)]

@@ -47,20 +47,36 @@ section:first-of-type{break-before:auto}.facts tr,li,.yes,.no,.trial{break-insid
 const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 
+/// Returns each language with its code and its own name, starting with `first`.
+pub(crate) fn languages_from(first: Language) -> [(Language, &'static str, &'static str); 3] {
+    let mut languages = LANGUAGES;
+    languages.sort_by_key(|(language, ..)| *language != first);
+    languages
+}
+
 /// Renders a page with one section per language.
 pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> String {
+    let sections =
+        html! { @for (language, code, _) in LANGUAGES { section id=(code) lang=(code) { (section(language)) } } };
+    document(title, Language::Ky, "", &sections)
+}
+
+/// Wraps `sections` in a page whose menu links to the ids `ky`, `ru` and `en`. `more_style` is added to [`STYLE`].
+pub(crate) fn document(title: &str, first: Language, more_style: &'static str, sections: &Markup) -> String {
+    let languages = languages_from(first);
+    let [(_, first_code, _), ..] = languages;
     let markup = html! {
         (DOCTYPE)
-        html lang="ky" {
+        html lang=(first_code) {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { "Tamga: " (title) }
-                style { (PreEscaped(STYLE)) }
+                style { (PreEscaped(STYLE)) (PreEscaped(more_style)) }
             }
             body {
-                nav { @for (_, code, name) in LANGUAGES { a href={ "#" (code) } lang=(code) { (name) } } }
-                @for (language, code, _) in LANGUAGES { section id=(code) lang=(code) { (section(language)) } }
+                nav { @for (_, code, name) in languages { a href={ "#" (code) } lang=(code) { (name) } } }
+                (sections)
             }
         }
     };

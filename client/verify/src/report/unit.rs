@@ -1,6 +1,7 @@
 //! A full report on one unit: its counters, every version of its protocols with their changes, and observers' reports.
 //! Also checks summary tables against their current sources.
 
+use crate::evidence::Language;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -189,6 +190,21 @@ pub fn changes(before: &Protocol, after: &Protocol) -> Vec<FigureChange> {
         after: new_by.get(figure).copied(),
     });
     all.filter(|change| change.before != change.after).collect()
+}
+
+/// Returns the label for the reason why a protocol replaces another (FORMAT.md §5).
+#[must_use]
+pub const fn correction_reason_word(explanation: u32, language: Language) -> &'static str {
+    match explanation {
+        0 => language.say("none given"),
+        1 => language.say("an arithmetic error"),
+        2 => language.say("a figure on the wrong line"),
+        3 => language.say("recounted"),
+        4 => language.say("decided by a commission or a court"),
+        5 => language.say("the paper was illegible"),
+        6 => language.say("an opening was lost, so the ballots were recounted"),
+        _ => language.say("other reason"),
+    }
 }
 
 /// Builds a unit's report from a state and the entries that produced it. Returns `None` if the unit does not exist.

@@ -68,20 +68,6 @@ pub(crate) const fn holder_label(class: HolderClass, language: Language) -> &'st
     }
 }
 
-/// Returns the label for the reason why a protocol replaces another (FORMAT.md §5).
-pub(crate) const fn correction_reason_label(explanation: u32, language: Language) -> &'static str {
-    match explanation {
-        0 => language.say("none given"),
-        1 => language.say("an arithmetic error"),
-        2 => language.say("a figure on the wrong line"),
-        3 => language.say("recounted"),
-        4 => language.say("decided by a commission or a court"),
-        5 => language.say("the paper was illegible"),
-        6 => language.say("an opening was lost, so the ballots were recounted"),
-        _ => language.say("other reason"),
-    }
-}
-
 /// Returns the heading for a group of anomalies.
 pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'static str {
     match kind {

@@ -6,8 +6,7 @@ use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::labels::{
-    basis_label, correction_reason_label, describe_explanation, finding_label, holder_label, term_label,
-    unit_status_label,
+    basis_label, describe_explanation, finding_label, holder_label, term_label, unit_status_label,
 };
 use crate::support::ledger::scan_entries;
 use crate::support::output::{Output, headline};
@@ -16,7 +15,9 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::{phase_word, role_word};
-use tamga_client::report::{ProtocolFigure, UnitReport, Version, unit_report};
+use tamga_client::report::{
+    ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
+};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Collision;
@@ -31,6 +32,8 @@ struct UnitOutput {
     report: UnitReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<UnitCountingDetails>,
+    #[serde(skip)]
+    is_single_office: bool,
 }
 
 pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -46,7 +49,8 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     if site.starts_with("http://") || site.starts_with("https://") {
         report.protocols.iter_mut().for_each(|version| version.qr = paper_address(site, &version.code));
     }
-    let content = UnitOutput { checkpoint, report, details: UnitCountingDetails::from_state(&state, unit) };
+    let details = UnitCountingDetails::from_state(&state, unit);
+    let content = UnitOutput { checkpoint, report, details, is_single_office: is_single_office(state.definition()) };
     output.print_verified(NAME, &content, || format_unit(&content, language));
     Ok(())
 }
@@ -58,7 +62,7 @@ fn format_flags(flags: &[u16], language: Language) -> String {
 }
 
 fn format_unit(content: &UnitOutput, language: Language) -> String {
-    let UnitOutput { checkpoint, report, details } = content;
+    let UnitOutput { checkpoint, report, details, is_single_office } = content;
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
     let out = match report.box_out {
         true => language.say(", the mobile box is out"),
@@ -67,23 +71,7 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
     let offline = if report.offline { language.say(", offline") } else { "" };
     let unit = language.say("Unit");
     let _ = writeln!(text, "{unit} {}: {}{offline}{out}", report.unit, unit_status_label(report.status, language));
-    let local = report.identified_local;
-    let remote = report.identified_remote;
-    let without = report.without_ballot;
-    let papers = report.papers;
-    let _ = writeln!(
-        text,
-        "  {}",
-        say!(
-            language,
-            "identified: {local} for the home constituency, {remote} for others, of whom {without} received no \
-             ballot; ballots in batches: {papers}",
-            local,
-            remote,
-            without,
-            papers
-        )
-    );
+    let _ = writeln!(text, "  {}", format_identified(report, *is_single_office, language));
     if let Some(c) = &report.reported {
         let reported = [
             (language.say("identified"), format!("{} + {}", c.identified_local, c.identified_remote)),
@@ -124,8 +112,8 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         }
         let _ = writeln!(text, "{}", format_flags(&phase.flags, language));
     }
-    report.protocols.iter().for_each(|version| text += &format_protocol(version, language));
-    details.iter().for_each(|details| text += &details.text(language));
+    report.protocols.iter().for_each(|version| text += &format_protocol(version, *is_single_office, language));
+    details.iter().for_each(|details| text += &details.text(*is_single_office, language));
     for countersign in &report.countersigned {
         let about = match countersign.protocol {
             Some(protocol) => format!("{leaf} {protocol}"),
@@ -140,6 +128,34 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         let _ = writeln!(text, "  {leaf} {:>9}  {by} {stated} ({about}){differing}", countersign.leaf);
     }
     text
+}
+
+/// Says how many voters the unit identified, and how many ballots its scanner recorded.
+fn format_identified(report: &UnitReport, is_single_office: bool, language: Language) -> String {
+    let local = report.identified_local;
+    let remote = report.identified_remote;
+    let without = report.without_ballot;
+    let papers = report.papers;
+    if is_single_office {
+        return say!(
+            language,
+            "identified: {local} + {remote} voting remotely, of whom {without} received no ballot; ballots in batches: \
+             {papers}",
+            local,
+            remote,
+            without,
+            papers
+        );
+    }
+    say!(
+        language,
+        "identified: {local} for the home constituency, {remote} for others, of whom {without} received no \
+         ballot; ballots in batches: {papers}",
+        local,
+        remote,
+        without,
+        papers
+    )
 }
 
 /// Describes where, and in which records, a voter was identified twice.
@@ -159,7 +175,7 @@ fn format_collision(one: &Collision, language: Language) -> String {
     )
 }
 
-fn format_protocol(version: &Version, language: Language) -> String {
+fn format_protocol(version: &Version, is_single_office: bool, language: Language) -> String {
     let leaf = language.say("entry");
     let basis = version.basis.map(|basis| basis_label(basis, language)).unwrap_or_default();
     let standing = match version.in_force {
@@ -181,8 +197,7 @@ fn format_protocol(version: &Version, language: Language) -> String {
     if let Some(replaces) = version.replaces {
         let what = language.say("replaces entry");
         let why = language.say("reason");
-        let _ =
-            writeln!(text, "  {what} {replaces}; {why}: {}", correction_reason_label(version.explanation, language));
+        let _ = writeln!(text, "  {what} {replaces}; {why}: {}", correction_reason_word(version.explanation, language));
     }
     let hidden = language.say("not shown");
     for change in &version.changes {
@@ -190,7 +205,7 @@ fn format_protocol(version: &Version, language: Language) -> String {
         let _ = writeln!(
             text,
             "  {}: {} → {}",
-            figure_label(&change.figure, language),
+            figure_label(&change.figure, is_single_office, language),
             figure(change.before),
             figure(change.after)
         );
@@ -199,10 +214,11 @@ fn format_protocol(version: &Version, language: Language) -> String {
 }
 
 /// Returns the label of a figure in a protocol, such as `line 4` or `position 2`.
-fn figure_label(figure: &ProtocolFigure, language: Language) -> String {
+fn figure_label(figure: &ProtocolFigure, is_single_office: bool, language: Language) -> String {
     match figure {
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
         ProtocolFigure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
+        ProtocolFigure::Papers(_) if is_single_office => language.say("hidden ballots").to_owned(),
         ProtocolFigure::Papers(constituency) => {
             let what = language.say("ballots for constituency");
             format!("{what} {constituency}")

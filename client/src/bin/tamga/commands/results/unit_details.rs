@@ -52,7 +52,7 @@ impl UnitCountingDetails {
         })
     }
 
-    pub(crate) fn text(&self, language: Language) -> String {
+    pub(crate) fn text(&self, is_single_office: bool, language: Language) -> String {
         let facts = [
             (!self.has_scanner, language.say("has no ballot scanner and counts by hand only")),
             (self.scanner_failed, language.say("its ballot scanner has failed")),
@@ -61,14 +61,23 @@ impl UnitCountingDetails {
         let mut lines: Vec<String> =
             facts.iter().filter(|(applies, _)| *applies).map(|(_, text)| (*text).to_owned()).collect();
         if let Some(AboveCapacity { constituency, ballots, capacity }) = self.above_capacity {
-            lines.push(say!(
-                language,
-                "BLOCKED: {ballots} ballots for constituency {constituency}, but a capacity of {capacity}. It needs a \
-                 correction, or an act that raises the capacity",
-                ballots,
-                constituency,
-                capacity
-            ));
+            lines.push(match is_single_office {
+                true => say!(
+                    language,
+                    "BLOCKED: {ballots} ballots, but a capacity of {capacity}. It needs a correction, or an act that \
+                     raises the capacity",
+                    ballots,
+                    capacity
+                ),
+                false => say!(
+                    language,
+                    "BLOCKED: {ballots} ballots for constituency {constituency}, but a capacity of {capacity}. It needs \
+                     a correction, or an act that raises the capacity",
+                    ballots,
+                    constituency,
+                    capacity
+                ),
+            });
         }
         for HiddenCellView { constituency, ballots, status } in &self.hidden_cells {
             let status = match status {
@@ -76,7 +85,11 @@ impl UnitCountingDetails {
                 CellStatus::Unproven => language.say("NOT PROVEN"),
                 CellStatus::Complained => language.say("a holder's share is invalid, so it needs a new proof"),
             };
-            lines.push(format!("{} {constituency}: {ballots}, {status}", language.say("hidden, constituency")));
+            let what = match is_single_office {
+                true => language.say("hidden ballots").to_owned(),
+                false => format!("{} {constituency}", language.say("hidden, constituency")),
+            };
+            lines.push(format!("{what}: {ballots}, {status}"));
         }
         lines.iter().map(|line| format!("  {line}\n")).collect()
     }

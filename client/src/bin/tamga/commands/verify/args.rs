@@ -75,6 +75,10 @@ pub(crate) struct VerifyArgs {
     /// Where to fetch the genesis record and the organisations' decisions, for a receipt that does not include them.
     #[arg(long, value_name = "URL|DIR")]
     pub(crate) source: Option<String>,
+    /// For a court bundle: also audit this ledger, to report which acts are in force, whether the bundle is complete,
+    /// and whether the station can change the outcome.
+    #[arg(long, value_name = "NAME|URL|DIR")]
+    pub(crate) ledger: Option<String>,
 }
 
 #[derive(Debug, Args)]

@@ -1,17 +1,20 @@
 //! `tamga bundle` creates a court bundle. `tamga verify` and `tamga audit` also use this module to check one.
 
-use super::args::BundleArgs;
+use super::args::{BundleArgs, VerifyArgs};
+use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::write_file;
 use crate::support::output::{Output, advance, headline};
-use crate::support::source::open_source;
+use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
+use tamga_client::court::{
+    BundleRequest, LedgerFindings, MakeError, court_report, court_summary, describe_court_bundle, make,
+};
 use tamga_client::verify::{VerifiedSource, VerifyError, trust_of};
-use tamga_ledger::court::{CourtBundle, Subject};
+use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
 use tamga_platform::disk::Disk;
@@ -113,6 +116,8 @@ struct BundleListing<'a> {
     tool: &'a str,
     checkpoints: Vec<u64>,
     entries: Vec<BundleEntryView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ledger: Option<&'a LedgerFindings>,
 }
 
 #[derive(Serialize)]
@@ -139,14 +144,68 @@ pub(super) fn verify_bundle(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
+    let verified = verify_offline(bundle, pinned)?;
+    if let Some(path) = page {
+        write_file(disk, path, court_report(bundle, &verified, None, language).as_bytes())?;
+    }
+    print_bundle(command, bundle, &verified, None, output)
+}
+
+/// Like [`verify_bundle`], but also audits the ledger that `--ledger` names, if any, and reports what that adds.
+pub(super) fn verify_bundle_with_ledger(
+    bundle: &CourtBundle,
+    arguments: &VerifyArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    const NAME: &str = "verify";
+    let language = output.language();
+    let pinned = &arguments.pinned.genesis;
+    let page = arguments.html.as_deref();
+    let Some(place) = &arguments.ledger else {
+        return verify_bundle(NAME, bundle, pinned, page, language, disk, output);
+    };
+    if matches!(bundle.subject, Subject::Records(_)) {
+        return Err(usage_error!(
+            "cli.ledger_needs_place",
+            "--ledger needs a bundle about a station or a constituency"
+        ));
+    }
+    let verified = verify_offline(bundle, pinned)?;
+    let source = open_source(place, disk)?;
+    let opened = VerifiedSource::open(&*source, pinned)?.with_scratch(scratch_space(disk));
+    // An older copy contradicts nothing, so it must not be reported as a refutation.
+    if verified.checkpoints.last().is_some_and(|last| last.checkpoint().size > opened.size()) {
+        return Err(usage_error!("cli.ledger_older_than_bundle", "this copy of the ledger is older than the bundle"));
+    }
+    let (_, state) = require_audit(NAME, &opened, language, output)?;
+    let bar = output.progress("reading bundles");
+    let findings =
+        LedgerFindings::new(&bundle.subject, &verified, &opened, &state, |done, all| advance(&bar, done, all));
+    bar.finish_and_clear();
+    let findings = findings?;
+    if let Some(path) = page {
+        write_file(disk, path, court_report(bundle, &verified, Some(&findings), language).as_bytes())?;
+    }
+    print_bundle(NAME, bundle, &verified, Some(&findings), output)
+}
+
+fn verify_offline(bundle: &CourtBundle, pinned: &ElectionId) -> Result<VerifiedCourt, VerifyError> {
     if let Some(first) = bundle.items.first().filter(|first| first.leaf.get() == 0) {
         // If the bundle belongs to another election, this error names it.
         trust_of(&first.entry, pinned)?;
     }
-    let verified = bundle.verify(pinned).map_err(VerifyError::from)?;
-    if let Some(path) = page {
-        write_file(disk, path, court_page(bundle, &verified).as_bytes())?;
-    }
+    Ok(bundle.verify(pinned)?)
+}
+
+fn print_bundle(
+    command: &str,
+    bundle: &CourtBundle,
+    verified: &VerifiedCourt,
+    ledger: Option<&LedgerFindings>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
     let Some(last) = verified.checkpoints.last() else {
         return Err(usage_error!("cli.bundle_without_checkpoint", "the bundle has no checkpoint"));
     };
@@ -168,9 +227,13 @@ pub(super) fn verify_bundle(
         tool: &bundle.tool,
         checkpoints: verified.checkpoints.iter().map(|one| one.checkpoint().size.get()).collect(),
         entries: verified.items.iter().map(entry).collect(),
+        ledger,
     };
     output.print_verified(command, &content, || {
-        format!("{}  {}", headline(true, language), describe_court_bundle(bundle, &verified, language))
+        // The summary comes last, because a terminal shows the end of a long list of entries.
+        let summary = court_summary(bundle, verified, ledger, language).map(|text| format!("\n{text}"));
+        let entries = describe_court_bundle(bundle, verified, language);
+        format!("{}  {entries}{}", headline(true, language), summary.unwrap_or_default())
     });
     Ok(())
 }

@@ -3,7 +3,7 @@
 //! lacks.
 
 use super::args::VerifyArgs;
-use super::bundle::verify_bundle;
+use super::bundle::verify_bundle_with_ledger;
 use super::checkpoint::restore_note;
 use super::evidence::verify_evidence;
 use crate::support::checkpoint_view::CheckpointView;
@@ -52,7 +52,11 @@ pub(crate) fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output)
     let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
     let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
     let pinned = &arguments.pinned.genesis;
-    let (file, changes) = match read_proof(&bytes) {
+    let proof = read_proof(&bytes);
+    if arguments.ledger.is_some() && !matches!(proof, Ok((ProofFile::Court(_), _))) {
+        output.print_notice(output.language().say("--ledger is ignored, because this file is not a court bundle"));
+    }
+    let (file, changes) = match proof {
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
@@ -66,8 +70,7 @@ pub(crate) fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output)
     };
     let (trust, verified) = match file {
         ProofFile::Court(bundle) => {
-            let page = arguments.html.as_deref();
-            return verify_bundle("verify", &bundle, pinned, page, output.language(), disk, output);
+            return verify_bundle_with_ledger(&bundle, arguments, disk, output);
         }
         ProofFile::Bundle(bundle) => {
             let trust = bundle.trust(pinned)?;

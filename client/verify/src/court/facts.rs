@@ -1,0 +1,188 @@
+//! Collects the acts and counts that a court's summary reports, from the bundle or from the audited ledger.
+
+use super::ledger::LedgerFindings;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::court::{Subject, VerifiedCourt};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{
+    ActEffect, Basis, Body as _, Constituency, Kind, LegalAct, Protocol, ProtocolBasis, TotalOpening,
+};
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
+
+/// An accepted record with one unit's counts.
+#[derive(Debug, Clone)]
+pub(super) struct CountEntry {
+    pub(super) leaf: u64,
+    pub(super) time_ms: u64,
+    pub(super) unit: UnitId,
+    id: RecordId,
+    supersedes: Option<RecordId>,
+    body: CountBody,
+}
+
+#[derive(Debug, Clone)]
+enum CountBody {
+    Protocol(Box<Protocol>),
+    /// The counts that a unit's scanner committed to, as its members opened them.
+    Opening(Vec<u64>),
+}
+
+impl CountEntry {
+    /// Returns `None` unless the entry is a unit's accepted protocol or opening.
+    pub(super) fn new(leaf: u64, entry: &Entry, record: &Record) -> Option<Self> {
+        let Scope::Unit(unit) = record.scope else { return None };
+        let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
+            Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_bytes(&record.body).ok()?)),
+            Kind::TotalOpening => CountBody::Opening(TotalOpening::from_bytes(&record.body).ok()?.counts),
+            _ => return None,
+        };
+        Some(Self { leaf, time_ms: entry.time_ms, unit, id: entry.record_id(), supersedes: record.supersedes.0, body })
+    }
+
+    pub(super) fn protocol(&self) -> Option<&Protocol> {
+        match &self.body {
+            CountBody::Protocol(protocol) => Some(protocol),
+            CountBody::Opening(_) => None,
+        }
+    }
+
+    /// Returns the source of a protocol's figures, or `None` for an opening.
+    pub(super) fn basis(&self) -> Option<ProtocolBasis> {
+        ProtocolBasis::from_number(self.protocol()?.basis)
+    }
+
+    /// Returns the public counts by ballot position. The slice is empty if the counts are hidden.
+    pub(super) fn counts(&self) -> &[u64] {
+        match &self.body {
+            CountBody::Protocol(protocol) => &protocol.counts,
+            CountBody::Opening(counts) => counts,
+        }
+    }
+
+    pub(super) const fn is_replacement(&self) -> bool {
+        self.supersedes.is_some()
+    }
+}
+
+/// One unit's latest machine count and latest hand protocol.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct UnitCounts<'a> {
+    pub(super) machine: Option<&'a CountEntry>,
+    pub(super) hand: Option<&'a CountEntry>,
+}
+
+impl<'a> UnitCounts<'a> {
+    /// Returns the machine and hand entries if both have public counts.
+    pub(super) fn comparable(self) -> Option<(&'a CountEntry, &'a CountEntry)> {
+        let (machine, hand) = self.machine.zip(self.hand)?;
+        (!hand.counts().is_empty() && hand.counts().len() == machine.counts().len()).then_some((machine, hand))
+    }
+}
+
+/// The acts and counts of a bundle's subject. They come from the audited ledger if there is one, because the bundle may
+/// be incomplete or out of date.
+pub(super) struct Facts<'a> {
+    pub(super) subject: &'a Subject,
+    pub(super) definition: &'a Definition,
+    pub(super) ledger: Option<&'a LedgerFindings>,
+    /// The accepted acts, in ledger order.
+    pub(super) acts: Vec<RecordedAct>,
+    /// The accepted protocols and openings, in ledger order.
+    pub(super) counts: Vec<CountEntry>,
+    pub(super) units: Vec<UnitId>,
+    leaves_in_file: BTreeSet<u64>,
+}
+
+impl<'a> Facts<'a> {
+    pub(super) fn new(subject: &'a Subject, verified: &'a VerifiedCourt, ledger: Option<&'a LedgerFindings>) -> Self {
+        let (acts, counts) = match ledger {
+            Some(ledger) => (ledger.acts.clone(), ledger.counts.clone()),
+            None => read_bundle(verified),
+        };
+        let definition = ledger.map_or(&verified.definition, |ledger| &ledger.definition);
+        let leaves_in_file = verified.items.iter().map(|item| item.leaf.get()).collect();
+        Self { subject, definition, ledger, acts, counts, units: subject_units(subject, definition), leaves_in_file }
+    }
+
+    pub(super) fn is_in_file(&self, leaf: u64) -> bool {
+        self.leaves_in_file.contains(&leaf)
+    }
+
+    /// Returns the constituency whose counts the subject's units publish.
+    pub(super) fn constituency(&self) -> Option<&'a Constituency> {
+        subject_constituency(self.subject, self.definition)
+    }
+
+    /// Returns the acts in force. Without the ledger it returns all of the bundle's acts, whose status is unknown.
+    pub(super) fn standing_acts(&self) -> impl DoubleEndedIterator<Item = &RecordedAct> {
+        self.acts.iter().filter(|act| self.ledger.is_none_or(|ledger| ledger.acts_in_force.contains(&act.leaf)))
+    }
+
+    /// Returns the latest standing act that has this effect on the unit or its station.
+    pub(super) fn latest_act(&self, unit: UnitId, effect: &ActEffect) -> Option<&RecordedAct> {
+        let scopes = [Scope::Unit(unit), Scope::Station(unit.station)];
+        self.standing_acts().rfind(|act| act.act.effect == *effect && scopes.contains(&act.scope))
+    }
+
+    /// Returns the protocol that `entry` replaces, if it is known.
+    pub(super) fn replaced(&self, entry: &CountEntry) -> Option<&CountEntry> {
+        self.counts.iter().find(|earlier| Some(earlier.id) == entry.supersedes)
+    }
+
+    /// Returns the latest counts of each of the subject's units.
+    pub(super) fn latest_counts(&self) -> BTreeMap<UnitId, UnitCounts<'_>> {
+        let mut latest: BTreeMap<UnitId, UnitCounts<'_>> =
+            self.units.iter().map(|unit| (*unit, UnitCounts::default())).collect();
+        for entry in &self.counts {
+            let unit = latest.entry(entry.unit).or_default();
+            match entry.basis().map(ProtocolBasis::side) {
+                Some(Basis::Hand) => unit.hand = Some(entry),
+                // The results use the scanner's opening, so a machine protocol never takes its place.
+                Some(Basis::Machine) if unit.machine.is_some_and(|earlier| earlier.protocol().is_none()) => {}
+                _ => unit.machine = Some(entry),
+            }
+        }
+        latest
+    }
+}
+
+fn read_bundle(verified: &VerifiedCourt) -> (Vec<RecordedAct>, Vec<CountEntry>) {
+    let mut acts = Vec::new();
+    let mut counts = Vec::new();
+    for item in verified.items.iter().filter(|item| item.asked && item.entry.verdict.is_accepted()) {
+        let Some(record) = &item.record else { continue };
+        let leaf = item.leaf.get();
+        counts.extend(CountEntry::new(leaf, &item.entry, record));
+        if record.kind == Kind::LegalAct as u16
+            && let Ok(act) = LegalAct::from_bytes(&record.body)
+        {
+            let id = item.entry.record_id();
+            acts.push(RecordedAct { leaf, recorded_ms: item.entry.time_ms, id, scope: record.scope, act });
+        }
+    }
+    (acts, counts)
+}
+
+/// Returns the units of the station or constituency that a bundle is about.
+pub(super) fn subject_units(subject: &Subject, definition: &Definition) -> Vec<UnitId> {
+    let belongs = |unit: &UnitId| match subject {
+        Subject::Station(number) => unit.station == *number,
+        Subject::Constituency(number) => {
+            definition.station(unit.station).is_some_and(|station| station.constituency == *number)
+        }
+        Subject::Records(_) => false,
+    };
+    definition.units().filter(belongs).collect()
+}
+
+/// Returns the constituency that a bundle is about, or the one whose counts its station publishes.
+pub(super) fn subject_constituency<'a>(subject: &Subject, definition: &'a Definition) -> Option<&'a Constituency> {
+    match subject {
+        Subject::Station(number) => definition.constituency(definition.shown_constituency(*number)),
+        Subject::Constituency(number) => definition.constituency(*number),
+        Subject::Records(_) => None,
+    }
+}

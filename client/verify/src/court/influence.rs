@@ -1,0 +1,115 @@
+//! Determines whether one station can change the outcome, by recomputing the certain result under hypothetical acts.
+//!
+//! Each scenario changes only this station. Several stations together may change an outcome that none changes alone.
+
+use serde::Serialize;
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::{Legal, State};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results_under};
+
+/// The answer to the question whether a station can change the outcome.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Answer {
+    /// Annulling or reinstating the station gives a different outcome.
+    Yes,
+    /// A change cannot be ruled out, because it depends on how uncounted or recounted ballots are marked.
+    Possibly,
+    /// Neither an annulment, nor a reinstatement, nor any recount changes the outcome.
+    No,
+    /// The outcome itself is not certain yet.
+    Undecided,
+}
+
+/// The results that a station's annulment, reinstatement or recount would produce.
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct Influence {
+    pub(super) answer: Answer,
+    /// The result in the station's own constituency if all its units were annulled, unless they already are.
+    pub(super) if_annulled: Option<CertainResult>,
+    /// The result in the station's own constituency if its annulments were cancelled, if it has any.
+    pub(super) if_reinstated: Option<CertainResult>,
+    /// Whether the outcome in the station's own constituency holds however its ballots are marked, up to its capacity.
+    pub(super) holds_in_any_recount: bool,
+    /// The other constituencies whose outcome could depend on the station's remote ballots.
+    pub(super) other_constituencies: Vec<u32>,
+}
+
+impl Influence {
+    pub(super) fn new(state: &State, station: u32) -> Self {
+        let units = state.units_of(Scope::Station(station));
+        let legal = state.legal();
+        let mut annulled = legal.clone();
+        let mut reinstated = legal.clone();
+        for unit in &units {
+            annulled.annulled_units.entry(*unit).or_default();
+            reinstated.annulled_units.remove(unit);
+        }
+        // A unit that awaits a recount adds its whole capacity to the bound, so the result names only those who win
+        // whatever the recount finds.
+        let mut recounted = reinstated.clone();
+        recounted.recounts.extend(units.iter().map(|unit| (*unit, u64::MAX)));
+
+        let now = certain_results_under(state, &legal);
+        let results_under = |other: &Legal| (*other != legal).then(|| certain_results_under(state, other));
+        let scenarios = [&annulled, &reinstated, &recounted].map(results_under);
+        let own = state.definition().shown_constituency(station);
+        let has_ballots = |constituency: u32| {
+            let mut protocols = units.iter().map(|unit| state.unit(*unit)?.protocol(Basis::Hand));
+            // Without a protocol, a unit may have ballots for any constituency.
+            protocols.any(|protocol| {
+                protocol.is_none_or(|protocol| protocol.cells.get(&constituency).is_some_and(|cell| cell.0 > 0))
+            })
+        };
+        let may_depend = |present: &&CertainResult| {
+            let mut others = scenarios.iter().flatten().filter_map(|results| find(results, present.constituency));
+            others.any(|other| !has_same_outcome(other, present))
+                || (!is_exact(present) && has_ballots(present.constituency))
+        };
+        let others = now.iter().filter(|result| result.constituency != own && result.outcome != Outcome::Voting);
+        let other_constituencies: Vec<u32> = others.filter(may_depend).map(|result| result.constituency).collect();
+
+        let present = find(&now, own);
+        let [if_annulled, if_reinstated, if_recounted] =
+            scenarios.each_ref().map(|results| find(results.as_deref()?, own).cloned());
+        let differs = |other: &&CertainResult| present.is_some_and(|present| !has_same_outcome(other, present));
+        let changed: Vec<&CertainResult> = if_annulled.iter().chain(&if_reinstated).filter(differs).collect();
+        let holds_in_any_recount = if_recounted.as_ref().filter(differs).is_none();
+        let is_voting = now.iter().any(|result| result.outcome == Outcome::Voting);
+        let answer = if is_voting || present.is_some_and(|present| !is_exact(present)) {
+            Answer::Undecided
+        } else if changed.iter().any(|result| is_exact(result)) {
+            Answer::Yes
+        } else if changed.is_empty() && holds_in_any_recount && other_constituencies.is_empty() {
+            Answer::No
+        } else {
+            Answer::Possibly
+        };
+        let holds_in_any_recount = holds_in_any_recount && present.is_some_and(is_exact);
+        Self { answer, if_annulled, if_reinstated, holds_in_any_recount, other_constituencies }
+    }
+}
+
+fn find(results: &[CertainResult], constituency: u32) -> Option<&CertainResult> {
+    results.iter().find(|result| result.constituency == constituency)
+}
+
+/// Returns whether uncounted ballots cannot change the outcome. Unlike [`CertainResult::is_decided`], this includes a
+/// tie that waits for a lot.
+fn is_exact(result: &CertainResult) -> bool {
+    result.is_decided() || result.outcome == Outcome::Tied
+}
+
+/// Returns whether two results have the same outcome and name the same people, whatever their votes.
+pub(super) fn has_same_outcome(first: &CertainResult, second: &CertainResult) -> bool {
+    let positions = |named: &[ElectedCandidate]| {
+        let mut positions: Vec<u32> = named.iter().map(|candidate| candidate.position).collect();
+        positions.sort_unstable();
+        positions
+    };
+    first.outcome == second.outcome
+        && first.contenders == second.contenders
+        && positions(&first.elected) == positions(&second.elected)
+        && positions(&first.advancing) == positions(&second.advancing)
+}

@@ -1,0 +1,133 @@
+//! The findings for a court's report that need the whole ledger.
+//!
+//! A bundle proves that its entries are in the ledger, but not that others are absent. An act that cancels another is
+//! about the whole election, so a station's bundle never includes it. Only an audit can therefore say which acts are in
+//! force, which protocol is the latest, and whether the station can change the outcome.
+
+use super::facts::{CountEntry, subject_constituency, subject_units};
+use super::influence::Influence;
+use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::{RecordedAct, State};
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tally::{CertainResult, certain_result};
+
+/// What an audit of the whole ledger adds to a court bundle about a station or a constituency.
+#[derive(Debug, Clone, Serialize)]
+pub struct LedgerFindings {
+    /// The number of audited entries.
+    pub(super) size: u64,
+    /// The time of the last audited entry, which determines the acts in force.
+    pub(super) time_ms: u64,
+    /// The entries about the subject that the bundle's checkpoint covers but the bundle lacks.
+    pub(super) omitted_entries: Vec<u64>,
+    /// The entries about the subject that were recorded after the bundle's checkpoint.
+    pub(super) later_entries: Vec<u64>,
+    /// The leaves of the acts in force among `acts`.
+    pub(super) acts_in_force: Vec<u64>,
+    /// The result of the subject's constituency, unless the subject is a station that has none.
+    pub(super) result: Option<CertainResult>,
+    /// Whether the outcome is only advisory, as it is under rules versions 1 to 3.
+    pub(super) is_advisory: bool,
+    /// Whether the subject can change the outcome, if it is a station.
+    pub(super) influence: Option<Influence>,
+    /// The acts about the subject, and those that cancel or suspend them, in ledger order.
+    #[serde(skip)]
+    pub(super) acts: Vec<RecordedAct>,
+    #[serde(skip)]
+    pub(super) counts: Vec<CountEntry>,
+    /// The subject's units whose hand protocol is left out of the result because it fails a check.
+    #[serde(skip)]
+    pub(super) blocked: BTreeSet<UnitId>,
+    /// The whole definition. A bundle's own copy may lack parts.
+    #[serde(skip)]
+    pub(super) definition: Definition,
+}
+
+impl LedgerFindings {
+    /// Compares a verified bundle with the whole ledger. `state` must come from a successful audit of `ledger`.
+    /// `progress` receives the number of entry bundles read and their total.
+    ///
+    /// # Errors
+    /// Fails if the ledger cannot be read, or does not extend the bundle's last checkpoint.
+    pub fn new(
+        subject: &Subject,
+        verified: &VerifiedCourt,
+        ledger: &VerifiedSource<'_>,
+        state: &State,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<Self, VerifyError> {
+        let mut bundle_size = 0;
+        if let Some(last) = verified.checkpoints.last() {
+            check_extends(ledger, last)?;
+            bundle_size = last.checkpoint().size.get();
+        }
+        let in_file: BTreeSet<u64> = verified.items.iter().map(|item| item.leaf.get()).collect();
+        let mut missing = Vec::new();
+        let mut counts = Vec::new();
+        over_entries(ledger, progress, |entries| {
+            for (leaf, bytes) in entries {
+                let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
+                let Some(record) = record_of(&entry) else { continue };
+                if concerns(subject, &record, &entry.record_id(), state.definition()) {
+                    missing.extend(Some(leaf).filter(|leaf| !in_file.contains(leaf)));
+                    counts.extend(CountEntry::new(leaf, &entry, &record));
+                }
+            }
+        })?;
+        let (omitted_entries, later_entries) = missing.into_iter().partition(|leaf| *leaf < bundle_size);
+
+        let definition = state.definition();
+        let legal = state.legal();
+        let units = subject_units(subject, definition);
+        let constituency = subject_constituency(subject, definition);
+        let acts = related_acts(state, &units, constituency.map(|constituency| constituency.number));
+        let is_blocked = |unit: &UnitId| {
+            state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|protocol| protocol.blocked)
+        };
+        Ok(Self {
+            size: state.size().get(),
+            time_ms: state.time_ms(),
+            omitted_entries,
+            later_entries,
+            acts_in_force: acts.iter().map(|act| act.leaf).filter(|leaf| legal.in_force.contains(leaf)).collect(),
+            result: constituency.map(|constituency| certain_result(state, constituency, &legal)),
+            is_advisory: state.rules() < 4,
+            influence: match subject {
+                Subject::Station(number) => Some(Influence::new(state, *number)),
+                _ => None,
+            },
+            acts,
+            counts,
+            blocked: units.into_iter().filter(is_blocked).collect(),
+            definition: Definition::clone(definition),
+        })
+    }
+}
+
+/// Returns the acts about these units or this constituency, and every act that cancels or suspends one of those,
+/// directly or through other acts.
+fn related_acts(state: &State, units: &[UnitId], constituency: Option<u32>) -> Vec<RecordedAct> {
+    let stations: BTreeSet<u32> = units.iter().map(|unit| unit.station).collect();
+    let mut ids = BTreeSet::new();
+    let mut related = Vec::new();
+    // An act can only refer to earlier acts, so one pass is enough.
+    for act in state.acts() {
+        let is_related = match act.scope {
+            Scope::Election => act.act.effect.about().is_some_and(|target| ids.contains(target)),
+            Scope::Constituency(number) => Some(number) == constituency,
+            scope => scope.station().is_some_and(|station| stations.contains(&station)),
+        };
+        if is_related {
+            ids.insert(act.id);
+            related.push(act.clone());
+        }
+    }
+    related
+}

@@ -1,0 +1,77 @@
+//! Lays out a court's report: a one-sheet summary in each language, then the full report in each language.
+
+use super::describe::{section, subject};
+use super::figures::describe_location;
+use super::ledger::LedgerFindings;
+use super::summary::Summary;
+use crate::evidence::Language;
+use crate::report::sheet::{document, head, languages_from, sheet};
+use maud::html;
+use tamga_ledger::court::{CourtBundle, VerifiedCourt};
+
+/// The styles of the summary sheets. In print, a summary is set small enough to fit on one A4 sheet.
+const SUMMARY_STYLE: &str = "\
+.status{font-size:1.15em;font-weight:bold;padding:.5em .7em;border:2px solid #555;border-left-width:10px}\
+.status.annulled{border-color:#a11}\
+.summary h2{margin:1em 0 .3em}.summary li{overflow-wrap:anywhere}\
+.counts{margin:.3em 0}.counts caption{text-align:left;font-style:italic}\
+.counts td,.counts th{padding:.1em .4em;text-align:right;font-variant-numeric:tabular-nums}\
+.counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
+.counts tr.differs>*,.counts tr:last-child>*{font-weight:bold}.counts tr.differs>*{background:#fde8e8}\
+.outcome li:first-child{font-weight:bold}\
+.sources{font-size:.9em}.sources ul{list-style:none;padding:0}\
+@media print,(min-width:44rem){.columns{display:grid;grid-template-columns:1fr 1fr;gap:0 1.5em}}\
+@media print{.summary{font-size:8.5pt;line-height:1.25;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
+.summary h2{font-size:10pt;margin:.7em 0 .2em}.summary .election{font-size:10pt}\
+.summary p,.summary ul,.summary li{margin:.2em 0}.summary .trial{padding:.1em .5em}.onward{display:none}}";
+
+/// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
+#[must_use]
+pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
+    court_report(bundle, verified, None, Language::Ky)
+}
+
+/// Like [`court_page`], but adds the findings from an audit of the whole ledger, and starts with the summary in the
+/// language `first`.
+#[must_use]
+pub fn court_report(
+    bundle: &CourtBundle,
+    verified: &VerifiedCourt,
+    ledger: Option<&LedgerFindings>,
+    first: Language,
+) -> String {
+    let title = subject(&bundle.subject, first);
+    let summarise =
+        |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));
+    let Some(summaries) = languages_from(first).into_iter().map(summarise).collect::<Option<Vec<_>>>() else {
+        return sheet(&title, |language| section(bundle, verified, &html! {}, language));
+    };
+    let election = verified.trust.election();
+    let sections = html! {
+        @for (language, code, summary) in &summaries {
+            section.summary id=(code) lang=(code) {
+                (head(&subject(&bundle.subject, *language), &election.title, election.real == 0, *language))
+                @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) { p { (place) } }
+                (summary.first_sheet(*language))
+                p.onward { a href={ "#full-" (code) } { (language.say("Full report")) } }
+            }
+        }
+        @for (language, code, summary) in &summaries {
+            section id={ "full-" (code) } lang=(code) {
+                (section(bundle, verified, &summary.continuation(*language), *language))
+            }
+        }
+    };
+    document(&title, first, SUMMARY_STYLE, &sections)
+}
+
+/// Renders the first sheet of [`court_report`] as plain text. Returns `None` for a bundle of individual records.
+#[must_use]
+pub fn court_summary(
+    bundle: &CourtBundle,
+    verified: &VerifiedCourt,
+    ledger: Option<&LedgerFindings>,
+    language: Language,
+) -> Option<String> {
+    Summary::new(&bundle.subject, verified, ledger, language).map(|summary| summary.text())
+}

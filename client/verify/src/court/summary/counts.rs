@@ -1,0 +1,185 @@
+//! The summary's account of the counts: machine against hand, corrections and recounts.
+
+use super::{CountRow, CountTable, Section, abbreviate, absence, from_entries, from_ledger};
+use crate::court::facts::{CountEntry, Facts, UnitCounts};
+use crate::court::figures::position_labels;
+use crate::evidence::Language;
+use crate::report::sheet::local_time;
+use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
+use std::cmp::Reverse;
+use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
+use tamga_ledger::record::UnitId;
+use tamga_words::say;
+
+/// The number of ballot positions that get a row of their own on the first sheet. The others share one row.
+const POSITIONS_MAX: usize = 9;
+const CHANGES_LISTED_MAX: usize = 4;
+const UNITS_LISTED_MAX: usize = 4;
+
+/// Sums the counts of the units that have both a machine and a hand count. If there are none, it sums the public hand
+/// counts alone.
+pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable> {
+    let labels = position_labels(facts.constituency()?, language);
+    let latest = facts.latest_counts();
+    let (machine, mut hand): (Vec<&CountEntry>, Vec<&CountEntry>) =
+        latest.values().filter_map(|unit| unit.comparable()).unzip();
+    if hand.is_empty() {
+        hand = latest.values().filter_map(|unit| unit.hand).filter(|entry| !entry.counts().is_empty()).collect();
+    }
+    if hand.is_empty() || hand.iter().any(|entry| entry.counts().len() != labels.len()) {
+        return None;
+    }
+    let row = |label: &str, positions: &[usize]| {
+        let sum = |entries: &[&CountEntry]| {
+            let counts = entries.iter().flat_map(|entry| positions.iter().filter_map(|at| entry.counts().get(*at)));
+            counts.fold(0, |sum: u64, count| sum.saturating_add(*count))
+        };
+        CountRow { label: label.to_owned(), machine: (!machine.is_empty()).then(|| sum(&machine)), hand: sum(&hand) }
+    };
+    let all: Vec<usize> = (0..labels.len()).collect();
+    let mut ranked = all.clone();
+    // Keep the largest differences, then the leaders.
+    ranked.sort_by_cached_key(|at| {
+        let row = row("", &[*at]);
+        Reverse((row.machine.map(|machine| machine.abs_diff(row.hand)), row.hand))
+    });
+    let others = if ranked.len() > POSITIONS_MAX + 1 { ranked.split_off(POSITIONS_MAX) } else { Vec::new() };
+    let own_rows = labels.iter().enumerate().filter(|(at, _)| ranked.contains(at));
+    let mut rows: Vec<CountRow> = own_rows.map(|(at, label)| row(label, &[at])).collect();
+    if !others.is_empty() {
+        rows.push(row(&say!(language, "other lines of the ballot ({count})", count = others.len()), &others));
+    }
+    rows.push(row(language.say("Total"), &all));
+    let units: Vec<UnitId> = hand.iter().map(|entry| entry.unit).collect();
+    let caption = say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX));
+    let leaves = machine.iter().chain(&hand).map(|entry| entry.leaf);
+    Some(CountTable { caption: from_entries(facts, caption, leaves), rows })
+}
+
+/// Compares each unit's two counts. The largest differences come first, because the table's sums can hide them.
+pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
+    let mut lines: Vec<(u64, String)> = Vec::new();
+    for (unit, counts) in facts.latest_counts() {
+        let (weight, mut text) = compare(facts, counts, language);
+        if facts.ledger.is_some_and(|ledger| ledger.blocked.contains(&unit)) {
+            let blocked = language.say("The hand protocol fails a check and is left out of the result.");
+            text += &format!(" {}", from_ledger(blocked));
+        }
+        lines.push((weight, format!("{} {unit}. {text}", language.say("Unit"))));
+    }
+    lines.sort_by_key(|(weight, _)| Reverse(*weight));
+    let lines = lines.into_iter().map(|(_, line)| line).collect();
+    Section { title: language.say("Machine and hand counts"), lines, first_sheet_max: 2 }
+}
+
+/// Returns the size of the difference between a unit's two counts, and a sentence about them.
+fn compare(facts: &Facts<'_>, counts: UnitCounts<'_>, language: Language) -> (u64, String) {
+    if let Some((machine, hand)) = counts.comparable() {
+        let differences = machine.counts().iter().zip(hand.counts()).map(|(machine, hand)| machine.abs_diff(*hand));
+        let votes = differences.fold(0, u64::saturating_add);
+        let machine = machine.leaf;
+        let hand = hand.leaf;
+        let text = match votes {
+            0 => say!(language, "The counts agree (entries {machine} and {hand}).", machine, hand),
+            _ => say!(
+                language,
+                "The counts differ (entries {machine} and {hand}). Sum of the differences: {votes}.",
+                machine,
+                hand,
+                votes
+            ),
+        };
+        return (votes, from_entries(facts, text, [machine, hand]));
+    }
+    let text = match counts.hand {
+        None => format!("{} {}", language.say("Hand protocol:"), absence(facts, language).to_lowercase()),
+        Some(hand) if hand.counts().is_empty() => {
+            let text =
+                say!(language, "The hand protocol (entry {leaf}) shows no votes by candidate.", leaf = hand.leaf);
+            from_entries(facts, text, [hand.leaf])
+        }
+        Some(_) => format!("{} {}", language.say("Public machine count:"), absence(facts, language).to_lowercase()),
+    };
+    (0, text)
+}
+
+/// Lists the protocols that replace an earlier one, other than recounts, with the newest first.
+pub(super) fn corrections(facts: &Facts<'_>, language: Language) -> Section {
+    let is_correction = |entry: &&CountEntry| entry.is_replacement() && entry.basis() != Some(ProtocolBasis::Recount);
+    let entries = facts.counts.iter().rev().filter(is_correction);
+    let lines = entries.filter_map(|entry| describe_protocol(facts, entry, language)).collect();
+    section_or_absence(facts, language.say_as("court", "Corrections"), lines, language)
+}
+
+/// Lists the recounts that were ordered and are outstanding, then those that were made.
+pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
+    let mut lines = Vec::new();
+    for (unit, counts) in facts.latest_counts() {
+        let Some(order) = facts.latest_act(unit, &ActEffect::Recount) else { continue };
+        if counts.hand.is_none_or(|hand| hand.leaf < order.leaf) {
+            let text = say!(language, "Act {number} orders a recount. Its protocol:", number = order.act.number);
+            lines.push(format!("{} {unit}. {text} {}", language.say("Unit"), absence(facts, language).to_lowercase()));
+        }
+    }
+    let made = facts.counts.iter().rev().filter(|entry| entry.basis() == Some(ProtocolBasis::Recount));
+    lines.extend(made.filter_map(|entry| describe_protocol(facts, entry, language)));
+    section_or_absence(facts, language.say_as("court", "Recounts"), lines, language)
+}
+
+fn section_or_absence(facts: &Facts<'_>, title: &'static str, mut lines: Vec<String>, language: Language) -> Section {
+    if lines.is_empty() {
+        lines.push(absence(facts, language));
+    }
+    Section { title, lines, first_sheet_max: 2 }
+}
+
+/// Describes a correction or a recount: when it was recorded, why, and which figures it changed.
+fn describe_protocol(facts: &Facts<'_>, entry: &CountEntry, language: Language) -> Option<String> {
+    let protocol = entry.protocol()?;
+    let basis = match entry.basis()? {
+        ProtocolBasis::Machine => language.say("machine protocol"),
+        ProtocolBasis::Hand => language.say("hand protocol"),
+        ProtocolBasis::Recount => language.say("recount protocol"),
+        ProtocolBasis::Transcribed => language.say("protocol typed in from paper"),
+    };
+    let CountEntry { unit, leaf, time_ms, .. } = entry;
+    let what =
+        say!(language, "Unit {unit}, {basis}: entry {leaf} of {time}.", unit, basis, leaf, time = local_time(*time_ms));
+    let mut sentences = vec![what];
+    if entry.basis() != Some(ProtocolBasis::Recount) {
+        let reason = correction_reason_word(protocol.explanation, language);
+        sentences.push(say!(language, "Stated reason: {reason}.", reason));
+    }
+    let replaced = facts.replaced(entry);
+    if let Some(earlier) = replaced {
+        let mut changed = changes(earlier.protocol()?, protocol);
+        changed.sort_by_key(|change| !matches!(change.figure, ProtocolFigure::Position(_)));
+        let changed: Vec<String> = changed.iter().map(|change| describe_change(facts, change, language)).collect();
+        let changes = abbreviate(&changed, CHANGES_LISTED_MAX);
+        sentences.push(match changed.is_empty() {
+            true => say!(language, "It replaces entry {leaf} and changes no public figure.", leaf = earlier.leaf),
+            false => say!(language, "It replaces entry {leaf}: {changes}.", leaf = earlier.leaf, changes),
+        });
+    } else if entry.is_replacement() {
+        sentences.push(language.say("The protocol that it replaces is not in this file.").to_owned());
+    }
+    let leaves = replaced.into_iter().chain([entry]).map(|entry| entry.leaf);
+    Some(from_entries(facts, sentences.join(" "), leaves))
+}
+
+fn describe_change(facts: &Facts<'_>, change: &FigureChange, language: Language) -> String {
+    let label = match &change.figure {
+        ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
+        ProtocolFigure::Position(position) => {
+            let labels = facts.constituency().map(|known| position_labels(known, language)).unwrap_or_default();
+            let label = (1..).zip(labels).find(|(at, _)| at == position).map(|(_, label)| label.to_owned());
+            label.unwrap_or_else(|| format!("{} {position}", language.say("position")))
+        }
+        ProtocolFigure::Papers(_) if facts.definition.constituencies().len() == 1 => {
+            language.say("hidden ballots").to_owned()
+        }
+        ProtocolFigure::Papers(number) => format!("{} {number}", language.say("ballots for constituency")),
+    };
+    let figure = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
+    format!("{label} {}\u{a0}→\u{a0}{}", figure(change.before), figure(change.after))
+}

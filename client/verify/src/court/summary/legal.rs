@@ -1,0 +1,102 @@
+//! The summary's headline, and its list of legal acts.
+
+use super::{Headline, Section, abbreviate, absence, from_entries, from_ledger};
+use crate::court::acts::describe_act;
+use crate::court::facts::Facts;
+use crate::court::ledger::LedgerFindings;
+use crate::evidence::Language;
+use crate::report::is_single_office;
+use std::cmp::Reverse;
+use tamga_ledger::court::Subject;
+use tamga_ledger::kinds::ActEffect;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
+use tamga_words::say;
+
+const UNITS_LISTED_MAX: usize = 6;
+
+/// Says whether the subject's vote is annulled.
+pub(super) fn headline(facts: &Facts<'_>, language: Language) -> Headline {
+    let annulled = annulled_places(facts, language);
+    let text = match (&annulled, facts.ledger) {
+        (Some(place), Some(_)) => from_ledger(&say!(language, "The vote is annulled: {place}.", place)),
+        (Some(place), None) => say!(
+            language,
+            "This file contains an act that annuls the vote: {place}. It cannot show whether that act is still in \
+             force.",
+            place
+        ),
+        (None, Some(_)) => from_ledger(language.say("No act in force annuls this vote.")),
+        (None, None) => language.say("This file contains no act that annuls this vote.").to_owned(),
+    };
+    Headline { text, is_annulment: annulled.is_some() }
+}
+
+/// Names the widest place whose vote is annulled: the constituency, the station, or some of the subject's units.
+fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
+    for act in facts.standing_acts().filter(|act| act.act.effect == ActEffect::Annul) {
+        match act.scope {
+            Scope::Constituency(_) if is_single_office(facts.definition) => {
+                return Some(language.say("the whole election").to_owned());
+            }
+            Scope::Constituency(number) => return Some(format!("{} {number}", language.say("constituency"))),
+            _ => {}
+        }
+    }
+    let is_annulled = |unit: &&UnitId| facts.latest_act(**unit, &ActEffect::Annul).is_some();
+    let units: Vec<&UnitId> = facts.units.iter().filter(is_annulled).collect();
+    let is_station_annulled = |number: u32| {
+        let names_station =
+            |act: &RecordedAct| act.act.effect == ActEffect::Annul && act.scope == Scope::Station(number);
+        // The bundle may lack the part of the definition that lists the station's units.
+        facts.standing_acts().any(names_station) || (!units.is_empty() && units.len() == facts.units.len())
+    };
+    match facts.subject {
+        Subject::Station(number) if is_station_annulled(*number) => {
+            Some(format!("{} {number}", language.say("station")))
+        }
+        _ if units.is_empty() => None,
+        _ => Some(format!("{} {}", language.say("unit"), abbreviate(&units, UNITS_LISTED_MAX))),
+    }
+}
+
+/// Lists the acts. Annulments come first, then the other acts about stations, each group with the newest first.
+pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
+    let mut acts: Vec<&RecordedAct> = facts.acts.iter().collect();
+    acts.sort_by_key(|act| {
+        let is_set_aside = facts.ledger.is_some_and(|ledger| !ledger.acts_in_force.contains(&act.leaf));
+        let is_annulment = act.act.effect == ActEffect::Annul;
+        let is_general = matches!(act.scope, Scope::Constituency(_));
+        (is_set_aside || !is_annulment, is_general, Reverse(act.leaf))
+    });
+    let describe = |act: &RecordedAct| {
+        let what = describe_act(&act.act, act.scope, &facts.acts, facts.definition, language);
+        let entry = say!(language, "Entry {leaf}.", leaf = act.leaf);
+        let text = from_entries(facts, format!("{what} {entry}"), [act.leaf]);
+        match facts.ledger {
+            Some(ledger) => format!("{text} {}", from_ledger(&status(act, ledger, language))),
+            None => text,
+        }
+    };
+    let mut lines: Vec<String> = acts.into_iter().map(describe).collect();
+    if lines.is_empty() {
+        lines.push(absence(facts, language));
+    }
+    Section { title: language.say("Legal acts and their effect"), lines, first_sheet_max: 4 }
+}
+
+/// Says whether an act is in force, and otherwise why not.
+fn status(act: &RecordedAct, ledger: &LedgerFindings, language: Language) -> String {
+    if ledger.acts_in_force.contains(&act.leaf) {
+        return language.say("In force.").to_owned();
+    }
+    let sets_aside =
+        |later: &&RecordedAct| later.act.effect.about() == Some(&act.id) && ledger.acts_in_force.contains(&later.leaf);
+    match ledger.acts.iter().rfind(sets_aside).map(|later| &later.act) {
+        Some(later) if matches!(later.effect, ActEffect::Suspend { .. }) => {
+            say!(language, "Not in force: suspended by act {number}.", number = later.number)
+        }
+        Some(later) => say!(language, "Not in force: cancelled by act {number}.", number = later.number),
+        None => language.say("Not in force yet.").to_owned(),
+    }
+}

@@ -1,0 +1,168 @@
+//! The first sheet of a court's report: the acts, machine against hand, corrections, recounts and the outcome.
+//!
+//! Every statement is either proven by the bundle or marked with [`MARK`] as computed from the audited ledger. Without
+//! the ledger, the summary only says what "this file" contains, because a bundle cannot prove that it is complete.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `legal` | the headline, and the acts with their status |
+//! | `counts` | machine against hand, corrections and recounts |
+//! | `outcome` | the result, and whether the station can change it |
+//! | `render` | the summary as HTML and as plain text |
+
+mod counts;
+mod legal;
+mod outcome;
+mod render;
+
+use super::facts::Facts;
+use super::ledger::LedgerFindings;
+use crate::evidence::Language;
+use crate::report::sheet::{clock, local_time};
+use tamga_ledger::court::{Subject, VerifiedCourt};
+use tamga_words::say;
+
+/// Follows each statement that the bundle alone does not prove.
+const MARK: char = '†';
+
+/// The summary of a bundle about a station or a constituency, in one language.
+pub(super) struct Summary {
+    headline: Headline,
+    acts: Section,
+    table: Option<CountTable>,
+    comparison: Section,
+    corrections: Section,
+    recounts: Section,
+    outcome: Section,
+    sources: Section,
+}
+
+/// The subject's legal status, in one sentence.
+struct Headline {
+    text: String,
+    /// Whether the sentence reports an annulment.
+    is_annulment: bool,
+}
+
+/// A heading with its statements, the most important first.
+struct Section {
+    title: &'static str,
+    lines: Vec<String>,
+    /// How many of the lines fit on the first sheet. The others are printed after the summaries.
+    first_sheet_max: usize,
+}
+
+/// The machine and hand counts side by side. The last row is the total.
+struct CountTable {
+    caption: String,
+    rows: Vec<CountRow>,
+}
+
+struct CountRow {
+    label: String,
+    machine: Option<u64>,
+    hand: u64,
+}
+
+impl Summary {
+    /// Returns `None` for a bundle of individual records, which has no station or constituency to summarise.
+    pub(super) fn new(
+        subject: &Subject,
+        verified: &VerifiedCourt,
+        ledger: Option<&LedgerFindings>,
+        language: Language,
+    ) -> Option<Self> {
+        if matches!(subject, Subject::Records(_)) {
+            return None;
+        }
+        let facts = Facts::new(subject, verified, ledger);
+        Some(Self {
+            headline: legal::headline(&facts, language),
+            acts: legal::acts(&facts, language),
+            table: counts::table(&facts, language),
+            comparison: counts::comparison(&facts, language),
+            corrections: counts::corrections(&facts, language),
+            recounts: counts::recounts(&facts, language),
+            outcome: outcome::section(&facts, language),
+            sources: sources(verified, ledger, language),
+        })
+    }
+}
+
+/// Marks a statement that was computed from the audited ledger.
+fn from_ledger(text: &str) -> String {
+    format!("{text}\u{a0}{MARK}")
+}
+
+/// Marks a statement unless the bundle includes all the entries that it reports.
+fn from_entries(facts: &Facts<'_>, text: String, leaves: impl IntoIterator<Item = u64>) -> String {
+    if leaves.into_iter().all(|leaf| facts.is_in_file(leaf)) { text } else { from_ledger(&text) }
+}
+
+/// Says that something is absent: from the ledger if it was audited, and otherwise only from the bundle.
+fn absence(facts: &Facts<'_>, language: Language) -> String {
+    match facts.ledger {
+        Some(_) => from_ledger(language.say("None in the ledger.")),
+        None => language.say("None in this file.").to_owned(),
+    }
+}
+
+/// Joins the first `max` items, and says how many more there are.
+fn abbreviate<T: ToString>(items: &[T], max: usize) -> String {
+    let shown: Vec<String> = items.iter().take(max).map(ToString::to_string).collect();
+    match items.len() - shown.len() {
+        0 => shown.join(", "),
+        more => format!("{}, … (+{more})", shown.join(", ")),
+    }
+}
+
+/// Explains which statements the bundle proves, and which rest on the audit of the ledger.
+fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: Language) -> Section {
+    const ENTRIES_LISTED_MAX: usize = 8;
+    let size = verified.checkpoints.last().map_or(0, |last| last.checkpoint().size.get());
+    let proven = say!(
+        language,
+        "Proven by this file: its entries are signed, and are unchanged in the published ledger (checkpoint of size \
+         {size}). This does not prove that their figures match the paper ballots.",
+        size
+    );
+    let scope = language.say("The summary covers accepted records only.");
+    let mut lines = vec![format!("{proven} {scope} {}", clock(language))];
+    match ledger {
+        None => lines.push(
+            language
+                .say(
+                    "Not proven: that the ledger has no other entries on this subject, such as a later protocol or an \
+                     act that cancels one above. To check that, add --ledger ADDRESS to tamga verify.",
+                )
+                .to_owned(),
+        ),
+        Some(ledger) => {
+            let computed = say!(
+                language,
+                "Computed from an audit of the whole ledger (size {size}, last entry {time}). This file alone does \
+                 not prove these statements.",
+                size = ledger.size,
+                time = local_time(ledger.time_ms)
+            );
+            lines.push(format!("{MARK} {computed}"));
+            if !ledger.omitted_entries.is_empty() {
+                let entries = abbreviate(&ledger.omitted_entries, ENTRIES_LISTED_MAX);
+                let text = say!(language, "This file leaves out entries on this subject: {entries}.", entries);
+                lines.push(from_ledger(&text));
+            }
+            if !ledger.later_entries.is_empty() {
+                let entries = abbreviate(&ledger.later_entries, ENTRIES_LISTED_MAX);
+                let text = say!(language, "Entries on this subject that are newer than this file: {entries}.", entries);
+                lines.push(from_ledger(&text));
+            }
+            if ledger.omitted_entries.is_empty() && ledger.later_entries.is_empty() {
+                lines
+                    .push(from_ledger(language.say(
+                        "This file has every entry on this subject. Acts about other acts are never part of it.",
+                    )));
+            }
+        }
+    }
+    Section { title: language.say("Basis of this summary"), lines, first_sheet_max: usize::MAX }
+}

@@ -1,0 +1,77 @@
+//! The summary's account of the outcome, and of whether the station can change it.
+
+use super::{Section, abbreviate, from_ledger};
+use crate::court::facts::Facts;
+use crate::court::influence::{Answer, Influence, has_same_outcome};
+use crate::evidence::Language;
+use crate::report::{advisory_note, winner_lines};
+use tamga_ledger::court::Subject;
+use tamga_ledger::kinds::Constituency;
+use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_words::say;
+
+const CONSTITUENCIES_LISTED_MAX: usize = 12;
+
+pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
+    let title = match facts.subject {
+        Subject::Station(_) => language.say("Can this station change the outcome?"),
+        _ => language.say("Outcome"),
+    };
+    let Some(ledger) = facts.ledger else {
+        let text = language.say("This file cannot show it: the outcome depends on the whole ledger.");
+        return Section { title, lines: vec![text.to_owned()], first_sheet_max: usize::MAX };
+    };
+    let mut lines = Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, language).to_owned()));
+    if let Some((known, result)) = facts.constituency().zip(ledger.result.as_ref()) {
+        lines.push(say!(language, "As it stands. {result}.", result = describe_result(known, result, language)));
+        if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
+            lines.extend(scenarios(known, result, influence, language));
+        }
+    }
+    if let Some(influence) = ledger.influence.as_ref().filter(|one| !one.other_constituencies.is_empty()) {
+        let numbers = abbreviate(&influence.other_constituencies, CONSTITUENCIES_LISTED_MAX);
+        lines.push(say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers));
+    }
+    if ledger.is_advisory {
+        lines.push(format!("{}.", advisory_note(language)));
+    }
+    Section { title, lines: lines.iter().map(|line| from_ledger(line)).collect(), first_sheet_max: usize::MAX }
+}
+
+const fn answer(answer: Answer, language: Language) -> &'static str {
+    match answer {
+        Answer::Yes => language.say("Yes. The outcome depends on whether this station's ballots count."),
+        Answer::Possibly => language.say("Possibly. A change cannot be ruled out from the public figures."),
+        Answer::No => {
+            language.say("No, not on its own, while the other stations' figures and the acts stay as they are.")
+        }
+        Answer::Undecided => language.say("It is too early to say, because the outcome is not certain yet."),
+    }
+}
+
+/// Describes what an annulment, a reinstatement and a recount of the station would do in its own constituency.
+fn scenarios(known: &Constituency, present: &CertainResult, influence: &Influence, language: Language) -> Vec<String> {
+    let describe = |other: &CertainResult| match has_same_outcome(other, present) {
+        true => language.say("No change").to_owned(),
+        false => describe_result(known, other, language),
+    };
+    let mut lines = Vec::new();
+    if let Some(other) = &influence.if_annulled {
+        lines.push(say!(language, "If the station were annulled. {result}.", result = describe(other)));
+    }
+    if let Some(other) = &influence.if_reinstated {
+        lines.push(say!(language, "If its annulment were cancelled. {result}.", result = describe(other)));
+    }
+    if influence.answer != Answer::Undecided {
+        let text = match influence.holds_in_any_recount {
+            true => language.say("No recount here could change this outcome, however the ballots are marked."),
+            false => language.say("A recount here might change this outcome, depending on what it finds."),
+        };
+        lines.push(text.to_owned());
+    }
+    lines
+}
+
+fn describe_result(known: &Constituency, result: &CertainResult, language: Language) -> String {
+    winner_lines(known, result, language).join(". ")
+}

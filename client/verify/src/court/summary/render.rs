@@ -1,0 +1,100 @@
+//! Renders a summary as one A4 sheet, and as plain text.
+
+use super::{CountRow, CountTable, Section, Summary};
+use crate::evidence::Language;
+use maud::{Markup, html};
+use std::fmt::Write as _;
+use tamga_words::say;
+
+impl Summary {
+    /// Renders the first sheet, below its heading.
+    pub(in crate::court) fn first_sheet(&self, language: Language) -> Markup {
+        html! {
+            p.status.annulled[self.headline.is_annulment] { (self.headline.text) }
+            (self.acts.first_sheet(language))
+            div.columns {
+                div {
+                    h2 { (self.comparison.title) }
+                    @if let Some(table) = &self.table { (table.html(language)) }
+                    (self.comparison.first_lines(language))
+                }
+                div {
+                    (self.corrections.first_sheet(language))
+                    (self.recounts.first_sheet(language))
+                }
+            }
+            div.outcome { (self.outcome.first_sheet(language)) }
+            div.sources { (self.sources.first_sheet(language)) }
+        }
+    }
+
+    /// Renders the lines that did not fit on the first sheet.
+    pub(in crate::court) fn continuation(&self, language: Language) -> Markup {
+        html! {
+            @for section in self.sections().into_iter().filter(|one| one.lines.len() > one.first_sheet_max) {
+                h2 { (say!(language, "{title} (continued)", title = section.title)) }
+                ul { @for line in section.lines.iter().skip(section.first_sheet_max) { li { (line) } } }
+            }
+        }
+    }
+
+    /// Renders every statement as plain text.
+    pub(in crate::court) fn text(&self) -> String {
+        let mut text = format!("{}\n", self.headline.text);
+        for section in self.sections() {
+            let _ = writeln!(text, "\n{}", section.title);
+            for line in &section.lines {
+                let _ = writeln!(text, "  - {line}");
+            }
+        }
+        text.replace('\u{a0}', " ")
+    }
+
+    const fn sections(&self) -> [&Section; 6] {
+        [&self.acts, &self.comparison, &self.corrections, &self.recounts, &self.outcome, &self.sources]
+    }
+}
+
+impl Section {
+    fn first_sheet(&self, language: Language) -> Markup {
+        html! { h2 { (self.title) } (self.first_lines(language)) }
+    }
+
+    fn first_lines(&self, language: Language) -> Markup {
+        let count = self.lines.len().saturating_sub(self.first_sheet_max);
+        html! {
+            ul {
+                @for line in self.lines.iter().take(self.first_sheet_max) { li { (line) } }
+                @if count > 0 { li { em { (say!(language, "More in the full report: {count}.", count)) } } }
+            }
+        }
+    }
+}
+
+impl CountTable {
+    fn html(&self, language: Language) -> Markup {
+        let has_machine = self.rows.iter().any(|row| row.machine.is_some());
+        html! {
+            table.counts {
+                caption { (self.caption) }
+                tr {
+                    td {}
+                    @if has_machine { th scope="col" { (language.say_as("court", "Machine")) } }
+                    th scope="col" { (language.say_as("court", "Hand")) }
+                    @if has_machine { th scope="col" { "±" } }
+                }
+                @for CountRow { label, machine, hand } in &self.rows {
+                    @let difference = machine.map(|machine| i128::from(*hand) - i128::from(machine));
+                    tr.differs[difference.is_some_and(|difference| difference != 0)] {
+                        th scope="row" { (label) }
+                        @if let Some(machine) = machine { td { (machine) } }
+                        td { (hand) }
+                        @if let Some(difference) = difference {
+                            td { @if difference != 0 { (format!("{difference:+}").replace('-', "−")) } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
