@@ -6,6 +6,7 @@ use crate::cards::{Desk, Ran};
 use crate::common::mirror::StoreSource;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use tamga_client::author::check_protocol;
 use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election};
 use tamga_client::source::download;
 use tamga_ledger::codec;
@@ -127,6 +128,7 @@ fn founders_read_names_local_times_and_choices() {
         "the last closes at 2027-01-24 21:00 (UTC+6)",
         "Every voter may vote at any station [not confirmed]",
         "A winner needs more than half of: line 4 of the protocols [article 55(4), 37(3), not confirmed]",
+        "(not checked by the ledger)",
         "rules version 4",
         "any one of them can stop publication",
     ];
@@ -191,6 +193,10 @@ fn revoke(world: &mut World, station: u32) {
 
 /// Returns a counted first round without a majority, in which candidates 1 and 3 lead and one key is revoked.
 fn first_round() -> (Plan4, World) {
+    first_round_with(AgainstAllOption::OnBallot)
+}
+
+fn first_round_with(against_all: AgainstAllOption) -> (Plan4, World) {
     let mut plan = Plan4 { single_constituency: true, majority: true, mobile_boxes: vec![2], ..Plan4::new() };
     plan.founding.opens_ms = kit::NOON_MS - 60_000;
     plan.founding.stations.truncate(2);
@@ -201,6 +207,7 @@ fn first_round() -> (Plan4, World) {
     ];
     let choices = plan.choices();
     choices.visitors = Visitors::Everybody;
+    choices.second_round.against_all = against_all;
     choices.share_base = Base::AllBallots;
     choices.ties = TieRule::EarlierRegistration;
     choices.registration_order = vec![vec![3, 2, 1]];
@@ -244,6 +251,19 @@ fn the_second_round_keeps_stations_territories_choices_and_keys() {
     assert_eq!(second.choices(), &choices);
     assert!(second.carried_keys().unwrap().is_revoked(&kit::id(&kit::device_key(1))));
     assert_prints(&desk.ceremony("draft", &["--election", "second"]), 0, &["verify-second-round"]);
+}
+
+#[test]
+fn a_second_round_without_against_all_blocks_protocols_that_have_such_votes() {
+    for (option, is_blocked) in [(AgainstAllOption::OnBallot, false), (AgainstAllOption::NotOnBallot, true)] {
+        let desk = Desk::new();
+        let (_, world) = first_round_with(option);
+        make_second_round(&desk, &world);
+        let plan = read_folder(&desk, "second");
+        let form = plan.definition().forms().values().next().unwrap();
+        assert!(check_protocol(form, &protocol_4(1, &[5, 4, 0, 1], &[])).is_ok());
+        assert_eq!(check_protocol(form, &protocol_4(1, &[5, 4, 1, 0], &[])).is_err(), is_blocked, "{option:?}");
+    }
 }
 
 #[test]

@@ -179,12 +179,17 @@ fn describe_second_round(choices: &LegalChoices, language: Language) -> String {
 fn describe_deadlines(definition: &Definition, language: Language) -> String {
     let deadlines = definition.choices().deadlines;
     let time = |ms: Option<u64>| ms.map_or_else(|| describe_duration(0, language), time_in_words);
+    let mut publication = describe_duration(deadlines.publication_ms, language);
+    if deadlines.publication_ms > 0 {
+        // Official publication happens outside the ledger, so no record shows whether it was late.
+        publication = say!(language, "{publication} (not checked by the ledger)", publication);
+    }
     say!(
         language,
         "Deadlines: result {result}; publication after the result {publication}; filing a complaint {filing}; \
          deciding a complaint {decision}",
         result = time(definition.result_deadline_ms()),
-        publication = describe_duration(deadlines.publication_ms, language),
+        publication,
         filing = time(definition.filing_deadline_ms()),
         decision = describe_duration(deadlines.complaint_decision_ms, language)
     )

@@ -161,7 +161,7 @@ pub fn second_round(
     let follows = follows_of(state);
     let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
     let stations = stations_voting_again(definition.stations().values(), &renumbered);
-    let (names, mut files) = write::forms(definition.forms().values());
+    let (names, mut files) = write::forms(version_4::forms(definition).iter());
     let result = summarise_first_round(&follows, &tally, &advancing);
     let decree =
         SecondRoundDecree { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| decree.file.clone()), ..decree };

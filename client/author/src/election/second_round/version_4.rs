@@ -3,8 +3,8 @@
 use super::write::{quoted, title};
 use crate::election::law_values::{choice_key, format_base, format_duration, format_fraction, value_name};
 use std::fmt::Write as _;
-use tamga_ledger::definition::{Choice, Confirmation, Definition, LegalChoices, Territory};
-use tamga_ledger::kinds::Station;
+use tamga_ledger::definition::{AgainstAllOption, Choice, Confirmation, Definition, LegalChoices, Territory};
+use tamga_ledger::kinds::{Form, Relation, Station, Term};
 
 /// Writes `[law]` and `[law.sources]`.
 pub(super) fn write_law(text: &mut String, choices: &LegalChoices) {
@@ -58,6 +58,18 @@ pub(super) fn write_law(text: &mut String, choices: &LegalChoices) {
         );
     }
     text.push('\n');
+}
+
+/// Returns the second round's protocol forms. If its ballot has no "against all" option, each form gains the hard
+/// relation `@against_all = 0`, so that a protocol with such votes is blocked until it is corrected.
+pub(super) fn forms(definition: &Definition) -> Vec<Form> {
+    let mut forms: Vec<Form> = definition.forms().values().cloned().collect();
+    if definition.choices().second_round.against_all == AgainstAllOption::NotOnBallot {
+        let against_all = Term { coefficient: 1, line: "@against_all".to_owned() };
+        let relation = Relation { left: vec![against_all], comparator: 0, right: Vec::new(), hard: 1 };
+        forms.iter_mut().for_each(|form| form.relations.push(relation.clone()));
+    }
+    forms
 }
 
 /// Returns the territories that contain one of `stations`, numbered again from 1 and listing only those stations.
