@@ -8,10 +8,12 @@ use tamga_client::author;
 use tamga_client::drafting::discloses_counts;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 /// The election's definition and legal acts. They are read only once, because one command may check a hundred records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
@@ -51,4 +53,20 @@ pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -
         return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
     }
     Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record).map_err(draft_error)?)
+}
+
+/// Explains how to announce an embargoed protocol that was drafted without a notice. This happens when an act extends
+/// the voting after the protocol was drafted.
+pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, output: &Output) {
+    let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
+    if has_rules_4(opened) && record.kind == Kind::Protocol as u16 {
+        let id = RecordId::from_record_bytes(&record.to_bytes());
+        let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
+        output.print_notice(&say!(
+            output.language(),
+            "This protocol has no notice, so its QR code stays unknown until the embargo ends. To announce it, the \
+             members sign: {command}",
+            command
+        ));
+    }
 }

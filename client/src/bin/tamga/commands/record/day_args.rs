@@ -259,6 +259,13 @@ pub(crate) enum DayRecord {
     /// Draft a new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules
     /// version 4).
     Proof(ProofArgs),
+    /// Announce a signed protocol whose embargo was extended after it had been drafted, so that its QR code says when
+    /// it will appear (rules version 4).
+    Notice {
+        /// The protocol's record id.
+        #[arg(long, value_name = "RECORD")]
+        protocol: RecordId,
+    },
     /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
     /// version 4).
     Setup {

@@ -292,6 +292,10 @@ fn send_set(
             Some(Kind::CellProof) if stopped.contains(&record.scope) => (None, None, false),
             _ if is_held_by_embargo(opened, &record)? => {
                 embargoed_scope = Some(record.scope);
+                let mut all = set.submissions().iter().filter_map(|other| other.signed.parse().ok());
+                if !all.any(|other| other.kind == Kind::ProtocolNotice as u16) {
+                    crate::support::embargo::suggest_notice(opened, &record, output);
+                }
                 (None, None, false)
             }
             _ => send_record(submission, &record, &sender, opened, language)?,

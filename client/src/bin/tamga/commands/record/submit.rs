@@ -8,7 +8,7 @@ use super::signatures::sign_with_keys;
 use super::signing_args::SubmitArgs;
 use crate::support::args::NodeArgs;
 use crate::support::confirm::confirm;
-use crate::support::embargo::{embargo_end_ms, is_held_by_embargo};
+use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, draft_error, embargo_error, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::keys::load_record_key;
@@ -92,6 +92,7 @@ fn submit_to_nodes(
 ) -> CliResult {
     let parsed = submission.signed.parse().map_err(library_error)?;
     if is_held_by_embargo(opened, &parsed)? {
+        suggest_notice(opened, &parsed, output);
         return Err(embargo_error(embargo_end_ms(opened, parsed.scope)?));
     }
     if discloses_counts(opened, &parsed).map_err(draft_error)? {

@@ -142,6 +142,10 @@ impl DayDrafter<'_> {
                 extras.proofs = redraft_proofs(proof, (scope, keys), opened, disk, output)?;
                 Ok(extras.proofs.remove(0))
             }
+            DayRecord::Notice { protocol } => {
+                require_rules_4(opened)?;
+                self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol })
+            }
             DayRecord::Setup { setup } => {
                 require_rules_4(opened)?;
                 self.encode(&UnitSetup { setup: Setup::from(*setup) as u8 })
@@ -329,6 +333,7 @@ fn build_phase(what: &DayRecord) -> Option<StationPhase> {
         | DayRecord::Total { .. }
         | DayRecord::Protocol(_)
         | DayRecord::Proof(_)
+        | DayRecord::Notice { .. }
         | DayRecord::Setup { .. }
         | DayRecord::TerritoryTable { .. }
         | DayRecord::Countersign { .. }
