@@ -161,6 +161,10 @@ pub(crate) struct RollFindArgs {
     pub(crate) roll: PathBuf,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
+    /// Also print the voter's code, with which they can find their own identification on the site. Give it to that
+    /// voter only.
+    #[arg(long)]
+    pub(crate) code: bool,
 }
 
 #[derive(Debug, Args)]

@@ -29,6 +29,9 @@ struct FindOutput {
     listed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     station: Option<u32>,
+    /// The voter's tag, if `--code` was given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<String>,
 }
 
 /// Reads a personal number from standard input. It is not taken as a command-line argument, which other users could see
@@ -143,16 +146,20 @@ pub(super) fn find_voter(arguments: &RollFindArgs, disk: &dyn Disk, output: &Out
     let language = output.language();
     let keys = load_tag_keys(disk, &arguments.keys, output)?;
     let (roll, _) = read_roll(&arguments.roll, disk)?;
+    let number = read_personal_number()?;
+    // A voter whom an amendment added is not in the imported roll, but has a code too.
+    let code = arguments.code.then(|| keys.tag(&number).to_string());
     let registry = roll.into_registry(keys).map_err(library_error)?;
-    let entry = registry.find(&read_personal_number()?).map_err(library_error)?;
-    let found = FindOutput { listed: entry.is_some(), station: entry.map(|entry| entry.home_station) };
+    let entry = registry.find(&number).map_err(library_error)?;
+    let found = FindOutput { listed: entry.is_some(), station: entry.map(|entry| entry.home_station), code };
     let outcome = if found.listed { "listed" } else { "not-listed" };
-    output.print(NAME, outcome, &found, || match found.station {
-        Some(station) => {
-            let on = language.say("on the roll of station");
-            format!("{on} {station}")
-        }
-        None => language.say("not on any roll").to_owned(),
+    output.print(NAME, outcome, &found, || {
+        let place = match found.station {
+            Some(station) => format!("{} {station}", language.say("on the roll of station")),
+            None => language.say("not on any roll").to_owned(),
+        };
+        let code = found.code.as_ref().map(|code| format!("\n{}: {code}", language.say("voter's code")));
+        place + &code.unwrap_or_default()
     });
     if found.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
