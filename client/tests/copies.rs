@@ -74,6 +74,15 @@ fn a_name_counts_on_the_ballot_of_each_station() {
 }
 
 #[test]
+fn invalid_ballots_are_found_under_the_heading_of_our_exports() {
+    for language in tamga_words::Language::ALL {
+        let headings = [language.say("Against all"), language.say("Invalid ballots")].join(";");
+        let read = read_protocols(&format!("Station;Асанов Алмаз;Бекова Айнура;{headings}\n1;10;5;1;3\n")).unwrap();
+        assert_eq!(counts(&read), [[10, 5, 1, 3]], "{headings}");
+    }
+}
+
+#[test]
 fn a_column_that_is_missing_is_named_once() {
     let table = "УИК;Асанов Алмаз;Бекава;Против всех;Недействительные\n1;10;5;1;0\n";
     let error = read_protocols(table).unwrap_err().to_string();

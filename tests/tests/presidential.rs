@@ -265,11 +265,11 @@ impl Device {
     }
 }
 
-async fn vote(guide: &mut Guide) {
+async fn vote(guide: &mut Guide, stations: &[Station]) {
     guide.assign_address("0.0.0.0:7443");
     let started = guide.follow("The registry starts its service").await;
     guide.reader.substitute("REGISTRY", started.split_whitespace().find(|word| word.contains('#')).unwrap());
-    for station in &STATIONS {
+    for station in stations {
         guide.select_station(station);
         let address = guide.assign_address("7100");
         guide.reader.substitute("7100", &address.port().to_string());
@@ -302,8 +302,32 @@ async fn count(guide: &mut Guide, closes_ms: u64) {
     guide.record_act(2, &format!("cancel {extension} ROUND")).await;
 
     tokio::time::sleep(Duration::from_millis((closes_ms + 1_000).saturating_sub(SystemClock.now_ms()))).await;
+    announce_after_renewed_embargo(guide, &until).await;
     guide.follow_as_each_station("Each station submits its protocol").await;
     guide.follow("Members publish the scanner's count").await;
+}
+
+/// A station drafts its protocol after closing, so it has no notice when an act then extends the voting `until` later.
+async fn announce_after_renewed_embargo(guide: &mut Guide, until: &str) {
+    guide.select_station(&STATIONS[0]);
+    guide.run("rm STATION/protocol.cbor").await;
+    let draft = guide.reader.steps(PAGE, "Each station closes and signs its protocol").pop().unwrap();
+    guide.run_step(&draft).await;
+    let extension = guide.record_act(3, &format!("extend '{until}' ROUND --station 1001")).await;
+    let submit = guide.reader.steps(PAGE, "Each station submits its protocol").remove(0);
+    let held = guide.run_step(&Step { code: 2, ..submit }).await;
+    let suggested = held.err.lines().find_map(|line| line.split_once("sign: ")).unwrap_or_else(|| panic!("{held:?}")).1;
+    let signers = "--by 1001/chair --by 1001/secretary --by 1001/member";
+    let keys = "--submit-with 1001/{chair,secretary,member}/record.key";
+    guide.run(&format!("{} {signers} --out 1001/notice.cbor {keys}", suggested.replace('…', "ROUND"))).await;
+    guide.record_act(4, &format!("cancel {extension} ROUND")).await;
+}
+
+/// Has the registry issue a voter's code, as docs/guides/verify.md describes.
+async fn issue_code(guide: &mut Guide, voter: Voter) -> String {
+    let keys = "--genesis ROUND --registry-key registry/ROUND.tag --commission-key cec/ROUND.tag";
+    let command = format!("echo {} | tamga roll find registry/ROUND.roll {keys} --code --json", personal_number(voter));
+    guide.run(&command).await.json()["code"].as_str().unwrap().to_owned()
 }
 
 async fn establish_result(guide: &mut Guide) {
@@ -341,19 +365,34 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     let signed = found(guide, "round-1").await;
     assert!(signed.contains("Исаков Данияр") && signed.contains("kg-president-rehearsal"), "{signed}");
     enrol(guide).await;
-    vote(guide).await;
+    vote(guide, &STATIONS).await;
     count(guide, closes_ms).await;
     establish_result(guide).await;
+    let first_code = issue_code(guide, (1001, 1)).await;
+    let bodies =
+        guide.run("tamga download ROUND copy >&2 && find copy/tile/confidential -type f | xargs od -An -v -tx1").await;
+    let bodies: String = bodies.out.split_whitespace().collect();
+    assert!(
+        first_code.len() == 64 && bodies.contains(&first_code),
+        "the code is the tag in the voter's identification"
+    );
 
     // Its subsection needs the second round's ledger.
     let later = guide.reader.steps(PAGE, "Keys revoked since then");
+    let mut printed = String::new();
     for step in guide.reader.steps(PAGE, "9. The second round").iter().filter(|step| !later.contains(step)) {
-        guide.run_step(step).await;
+        printed += &guide.run_step(step).await.out;
     }
+    assert!(printed.contains("--registry-key registry.tag") && !printed.contains(".hex"), "{printed}");
     let signed = found(guide, "round-2").await;
     assert!(signed.contains("Бекова Айгуль") && !signed.contains("Исаков Данияр"), "{signed}");
     // The registry's key signs this roll without having been registered again.
     guide.follow("4. Submit the roll").await;
+    guide.follow("5. Appoint the holders and seal the roll").await;
+    // The same voters are admitted again, with the station's keys of the first round. They are two weeks early, which
+    // is only flagged.
+    vote(guide, &STATIONS[..1]).await;
+    assert_ne!(issue_code(guide, (1001, 1)).await, first_code);
     guide.follow("Keys revoked since then").await;
     guide.run("tamga audit round-2").await;
 

@@ -355,6 +355,7 @@ fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
         "Недействительные бюллетени",
         "Invalid",
         "Invalid papers",
+        "Invalid ballots",
     ]));
     all
 }

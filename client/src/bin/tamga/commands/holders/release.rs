@@ -43,9 +43,10 @@ pub(super) fn run(
     let round = run_rounds(&mut session, yes, Duration::from_secs(timeout_s), output)?;
     let outstanding = round.outstanding.as_ref();
     let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&session) };
+    let is_single_office = tamga_client::report::is_single_office(session.state.definition());
     let text = || {
         let mut lines = vec![report.shares.text(language)];
-        lines.extend(round.totals.iter().map(|total| describe_total(total, language)));
+        lines.extend(round.totals.iter().map(|total| describe_total(total, is_single_office, language)));
         lines.extend(outstanding.map(|concern| describe_concern(concern, language)));
         lines.push(match round.is_complete() {
             true => language.say("Every total that can be opened is open.").to_owned(),
@@ -109,7 +110,7 @@ fn run_rounds(
 /// rejected, returns the verdict of the last rejected record.
 fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
-    output.print_notice(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));
+    output.print_notice(&say!(output.language(), "Submitting this holder's next step. Totals: {count}", count));
     let mut rejection = None;
     let mut size = 0;
     for record in &round.records {
@@ -197,7 +198,7 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
     }
 }
 
-fn describe_total(total: &TotalStatus, language: Language) -> String {
+fn describe_total(total: &TotalStatus, is_single_office: bool, language: Language) -> String {
     let stage = match &total.stage {
         TotalStage::Opened => say!(language, "open; ballots: {ballots}", ballots = total.opened_ballots),
         TotalStage::SharesMissing { units } => {
@@ -215,5 +216,8 @@ fn describe_total(total: &TotalStatus, language: Language) -> String {
         }
         .to_owned(),
     };
-    format!("{} {}: {stage}", language.say("Constituency"), total.constituency)
+    match is_single_office {
+        true => format!("{}: {stage}", language.say("Total of hidden ballots")),
+        false => format!("{} {}: {stage}", language.say("Constituency"), total.constituency),
+    }
 }

@@ -23,6 +23,8 @@ struct HoldersStatus {
     holders: Vec<HolderView>,
     /// The status of the total for each constituency that has hidden ballots.
     totals: Vec<TotalView>,
+    #[serde(skip)]
+    is_single_office: bool,
 }
 
 #[derive(Serialize)]
@@ -60,7 +62,14 @@ pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
     });
     let totals = state.definition().constituencies().iter().map(|known| total_view(&state, known.number));
     let totals = totals.filter(|total| total.hidden_ballots > 0 || total.releases > 0).collect();
-    let status = HoldersStatus { checkpoint, threshold: recorded.threshold, holders: holders.collect(), totals };
+    let is_single_office = tamga_client::report::is_single_office(state.definition());
+    let status = HoldersStatus {
+        checkpoint,
+        threshold: recorded.threshold,
+        holders: holders.collect(),
+        totals,
+        is_single_office,
+    };
     let text = || status.text(output.language());
     if !untested.is_empty() {
         return Err(output.report_refutation(NAME, &status, text));
@@ -94,6 +103,16 @@ impl HoldersStatus {
             lines.push(format!("  {number}. {organisation:<16} {key}  {test}"));
         }
         for TotalView { constituency, hidden_ballots, proven_ballots, opened_ballots, .. } in &self.totals {
+            if self.is_single_office {
+                lines.push(say!(
+                    language,
+                    "Hidden ballots {hidden_ballots}, proven {proven_ballots}, opened {opened_ballots}",
+                    hidden_ballots,
+                    proven_ballots,
+                    opened_ballots
+                ));
+                continue;
+            }
             lines.push(say!(
                 language,
                 "Constituency {constituency}: hidden ballots {hidden_ballots}, proven {proven_ballots}, opened {opened_ballots}",

@@ -11,6 +11,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::place_in_words;
+use tamga_client::report::is_single_office;
 use tamga_client::report::{TableReport, table_reports};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::Scope;
@@ -26,10 +27,15 @@ pub(crate) struct TerritorialReport {
     territory: u32,
     #[serde(flatten)]
     pub(crate) table: TableReport,
+    #[serde(skip)]
+    is_single_office: bool,
 }
 
 impl TerritorialReport {
     pub(crate) fn place(&self, language: Language) -> String {
+        if self.is_single_office {
+            return say!(language, "territory {territory}", territory = self.territory);
+        }
         let constituency = self.table.constituency.unwrap_or(0);
         say!(language, "territory {territory}, constituency {constituency}", territory = self.territory, constituency)
     }
@@ -48,7 +54,11 @@ fn territorial_reports(state: &State) -> Vec<TerritorialReport> {
             holds: check.holds(),
             check,
         };
-        TerritorialReport { territory: in_force.body.territory, table }
+        TerritorialReport {
+            territory: in_force.body.territory,
+            table,
+            is_single_office: is_single_office(state.definition()),
+        }
     });
     reports.collect()
 }

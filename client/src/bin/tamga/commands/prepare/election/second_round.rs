@@ -11,6 +11,7 @@ use crate::support::source::{open_source, scratch_space};
 use std::sync::Arc;
 use tamga_client::election::{SecondRound, SecondRoundDecree, second_round};
 use tamga_client::verify::VerifiedSource;
+use tamga_ledger::kinds::Election;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -49,15 +50,14 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     for file in &result.files {
         write_file(disk, &arguments.out.join(&file.name), &file.bytes)?;
     }
-    output
-        .print(NAME, "written", &result, || format_second_round(&result, arguments, election.rules_version, language));
+    output.print(NAME, "written", &result, || format_second_round(&result, arguments, election, language));
     Ok(())
 }
 
 fn format_second_round(
     result: &SecondRound,
     arguments: &SecondRoundArgs,
-    rules_version: u32,
+    election: &Election,
     language: Language,
 ) -> String {
     let SecondRound { stations, voters, keys, .. } = result;
@@ -78,12 +78,14 @@ fn format_second_round(
         text += language.say("\nSome stations are not in the second round: remove their voters from the table");
     }
     text += language.say("\n\nNext:");
+    // A real election keeps its tag keys in the encrypted files that `tamga registry tag-key` writes.
+    let extension = if election.real == 1 { "tag" } else { "hex" };
     text += &format!(
         "\n  tamga election check {out}\n  tamga ceremony draft draft.cbor --election {out} --card …\n  tamga roll \
-         import voters.csv --genesis NEW-ID --registry-key registry.hex --commission-key commission.hex --definition \
-         {out}/{MAIN_FILE} --out roll.tamga"
+         import voters.csv --genesis NEW-ID --registry-key registry.{extension} --commission-key \
+         commission.{extension} --definition {out}/{MAIN_FILE} --out roll.tamga"
     );
-    if rules_version >= 4 {
+    if election.rules_version >= 4 {
         return text
             + &say!(
                 language,

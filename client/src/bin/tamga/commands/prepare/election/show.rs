@@ -7,6 +7,7 @@ use tamga_client::document::Problem;
 use tamga_client::election::{
     ElectionPlan, Follows, NotOnBallot, PollingHours, Rules, describe_choices, describe_extras,
 };
+use tamga_client::report::is_single_office;
 use tamga_ledger::definition::{Definition, LegalChoices, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
@@ -276,7 +277,10 @@ impl<'a> DefinitionDetails<'a> {
         for one in self.constituency_list {
             let Title { ky, ru, en } = &one.title;
             let title = join_translations([language.select(ky, ru, en), ky, ru, en]);
-            let _ = writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats);
+            let _ = match is_single_office(self.summary.definition) {
+                true => writeln!(text, "\n{title}"),
+                false => writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats),
+            };
             for candidate in &one.candidates {
                 let sex = if candidate.sex == 1 { language.say("f") } else { language.say("m") };
                 let _ = writeln!(text, "  {:>3} {sex}  {}", candidate.position, candidate_name(candidate, language));

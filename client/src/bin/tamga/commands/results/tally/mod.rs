@@ -21,9 +21,9 @@ use tamga_client::report::{
     Stamp, SurvivingCopy, about_word, all_result_tables, effect_word, is_single_office, issuer_word, surviving_copies,
     withheld_word, withheld_word_v4,
 };
-use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{ActSubject, CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::record::UnitId;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tally::{Coverage, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
@@ -209,7 +209,7 @@ fn format_results(
         format_coverage(tally.hand_protocols),
         format_missing_units(&results.without_hand_protocol, "\n  ", language),
     );
-    text += &format_legal(results, surviving_copies, language);
+    text += &format_legal(results, surviving_copies, definition, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         let number = row.constituency;
         if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
@@ -226,7 +226,12 @@ fn format_results(
 }
 
 /// Formats the legal acts and the pending matters that could still change the results.
-fn format_legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language) -> String {
+fn format_legal(
+    results: &ResultsView,
+    survivors: &[SurvivingCopy],
+    definition: &Definition,
+    language: Language,
+) -> String {
     let tally = &results.tally;
     let mut text = String::new();
     for act in &results.acts {
@@ -239,7 +244,7 @@ fn format_legal(results: &ResultsView, survivors: &[SurvivingCopy], language: La
         let leaf = act.leaf;
         let number = &act.number;
         let date = &act.date;
-        let about = about_word(act.about, language);
+        let about = describe_subject(act.about, definition, language);
         let effect = effect_word(act.effect, language);
         let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
@@ -292,6 +297,12 @@ fn format_units(results: &ResultsView, certain: &CertainView, language: Language
     }
     text.push('\n');
     text
+}
+
+/// Describes what an act is about. If the election fills a single office, its one constituency is the whole election.
+fn describe_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
+    let is_whole_election = matches!(about, ActSubject::Place(Scope::Constituency(_))) && is_single_office(definition);
+    about_word(if is_whole_election { ActSubject::Place(Scope::Election) } else { about }, language)
 }
 
 fn format_differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {

@@ -9,7 +9,7 @@ use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::author::time_in_words;
-use tamga_client::report::{about_word, effect_word, issuer_word};
+use tamga_client::report::{effect_word, issuer_word};
 use tamga_client::verify::{ActView, VerifiedSource, audit_keeping, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -100,12 +100,12 @@ fn format_changes(changes: &ChangesOutput, definition: &Definition, language: La
     for act in &changes.acts {
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
         let effect = effect_word(act.effect, language);
-        let about = about_word(act.about, language);
+        let about = super::describe_subject(act.about, definition, language);
         let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {}: {}, {} ({issuer}), {effect}: {about}", act.leaf, act.number, act.date);
     }
     if changes.constituencies.is_empty() {
-        let _ = writeln!(text, "{}", language.say("No constituency's figures have changed."));
+        let _ = writeln!(text, "{}", language.say("No figures have changed."));
     }
     for ConstituencyChange { before, after } in &changes.constituencies {
         let Some(constituency) = definition.constituency(after.constituency) else { continue };
