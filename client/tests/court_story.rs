@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, Issuer, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::copy::Copy;
 use tamga_test_election::counted::opening;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
-use tamga_test_election::{World, sign_genesis};
+use tamga_test_election::{World, sign_genesis, unit};
 
 /// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
 struct Case {
@@ -165,6 +165,29 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.bundle("--station 1");
     let older = case.run("verify bundle --ledger earlier");
     assert!(older.code == 2 && older.err.contains("older than the bundle"), "{older:?}");
+}
+
+#[test]
+fn a_paper_audit_is_reported_and_replaces_no_count() {
+    let mut case = Case::close();
+    let world = &mut case.world;
+    let roll_ms = world.time_ms + 60_000;
+    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
+    let plan = world.state.paper_audits()[0].id;
+    world.time_ms = roll_ms;
+    assert!(
+        world.by_organisations(&[1, 2, 3], Scope::Election, &AuditSeed { plan, dice: "3".repeat(20) }).is_accepted()
+    );
+    for (station, counts) in [(1, [20, 9, 1, 0, 0]), (2, [5, 6, 1, 0, 0])] {
+        let count = AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
+        assert!(world.by_organisations(&[2, 3], Scope::Unit(unit(station)), &count).is_accepted());
+    }
+    case.bundle("--station 1");
+    assert_says(&case.first_sheet(""), &["ballots differ from the audited", "<td>30</td><td>27</td>"], &["agree"]);
+    case.bundle("--constituency 1");
+    let both = ["ballots differ from the audited", "ballots agree with the audited", "<td>54</td><td>37</td>"];
+    assert_says(&case.first_sheet("--ledger copy"), &[&both[..], &["As it stands. Elected"]].concat(), &["station"]);
 }
 
 /// Whoever makes a bundle can leave out an act, and the rest still verifies.

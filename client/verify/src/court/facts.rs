@@ -11,6 +11,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
+use tamga_ledger::verdict::{FlagCode, Verdict};
 
 /// An accepted record with one unit's counts.
 #[derive(Debug, Clone)]
@@ -28,15 +29,40 @@ enum CountBody {
     Protocol(Box<Protocol>),
     /// The counts that a unit's scanner committed to, as its members opened them.
     Opening(Vec<u64>),
+    /// An audit board's count of the paper ballots, which never replaces a protocol.
+    Audit(AuditFinding),
+}
+
+/// What an audit board found, according to the flags of its record.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum AuditFinding {
+    Agrees,
+    Differs,
+    /// Ballots were missing, or their seals were broken.
+    Unusable,
+}
+
+impl AuditFinding {
+    fn from_verdict(verdict: &Verdict) -> Self {
+        let has = |code: FlagCode| verdict.flags().iter().any(|flag| flag.code == code as u16);
+        if has(FlagCode::BallotsUnusable) {
+            Self::Unusable
+        } else if has(FlagCode::AuditCountDiffers) {
+            Self::Differs
+        } else {
+            Self::Agrees
+        }
+    }
 }
 
 impl CountEntry {
-    /// Returns `None` unless the entry is a unit's accepted protocol or opening.
+    /// Returns `None` unless the entry is a unit's accepted protocol, opening or audit count.
     pub(super) fn new(leaf: u64, entry: &Entry, record: &Record) -> Option<Self> {
         let Scope::Unit(unit) = record.scope else { return None };
         let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
             Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_bytes(&record.body).ok()?)),
             Kind::TotalOpening => CountBody::Opening(TotalOpening::from_bytes(&record.body).ok()?.counts),
+            Kind::AuditCount => CountBody::Audit(AuditFinding::from_verdict(&entry.verdict)),
             _ => return None,
         };
         Some(Self { leaf, time_ms: entry.time_ms, unit, id: entry.record_id(), supersedes: record.supersedes.0, body })
@@ -45,11 +71,11 @@ impl CountEntry {
     pub(super) fn protocol(&self) -> Option<&Protocol> {
         match &self.body {
             CountBody::Protocol(protocol) => Some(protocol),
-            CountBody::Opening(_) => None,
+            CountBody::Opening(_) | CountBody::Audit(_) => None,
         }
     }
 
-    /// Returns the source of a protocol's figures, or `None` for an opening.
+    /// Returns the source of a protocol's figures, or `None` for other records.
     pub(super) fn basis(&self) -> Option<ProtocolBasis> {
         ProtocolBasis::from_number(self.protocol()?.basis)
     }
@@ -59,6 +85,14 @@ impl CountEntry {
         match &self.body {
             CountBody::Protocol(protocol) => &protocol.counts,
             CountBody::Opening(counts) => counts,
+            CountBody::Audit(_) => &[],
+        }
+    }
+
+    pub(super) const fn audit_finding(&self) -> Option<AuditFinding> {
+        match self.body {
+            CountBody::Audit(finding) => Some(finding),
+            _ => None,
         }
     }
 
@@ -90,7 +124,7 @@ pub(super) struct Facts<'a> {
     pub(super) ledger: Option<&'a LedgerFindings>,
     /// The accepted acts, in ledger order.
     pub(super) acts: Vec<RecordedAct>,
-    /// The accepted protocols and openings, in ledger order.
+    /// The accepted protocols, openings and audit counts, in ledger order.
     pub(super) counts: Vec<CountEntry>,
     pub(super) units: Vec<UnitId>,
     leaves_in_file: BTreeSet<u64>,
@@ -136,7 +170,7 @@ impl<'a> Facts<'a> {
     pub(super) fn latest_counts(&self) -> BTreeMap<UnitId, UnitCounts<'_>> {
         let mut latest: BTreeMap<UnitId, UnitCounts<'_>> =
             self.units.iter().map(|unit| (*unit, UnitCounts::default())).collect();
-        for entry in &self.counts {
+        for entry in self.counts.iter().filter(|entry| entry.audit_finding().is_none()) {
             let unit = latest.entry(entry.unit).or_default();
             match entry.basis().map(ProtocolBasis::side) {
                 Some(Basis::Hand) => unit.hand = Some(entry),

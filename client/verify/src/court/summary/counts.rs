@@ -1,7 +1,7 @@
 //! The summary's account of the counts: machine against hand, corrections and recounts.
 
 use super::{CountRow, CountTable, Section, abbreviate, absence, from_entries, from_ledger};
-use crate::court::facts::{CountEntry, Facts, UnitCounts};
+use crate::court::facts::{AuditFinding, CountEntry, Facts, UnitCounts};
 use crate::court::figures::position_labels;
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
@@ -111,7 +111,8 @@ pub(super) fn corrections(facts: &Facts<'_>, language: Language) -> Section {
     section_or_absence(facts, language.say_as("court", "Corrections"), lines, language)
 }
 
-/// Lists the recounts that were ordered and are outstanding, then those that were made.
+/// Lists the recounts that were ordered and are outstanding, then the paper audit's counts, then the recounts that were
+/// made.
 pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines = Vec::new();
     for (unit, counts) in facts.latest_counts() {
@@ -121,9 +122,27 @@ pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
             lines.push(format!("{} {unit}. {text} {}", language.say("Unit"), absence(facts, language).to_lowercase()));
         }
     }
+    lines.extend(facts.counts.iter().rev().filter_map(|entry| describe_audit_count(facts, entry, language)));
     let made = facts.counts.iter().rev().filter(|entry| entry.basis() == Some(ProtocolBasis::Recount));
     lines.extend(made.filter_map(|entry| describe_protocol(facts, entry, language)));
     section_or_absence(facts, language.say_as("court", "Recounts"), lines, language)
+}
+
+fn describe_audit_count(facts: &Facts<'_>, entry: &CountEntry, language: Language) -> Option<String> {
+    let finding = match entry.audit_finding()? {
+        AuditFinding::Agrees => language.say("the ballots agree with the audited protocol"),
+        AuditFinding::Differs => language.say("the ballots differ from the audited protocol"),
+        AuditFinding::Unusable => language.say("ballots were missing or their seals were broken"),
+    };
+    let CountEntry { unit, leaf, .. } = entry;
+    let text = say!(
+        language,
+        "Unit {unit}, paper audit (entry {leaf}): {finding}. This count replaces no protocol.",
+        unit,
+        leaf,
+        finding
+    );
+    Some(from_entries(facts, text, [*leaf]))
 }
 
 fn section_or_absence(facts: &Facts<'_>, title: &'static str, mut lines: Vec<String>, language: Language) -> Section {
