@@ -73,7 +73,7 @@ struct StationCount<'a> {
 }
 
 /// Returns a unit's shown counts if they are part of the result, and otherwise the reason why they are not.
-fn counted<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
+fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
     let results = &scene.view().results;
     let is_unused = || scene.supplement.unit(unit.unit).is_some_and(|details| details.unused);
     match &unit.hand {
@@ -99,7 +99,7 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
         let station = is_shown.then(|| scene.definition.station(number))??;
         let mut row = StationCount { station, counts: Vec::new(), omission: None };
         for unit in units {
-            match counted(scene, unit) {
+            match select_counts(scene, unit) {
                 Ok(counts) => add(&mut row.counts, counts),
                 Err(reason) => row.omission = row.omission.or(Some(reason)),
             }

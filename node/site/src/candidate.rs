@@ -10,7 +10,7 @@ use super::race::{self, Outlook, Race};
 use super::ranking::colour_class;
 use super::shares::ShareColumn;
 use super::vote_table::{Column, VoteTable};
-use super::{Response, Scene, constituency, words};
+use super::{Response, Scene, constituency};
 
 /// Returns the path of a candidate's page, without the language prefix.
 pub(super) fn path(constituency: u32, position: u32) -> String {
@@ -125,6 +125,5 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
             (race::explain_quota(scene, race))
         }
         @for line in race::open_questions(scene, race) { p.why { (line) } }
-        p { a href=(scene.constituency_link(race.constituency.number)) { (scene.t(words::RESULTS)) " →" } }
     }
 }

@@ -67,7 +67,7 @@ fn stations_and_remote_votes_add_up_to_the_result_on_pages_and_in_downloads() {
         [(1, ActEffect::Annul, "the vote is annulled", 30), (2, ActEffect::Recount, "being recounted", 10)]
     {
         let act = legal_act(&station.to_string(), Issuer::Central, effect);
-        assert!(election.world.by_organisations(&[1, 2], Scope::Unit(unit(station)), &act).is_accepted());
+        assert!(election.world.by_organisations(&[1], Scope::Unit(unit(station)), &act).is_accepted());
         election.assert_page("votes/1", &[note], &[]);
         assert_eq!(assert_adds_up(&election.page("votes/1")).last(), Some(&ballots));
         assert_eq!(sum_column(&election.page("tables/stations.csv"), "By hand"), ballots);
