@@ -11,10 +11,11 @@ use tamga_ledger::kinds::Basis;
 use tamga_ledger::trust::Trust;
 use tamga_tables::read::{Format, Table};
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{World, audited, copy, counted, sign_genesis, voter};
+use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis, voter};
 use tempfile::TempDir;
 
 const GUIDE: &str = include_str!("../../docs/guides/analyse.md");
+const QUARTER_HOUR_MS: u64 = 15 * 60_000;
 const LAYOUT: &str = "--form kg-president-rehearsal --mapping mapping.toml";
 
 /// A temporary folder that starts with the files of the guide's example.
@@ -106,16 +107,22 @@ fn named(analysis: &Value, topic: &str) -> Vec<String> {
 /// Station 1 has 20 local voters and 5 visitors, and its hand count differs from its machine count. Station 2 has so
 /// few ballots that its counts are hidden. Station 3 exceeds the offline allowance of 3.
 fn write_ledger(folder: &Folder) -> String {
-    let plan = Plan4::new();
+    let mut plan = Plan4::new();
+    plan.founding.closes_ms = NOON_MS + 12 * QUARTER_HOUR_MS;
+    plan.founding.embargo_ms = plan.founding.closes_ms;
     let mut world = World::open_4(&plan, &[1, 2, 3]);
     world.admit(1, 1, 0..20);
     world.admit(1, 3, 0..5);
-    world.admit(2, 2, 0..7);
+    for number in 0..7 {
+        world.time_ms += QUARTER_HOUR_MS;
+        world.admit(2, 2, number..number + 1);
+    }
     world.admit(3, 3, 10..18);
     for number in 20..24 {
         let offline = world.identification_with(3, 3, voter(3, number), 0, Vec::new());
         assert!(world.submit(&offline).is_accepted());
     }
+    world.time_ms = plan.founding.closes_ms;
     for (station, ballots) in [(1, [20, 5]), (2, [7, 0]), (3, [0, 12])] {
         world.close_4(station, ballots);
     }
@@ -225,7 +232,8 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
     assert_eq!(named(&analysis, "quick_count"), ["1"]);
     assert_eq!(named(&analysis, "desks"), ["1"]);
     assert_eq!(named(&analysis, "offline"), ["3"]);
-    assert_eq!(analysis["desks"]["bins"][0]["identifications"], 40, "offline identifications have no pace");
+    let pace: Vec<&Value> = analysis["desks"]["bins"].as_array().unwrap().iter().map(|bin| &bin["busiest"]).collect();
+    assert_eq!(pace, [25, 1, 1, 1, 1, 1, 1, 8], "offline identifications have no pace");
     assert_eq!((&analysis["offline"]["offline"], &analysis["offline"]["identifications"]), (&json!(4), &json!(44)));
 
     // The observer has a copy from station 2. It must not appear, not even in a sum.

@@ -30,7 +30,8 @@ async function checkLanguage(page, language, name) {
   }
   // An empty box means that a chart refers to dots that do not exist.
   for (const dots of await article.locator("use").all()) {
-    assert(await dots.evaluate((use) => /** @type {SVGUseElement} */ (use).getBBox().x > 0), `${name} has an empty chart`);
+    const left = await dots.evaluate((use) => /** @type {SVGUseElement} */ (use).getBBox().x);
+    assert(left > 0, `${name} has an empty chart`);
   }
 }
 
@@ -65,7 +66,8 @@ try {
         // The languages share their markup, so one of them for each width is enough.
         if (language === (width === WIDTHS[0] ? "ky" : "en")) await checkAccessibility(page, name);
         await page.locator("article:visible .tiles a").last().click();
-        assert.equal(await page.locator("article:visible").getAttribute("lang"), language, `${name}: a link changed the language`);
+        const shown = await page.locator("article:visible").getAttribute("lang");
+        assert.equal(shown, language, `${name}: a link changed the language`);
       }
       if (width === WIDTHS[1]) {
         await page.emulateMedia({ colorScheme: "dark" });

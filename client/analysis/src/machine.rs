@@ -32,7 +32,7 @@ pub(crate) struct MachineAnalysis {
     pub(crate) named: Vec<DifferingStation>,
 }
 
-/// The number of stations where the hand count minus the machine count lies in an inclusive range.
+/// The number of stations where the hand count minus the machine count is within an inclusive range.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct ChangeBin {
     pub(crate) from: Option<i64>,

@@ -1,8 +1,8 @@
 //! Estimates each constituency's result from the observer's own copies of protocols.
 //!
 //! Stations are clusters of ballots, so this uses the ratio estimator. From `k` stations with `a` votes out of `m`
-//! ballots each, the share is `p = Σa / Σm`, and its variance is `(1 − f) · Σ(a − p·m)² / (k · (k − 1) · m̄²)`, where `f`
-//! is the sampled fraction of all ballots.
+//! ballots each, the share is `p = Σa / Σm`, and its variance is `(1 − f) · Σ(a − p·m)² / (k · (k − 1) · m̄²)`, where
+//! `f` is the sampled fraction of all ballots.
 
 use crate::dataset::{Dataset, DifferingStation, ObserverCopy, Station, id_key};
 use crate::error::AnalysisError;

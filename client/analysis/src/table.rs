@@ -53,7 +53,7 @@ struct Layout {
     invalid: Option<usize>,
 }
 
-/// What all stations of one area of a table have in common.
+/// The territories and the constituency that all stations of one area of a table share.
 struct Area {
     /// The territories that are part of the stations' ids, each followed by a separator.
     prefix: String,
@@ -63,9 +63,9 @@ struct Area {
     district: Option<usize>,
 }
 
-/// What the rows of a table say about one station.
+/// One station's figures in a table, or the reason why there are none.
 #[derive(Clone, Copy)]
-enum Reading<'a> {
+enum StationRows<'a> {
     Blank,
     Malformed,
     Figures(&'a [u64]),
@@ -120,10 +120,10 @@ impl TableDataset {
     /// Fails if the table has no votes, other candidates than the first table, or too many constituencies.
     pub fn add_official(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
         self.broken_protocols += table.report.broken_hard;
-        self.add_figures(table, |station, reading, layout| match reading {
-            Reading::Blank => {}
-            Reading::Malformed | Reading::Conflicting => station.status = Status::Unreadable,
-            Reading::Figures(figures) => {
+        self.add_figures(table, |station, rows, layout| match rows {
+            StationRows::Blank => {}
+            StationRows::Malformed | StationRows::Conflicting => station.status = Status::Unreadable,
+            StationRows::Figures(figures) => {
                 station.status = Status::Counted;
                 station.counts = layout.counts(figures);
                 station.voters = layout.voters.map(|line| figures[line]);
@@ -138,8 +138,8 @@ impl TableDataset {
     /// # Errors
     /// Same as [`add_official`](Self::add_official).
     pub fn add_machine(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
-        self.add_figures(table, |station, reading, layout| {
-            if let (Reading::Figures(figures), Status::Counted) = (reading, station.status) {
+        self.add_figures(table, |station, rows, layout| {
+            if let (StationRows::Figures(figures), Status::Counted) = (rows, station.status) {
                 station.machine =
                     Some(SecondCount { counts: layout.counts(figures), official: station.counts.clone() });
             }
@@ -151,11 +151,11 @@ impl TableDataset {
     /// # Errors
     /// Same as [`add_official`](Self::add_official).
     pub fn add_copies(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
-        self.add_figures(table, |station, reading, layout| {
-            station.copy = match reading {
-                Reading::Blank => None,
-                Reading::Malformed | Reading::Conflicting => Some(ObserverCopy::Unusable),
-                Reading::Figures(figures) => {
+        self.add_figures(table, |station, rows, layout| {
+            station.copy = match rows {
+                StationRows::Blank => None,
+                StationRows::Malformed | StationRows::Conflicting => Some(ObserverCopy::Unusable),
+                StationRows::Figures(figures) => {
                     let official = station.counts.clone();
                     Some(ObserverCopy::Usable(SecondCount { counts: layout.counts(figures), official }))
                 }
@@ -176,7 +176,7 @@ impl TableDataset {
     fn add_figures(
         &mut self,
         table: &ProtocolTable,
-        add: impl Fn(&mut Station, Reading<'_>, &Layout),
+        add: impl Fn(&mut Station, StationRows<'_>, &Layout),
     ) -> Result<(), AnalysisError> {
         if table.candidates.is_empty() {
             return Err(AnalysisError::NoCandidates);
@@ -191,19 +191,19 @@ impl TableDataset {
         if table.rows.iter().all(|row| row.figures.is_err()) {
             return Err(AnalysisError::NoFigures);
         }
-        let readings = self.read_stations(table)?;
-        for (station, reading) in self.dataset.stations.iter_mut().zip(readings) {
-            add(station, reading, &self.layout);
+        let merged = self.read_stations(table)?;
+        for (station, rows) in self.dataset.stations.iter_mut().zip(merged) {
+            add(station, rows, &self.layout);
         }
         Ok(())
     }
 
     /// Adds the stations that are new, and returns what the table says about each station of the dataset.
-    fn read_stations<'t>(&mut self, table: &'t ProtocolTable) -> Result<Vec<Reading<'t>>, AnalysisError> {
+    fn read_stations<'t>(&mut self, table: &'t ProtocolTable) -> Result<Vec<StationRows<'t>>, AnalysisError> {
         let areas = table.areas.iter().map(|names| self.add_area(names, table.is_identifying));
         let areas = areas.collect::<Result<Vec<_>, _>>()?;
-        let mut readings = vec![Reading::Blank; self.dataset.stations.len()];
-        self.stations.reserve(table.rows.len().saturating_sub(readings.len()));
+        let mut merged = vec![StationRows::Blank; self.dataset.stations.len()];
+        self.stations.reserve(table.rows.len().saturating_sub(merged.len()));
         for row in &table.rows {
             if row.station.is_empty() {
                 self.unnamed_rows += 1;
@@ -211,9 +211,9 @@ impl TableDataset {
             }
             let area = &areas[row.area];
             let number = row.station.replace(ID_SEPARATOR, "/");
-            let index = *self.stations.entry((area.prefix_number, number_key(&number))).or_insert(readings.len());
-            if index == readings.len() {
-                readings.push(Reading::Blank);
+            let index = *self.stations.entry((area.prefix_number, number_key(&number))).or_insert(merged.len());
+            if index == merged.len() {
+                merged.push(StationRows::Blank);
                 self.dataset.stations.push(Station {
                     id: area.prefix.clone() + &number,
                     constituency: Some(area.constituency),
@@ -222,9 +222,9 @@ impl TableDataset {
                     ..Station::default()
                 });
             }
-            readings[index] = readings[index].merge(row);
+            merged[index] = merged[index].merge(row);
         }
-        Ok(readings)
+        Ok(merged)
     }
 
     fn add_area(&mut self, names: &[String; 3], is_identifying: [bool; 3]) -> Result<Area, AnalysisError> {
@@ -269,7 +269,7 @@ impl TableDataset {
     }
 }
 
-impl<'a> Reading<'a> {
+impl<'a> StationRows<'a> {
     /// Combines what is known about a station with one more of its rows.
     fn merge(self, row: &'a ProtocolRow) -> Self {
         match (self, &row.figures) {

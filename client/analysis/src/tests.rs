@@ -36,7 +36,7 @@ impl Random {
 /// Simulates an honest day with 40 stations in each district.
 ///
 /// Every fifth district is a stronghold, where turnout and the leader's share are both much higher. The two also rise
-/// together within a district. Hand counts differ a little from machine counts, and some stations lose their connection.
+/// together within a district. Hand counts differ a little from machine counts, and some stations go offline.
 fn honest_day(seed: u64, stations: usize) -> Dataset {
     let random = Random(SeededEntropy::new(seed));
     let districts = stations.div_ceil(40);
@@ -103,7 +103,7 @@ fn copy_all(dataset: &mut Dataset) {
 
 #[test]
 fn honest_days_name_no_more_stations_than_chance_does() {
-    for (stations, days) in [(40, 200), (400, 100), (2_500, 20)] {
+    for (stations, days) in [(40, 200), (400, 100), (2_500, 40)] {
         let mut alarms = [0, 0];
         for seed in 0..days {
             let analysis = analyse(honest_day(seed, stations));
@@ -114,7 +114,10 @@ fn honest_days_name_no_more_stations_than_chance_does() {
             alarms[1] += u64::from(named[&Topic::Offline] > 0);
         }
         println!("{stations} stations: of {days} days, {alarms:?} name a station for turnout and for offline work");
-        assert!(alarms.iter().all(|alarms| alarms * 20 <= days), "{stations} stations: {alarms:?} of {days}");
+        // The method allows one day in 20. Two standard deviations cover the error of so few simulated days.
+        let expected = days as f64 / 20.0;
+        let is_chance = |alarms: u64| alarms as f64 <= expected + 2.0 * expected.sqrt();
+        assert!(alarms.into_iter().all(is_chance), "{stations} stations: {alarms:?} of {days}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Draws the charts as inline SVG.
 //!
-//! Axes and labels are placed in percentages of an SVG that has no view box, so text keeps its size at every width. Only
-//! the data is scaled, in a nested SVG.
+//! Axes and labels are placed in percentages of an SVG that has no view box, so text keeps its size at every width.
+//! Only the data is scaled, in a nested SVG.
 
 use crate::desks::BIN_MS;
 use crate::quick_count::ShareEstimate;

@@ -134,7 +134,10 @@ impl Analysis {
                     dd { (number(self.dataset.stations.len(), language)) }
                     @for (status, ids) in self.stations_by_status() {
                         dt { (status.label(language)) }
-                        dd { @if status == Status::Counted { (number(ids.len(), language)) } @else { (list(&ids, language)) } }
+                        dd {
+                            @if status == Status::Counted { (number(ids.len(), language)) }
+                            @else { (list(&ids, language)) }
+                        }
                     }
                     @if let Source::Ledger { election, entries, .. } = &self.dataset.source {
                         dt { (language.say("Audited entries")) }
@@ -177,11 +180,9 @@ fn list(ids: &[impl AsRef<str>], language: Language) -> Markup {
 
 /// Says that a list of `all` items was cut after `max`, if it was.
 fn render_omitted(all: usize, max: usize, language: Language) -> Markup {
+    let is_cut = all > max;
+    let all = number(all, language);
     html! {
-        @if all > max {
-            p.quiet {
-                (say!(language, "Showing {max} of {all}. The spreadsheet has them all.", max, all = number(all, language)))
-            }
-        }
+        @if is_cut { p.quiet { (say!(language, "Showing {max} of {all}. The spreadsheet has them all.", max, all)) } }
     }
 }

@@ -1,4 +1,4 @@
-//! What each chart can and cannot show, and the rule by which it names stations.
+//! Explains what each chart can and cannot show, and the rule by which it names stations.
 
 use crate::analysis::{Analysis, Topic};
 use crate::dataset::Source;
@@ -15,7 +15,7 @@ pub(super) struct Notes {
 
 pub(super) fn for_topic(analysis: &Analysis, topic: Topic, language: Language) -> Notes {
     match topic {
-        Topic::QuickCount => quick_count(language),
+        Topic::QuickCount => quick_count(&analysis.dataset.source, language),
         Topic::Turnout => turnout(analysis, language),
         Topic::Machine => machine(language),
         Topic::Desks => desks(analysis, language),
@@ -23,19 +23,19 @@ pub(super) fn for_topic(analysis: &Analysis, topic: Topic, language: Language) -
     }
 }
 
-fn quick_count(language: Language) -> Notes {
+fn quick_count(source: &Source, language: Language) -> Notes {
+    let before_signing = language.say(
+        "Anything that happened before a protocol was signed: a copy of a false protocol is false too. The margin does \
+         not allow for missing copies.",
+    );
+    let hidden = matches!(source, Source::Ledger { .. })
+        .then(|| language.say("Remote ballots that are counted in hidden cells are in neither figure."));
     Notes {
         can_show: language.say(
             "Whether the official result agrees with the protocols that observers received at the stations. For a \
              random sample, the margin covers the true share 19 times out of 20, so an occasional miss is expected.",
         ),
-        cannot_show: vec![
-            language.say(
-                "Anything that happened before a protocol was signed: a copy of a false protocol is false too. The \
-                 margin does not allow for missing copies.",
-            ),
-            language.say("Remote ballots that are counted in hidden cells are in neither figure."),
-        ],
+        cannot_show: std::iter::once(before_signing).chain(hidden).collect(),
         rule: language
             .say(
                 "A station is named if the votes on its copy differ from the official protocol. A typing error or a \
@@ -114,8 +114,8 @@ fn desks(analysis: &Analysis, language: Language) -> Notes {
         }
         say!(
             language,
-            "Most stations ({above} of {all}) exceeded the limit of {limit} in 15 minutes, so none is named. Either the \
-             limit is too low for this equipment, or the times are not those of a real election day.",
+            "Most stations ({above} of {all}) exceeded the limit of {limit} in 15 minutes, so none is named. Either \
+             the limit is too low for this equipment, or the times are not those of a real election day.",
             above = number(part.above_limit, language),
             all = number(part.stations, language),
             limit = part.limit

@@ -156,7 +156,9 @@ impl<'a> Sections<'a> {
         html! {
             figure {
                 figcaption {
-                    @if let Some(label) = self.dataset.constituency_label(result.constituency, language) { b { (label) } }
+                    @if let Some(label) = self.dataset.constituency_label(result.constituency, language) {
+                        b { (label) }
+                    }
                     span.quiet {
                         (say!(
                             language,
