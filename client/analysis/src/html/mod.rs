@@ -83,7 +83,7 @@ impl Analysis {
                     @for (topic, named) in self.named_counts() {
                         li.some[named > 0] {
                             a href={ "#" (anchor(topic, language)) } { (topic.title(language)) }
-                            span { (language.say("Stations worth a visit")) ": " b { (number(named, language)) } }
+                            span { (language.say("Stations worth a visit")) ":\u{a0}" b { (number(named, language)) } }
                         }
                     }
                 }
@@ -106,7 +106,7 @@ impl Analysis {
                     }
                 }
                 (sections.render_small_charts(topic, language))
-                h3 { (language.say("Stations worth a visit")) ": " (number(named, language)) }
+                h3 { (language.say("Stations worth a visit")) ":\u{a0}" (number(named, language)) }
                 p.quiet { (notes.rule) }
                 @if named > 0 {
                     ul.cards {
