@@ -121,7 +121,9 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
         Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
         Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
         Outlook::Annulled => ("void", scene.say("annulled")),
-        Outlook::Ahead if race.row.hand.is_complete() => ("open", scene.say("counted, but not decided")),
+        _ if race.row.hand.coverage.n > 0 && race.row.hand.coverage.is_complete() => {
+            ("open", scene.say("not decided yet"))
+        }
         Outlook::Ahead => ("open", scene.say("being counted")),
         Outlook::Nothing => ("none", scene.say("nothing counted yet")),
     }
@@ -139,7 +141,9 @@ pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup 
                         a href=(scene.constituency_link(race.constituency.number)) {
                             (scene.lang.constituency(race.constituency))
                         }
-                        small.sentence { (status) }
+                        small.sentence {
+                            (status) @if race.outlook == Outlook::Ahead { ". " (scene.say("Leading:")) }
+                        }
                         @for one in race.first.iter().take(NAMES_MAX) {
                             span {
                                 @if race.outlook == Outlook::Elected { "✓ " }

@@ -126,7 +126,7 @@ impl RankingTable<'_> {
         html! {
             tfoot {
                 @if is_pending {
-                    (row(html! { (remote_label(scene)) " " small { (scene.say("not counted yet")) } }, "–"))
+                    (row(html! { (remote_label(scene)) " " small { (scene.say("not included")) } }, "–"))
                 } @else if remote > 0 {
                     @let shown = scene.lang.number(ballots.saturating_sub(remote));
                     (row(html! { (scene.say("Ballots counted at stations")) }, &shown))

@@ -171,7 +171,7 @@ impl<'a> VoteTable<'a> {
     pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
         let hand = &self.race.row.hand;
         let is_pending = !hand.remote_opened && !are_visitors_joined(scene);
-        let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not counted yet")) } } };
+        let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not included")) } } };
         html! {
             tfoot {
                 @if total(unlisted) > 0 { (self.row(scene, &html! { (scene.say("All other stations")) }, unlisted)) }
