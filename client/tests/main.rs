@@ -38,6 +38,7 @@ mod registry;
 mod registry_service;
 mod second_round;
 mod share_holders;
+mod start_page;
 mod station;
 mod station_day;
 mod tables;

@@ -65,6 +65,9 @@ mod tamga {
                 pub mod args;
             }
         }
+        pub mod start {
+            pub mod args;
+        }
         pub mod station {
             pub mod args;
         }

@@ -20,7 +20,11 @@ const GENESIS_VARIABLE: &str = "TAMGA_GENESIS";
 /// Parses the command line, resolving the names of pinned elections. Exits the process on an error.
 pub(crate) fn parse_command_line() -> Arguments {
     let pins = Pins::read(&OsDisk);
-    let args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());
+    let mut args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());
+    // A double click starts the program without arguments, in a window that would close before anyone read the help.
+    if cfg!(windows) && args.len() == 1 {
+        args.push("start".into());
+    }
     let error = match parse_args(&args) {
         Ok(arguments) => return arguments,
         Err(error) => error,

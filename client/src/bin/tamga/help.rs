@@ -51,8 +51,9 @@ const fn examples(language: Language) -> [(&'static str, &'static str); 3] {
 }
 
 /// Returns each group's heading and commands, in the order in which they are shown.
-const fn groups(language: Language) -> [(&'static str, &'static [&'static str]); 6] {
+const fn groups(language: Language) -> [(&'static str, &'static [&'static str]); 7] {
     [
+        (language.say_as("help", "Work in a browser:"), &["start"]),
         (
             language.say_as("help", "Verify an election:"),
             &["trust", "audit", "paper-audit", "checkpoint", "prove", "bundle", "verify", "evidence"],

@@ -16,6 +16,7 @@ use super::record::legal_args::{ActCommand, CaseCommand};
 use super::registry::args::{RegistryCommand, RollCommand};
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
 use super::results::protocols::args::ProtocolsCommand;
+use super::start::args::StartArgs;
 use super::station::args::StationArgs;
 use super::verify::args::{
     AuditArgs, BundleArgs, CheckpointArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
@@ -129,6 +130,8 @@ pub(crate) enum Command {
     Enrolment(Box<EnrolmentArgs>),
     /// Check the result against a random sample of paper ballots (docs/guides/paper-audit.md).
     PaperAudit(Box<PaperAuditArgs>),
+    /// Open a page in the browser from which to verify a file, audit an election or start a station.
+    Start(StartArgs),
     /// Write manual pages and shell completions into a folder, for packaging.
     #[command(hide = true)]
     Pages {
@@ -173,6 +176,7 @@ impl Command {
             Self::Commission(_) => "commission",
             Self::Enrolment(_) => "enrolment",
             Self::PaperAudit(_) => "paper-audit",
+            Self::Start(_) => "start",
             Self::Pages { .. } => "pages",
         }
     }

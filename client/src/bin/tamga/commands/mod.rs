@@ -2,6 +2,7 @@
 //!
 //! | folder | users | commands |
 //! |---|---|---|
+//! | [`start`] | people who do not use a terminal | `start` |
 //! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, `evidence` |
 //! | [`results`] | observers, the press | `results`, `unit`, `tables`, `anomalies`, `custody`, `protocols`, `export` |
 //! | [`analyse`] | observers | `analyse` |
@@ -27,6 +28,7 @@ mod prepare;
 mod record;
 mod registry;
 mod results;
+mod start;
 mod station;
 mod verify;
 
@@ -41,6 +43,8 @@ use tamga_platform::disk::Disk;
 /// Runs the command that the user chose.
 pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
+        Command::Start(arguments) => start::run(arguments, output),
+
         Command::Trust(arguments) => verify::trust::run(arguments, disk, output),
         Command::Audit(arguments) => verify::audit::run(arguments, disk, output),
         Command::PaperAudit(arguments) => paper_audit::run(arguments, disk, output),

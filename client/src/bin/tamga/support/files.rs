@@ -49,7 +49,7 @@ pub(crate) fn config_folder() -> Option<PathBuf> {
 }
 
 /// Returns the user's cache folder for this program.
-pub(super) fn cache_folder() -> Option<PathBuf> {
+pub(crate) fn cache_folder() -> Option<PathBuf> {
     user_folder("XDG_CACHE_HOME", ".cache", "Library/Caches", "LOCALAPPDATA")
 }
 

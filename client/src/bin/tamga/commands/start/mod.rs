@@ -1,0 +1,39 @@
+//! `tamga start`: a page for people who do not use a terminal. On Windows, double-clicking the program opens it.
+//!
+//! The page runs this program's own commands and shows their output, so it cannot disagree with them.
+
+pub(super) mod args;
+mod job;
+mod pages;
+
+use crate::support::error::{CliResult, library_error};
+use crate::support::output::Output;
+use args::StartArgs;
+use serde::Serialize;
+use tamga_client::station::pages::kit::LocalServer;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::process::open_browser;
+use tamga_words::say;
+
+#[derive(Serialize)]
+struct Serving {
+    address: String,
+}
+
+pub(crate) fn run(arguments: &StartArgs, output: &Output) -> CliResult {
+    let language = output.language();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
+    runtime.block_on(async {
+        let token = hex::encode(random_bytes::<32>(&OsEntropy));
+        let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
+        server.handle().mount(pages::router());
+        let serving = Serving { address: server.handle().address() };
+        let address = &serving.address;
+        output.print("start", "serving", &serving, || {
+            say!(language, "Open {address} in a browser. Keep this window open while you work.", address)
+        });
+        // If no browser opens, the user still has the printed address.
+        let _ = open_browser(address);
+        server.serve().await.map_err(library_error)
+    })
+}

@@ -1,0 +1,91 @@
+// @ts-check
+// Uses the start page in Chromium: verifies a receipt and a damaged one, audits a copy, and starts a station.
+//
+//   node start.mjs TAMGA CHROMIUM COPY DIGEST OUT [ARGUMENT…]
+//
+// The arguments open the page. They are `start` on Linux, and none on Windows, as after a double click.
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { chromium } from "playwright-core";
+
+const [tamga = "", executablePath = "", copy = "", digest = "", out = "", ...startArguments] = process.argv.slice(2);
+mkdirSync(out, { recursive: true });
+const cwd = mkdtempSync(join(tmpdir(), "start-"));
+cpSync(copy, join(cwd, "copy"), { recursive: true });
+const folders = { XDG_CONFIG_HOME: cwd, XDG_CACHE_HOME: cwd, XDG_DATA_HOME: cwd };
+const env = { ...process.env, ...folders, BROWSER: "none" };
+execFileSync(tamga, ["prove", "copy", "--genesis", digest, "--leaf", "3", "--out", "receipt.tamga"], { cwd, env });
+const receipt = readFileSync(join(cwd, "receipt.tamga"));
+
+// The program gets its own process group, so that the station that it starts can be stopped with it.
+const program = spawn(tamga, startArguments, { cwd, env, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+process.on("exit", () => {
+  if (program.pid !== undefined && program.exitCode === null) process.kill(-program.pid, "SIGKILL");
+  rmSync(cwd, { recursive: true, force: true });
+});
+const lines = createInterface({ input: program.stdout })[Symbol.asyncIterator]();
+
+async function nextAddress() {
+  for (let line = await lines.next(); !line.done; line = await lines.next()) {
+    const address = /http:\/\/127\.0\.0\.1:\d+\/\?start=\w+/.exec(line.value);
+    if (address) return address[0];
+  }
+  throw new Error("the program ended without printing an address");
+}
+
+const address = await nextAddress();
+const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
+const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
+page.setDefaultTimeout(60000);
+await page.goto(address);
+const home = new URL("/ru", address).href;
+const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+
+/** @param {string} name */
+async function checkPage(name) {
+  assert.deepEqual(await page.evaluate(`${axe}; axe.run().then((run) => run.violations.map((one) => one.id))`), []);
+  await page.screenshot({ path: join(out, `start-${name}.png`), fullPage: true });
+}
+
+/** Submits a form and returns the exit code of its command. @param {string} button */
+async function submit(button) {
+  await page.click(button);
+  return page.getAttribute("#output", "data-exit");
+}
+
+/** @param {Buffer} buffer */
+async function verify(buffer) {
+  await page.goto(home);
+  await page.setInputFiles("#file", { name: "receipt.tamga", mimeType: "application/octet-stream", buffer });
+  await page.fill("#file-digest", digest.replace(/(.{4})/g, "$1 "));
+  return submit("#verify");
+}
+
+/** @param {string} source */
+async function audit(source) {
+  await page.goto(home);
+  await page.fill("#source", source);
+  await page.fill("#audit-digest", digest);
+  return submit("#audit");
+}
+
+await page.goto(home);
+await checkPage("home");
+assert.equal(await verify(receipt), "0", await page.innerText("main"));
+await checkPage("verified");
+assert.equal(await verify(receipt.subarray(0, 200)), "2");
+assert.equal(await audit('"copy"'), "0", await page.innerText("main"));
+await checkPage("audited");
+assert.equal(await audit("--help"), "2", "typed text must not become an option");
+
+await page.goto(home);
+await page.click("#station");
+await page.goto(await nextAddress());
+await page.waitForSelector("#code");
+await browser.close();
+process.exit(0);
