@@ -42,10 +42,10 @@ pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
     appoint_holders(&mut world);
     // Members may only sign the counts of a scanner that has no key of its own.
-    let signers = ["cec/record", "observers/record"].map(key);
+    let commission = key("cec/record");
     let scanner = [public_key(&key("scanner 1")).id()];
-    let draft = world.scribe.revoke_keys(&signers.each_ref().map(public_key), &scanner, RotationReason::Compromised);
-    assert!(world.submit(draft.unwrap().sign(&signers.each_ref()).unwrap()).is_accepted());
+    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &scanner, RotationReason::Compromised);
+    assert!(world.submit(draft.unwrap().sign(&[&commission]).unwrap()).is_accepted());
     Town::from_world(world).await
 }
 
