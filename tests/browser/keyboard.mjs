@@ -44,7 +44,7 @@ export async function typeText(page, text) {
 export async function fill(page, selector, text) {
   await tabTo(page, selector);
   await page.keyboard.press("Control+A");
-  await (text === "" ? page.keyboard.press("Delete") : page.keyboard.type(text));
+  await (text === "" ? page.keyboard.press("Delete") : page.keyboard.insertText(text));
 }
 
 /** Ticks a checkbox, or chooses a radio button. @param {Page} page @param {string} selector */

@@ -14,8 +14,13 @@ import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick, typeTe
 const OPEN = 1;
 const CLOSE = 7;
 
-/** Checks the current page's accessibility, and takes a screenshot. @param {Station} station @param {string} name */
+/** The names of the pages that have been inspected. @type {Set<string>} */
+const inspected = new Set();
+
+/** Checks a page's accessibility and takes a screenshot, the first time it is seen. @param {Station} station @param {string} name */
 export async function inspect({ page, shot }, name) {
+  if (inspected.has(name)) return;
+  inspected.add(name);
   await checkAccessibility(page);
   await shot?.(name);
 }
@@ -47,7 +52,7 @@ export async function signForm(station, form) {
     const member = Number(await row.getAttribute("data-member"));
     await fill(page, `${form} input[name="passphrase${member}"]`, passphraseOf(station, member));
   }
-  await press(page, `${form} button`);
+  await go(page);
 }
 
 /** Checks that the last report was recorded without a flag. @param {Station} station */

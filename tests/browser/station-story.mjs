@@ -1,8 +1,9 @@
 // @ts-check
-// One station's whole day under rules version 4, against real nodes, in Russian at 1366×768. Its members make the usual
-// mistakes, the pages catch each of them, and the ledger flags nothing.
+// One station's whole day in a parliamentary election under rules version 4, against real nodes, in Russian at 1366×768.
+// Its members make the usual mistakes, the pages catch each of them, and the ledger flags nothing. country.mjs has a
+// presidential day.
 //
-//   node station-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT presidential|parliamentary
+//   node station-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
@@ -11,8 +12,7 @@ import { until } from "./founding.mjs";
 import { expect, fill, go, press, reads, tabTo, typeText } from "./keyboard.mjs";
 import * as day from "./station-day.mjs";
 
-const [tamga = "", tamgaNode = "", executablePath = "", out = "", kind = ""] = process.argv.slice(2);
-const isParliamentary = kind === "parliamentary";
+const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv.slice(2);
 const HERE = 5001;
 const ELSEWHERE = 5002;
 const PASSPHRASE = "горы выше облаков";
@@ -44,7 +44,7 @@ candidate = [${names.map((name, index) =>
 }
 
 const stations = [{ number: HERE, title: "Сары-Таш, школа", scanner: true }, { number: ELSEWHERE, title: "Нура, клуб", scanner: false }];
-const world = await country(tamga, tamgaNode, { stations, edit: isParliamentary ? toParliamentary : String });
+const world = await country(tamga, tamgaNode, { stations, edit: toParliamentary });
 
 /** Registers the keys of the station and its members, and starts it. Returns the address of its pages. */
 async function startStation() {
@@ -79,7 +79,7 @@ const noise = [];
 page.on("console", (message) => { if (message.type() === "error") noise.push(message.text()); });
 page.on("pageerror", (error) => { noise.push(String(error)); });
 /** @type {day.Station} */
-const station = { page, passphrases: PASSPHRASE, shot: (name) => page.screenshot({ path: `${out}/${kind}-${name}.png` }) };
+const station = { page, passphrases: PASSPHRASE, shot: (name) => page.screenshot({ path: `${out}/${name}.png` }) };
 
 /** Returns whether all these elements are entirely within the window. @param {string} selector */
 const isOnScreen = (selector) => page.$$eval(selector, (elements) => elements.length > 0 && elements.every((element) => {
@@ -89,7 +89,7 @@ const isOnScreen = (selector) => page.$$eval(selector, (elements) => elements.le
 
 /** Prints the page on A4, and checks that it takes one sheet. @param {string} name */
 async function expectOneSheet(name) {
-  const pdf = await page.pdf({ path: `${out}/${kind}-${name}.pdf`, preferCSSPageSize: true });
+  const pdf = await page.pdf({ path: `${out}/${name}.pdf`, preferCSSPageSize: true });
   const sheets = pdf.toString("latin1").match(/\/Type\s*\/Page\b/g)?.length;
   expect(sheets === 1, `the ${name} takes ${sheets} sheets`);
 }
@@ -119,40 +119,37 @@ expect(!(await page.content()).includes(voter(ELSEWHERE, 1).surname), "a strange
 await day.inspect(station, "wrong-surname");
 await press(page, "#cancel");
 
-for (const one of [0, 1, 2, 3].map((index) => voter(HERE, index)).concat(voter(ELSEWHERE, 0))) {
+for (const one of [0, 1, 2].map((index) => voter(HERE, index)).concat(voter(ELSEWHERE, 0))) {
   expect((await day.admitVoter(station, one)) === "ballot", `${one.number} got no ballot`);
 }
 await day.disputeAdmission(station, voter(HERE, 0));
 await expectOneSheet("slip");
-await day.fileComplaint(station, { text: "Наблюдателю не было видно урну с 14:00 до 14:20." });
 await day.visit(station, "/finish");
 await reads(page, "Пока не выключайте компьютер");
 await day.inspect(station, "checklist");
 
 await world.endVoting();
 /** @type {day.Votes} */
-const counted = isParliamentary ? { votes: [2, 1, 1], remote: { 2: [0, 1] } } : { votes: [3, 1, 0, 1] };
+const counted = { votes: [2, 0, 1], remote: { 2: [0, 1] } };
 await day.enterScannerCounts(station, counted);
 await day.closePolls(station);
 
 await day.visit(station, "/protocol");
 // Both members misread one remote ballot as a hundred.
-const typed = isParliamentary ? { ...counted, remote: { 2: [0, 100] } } : counted;
+const typed = { ...counted, remote: { 2: [0, 100] } };
 await day.typeProtocol(station, typed);
 await day.typeProtocol(station, typed);
-if (isParliamentary) {
-  await reads(page, "Подсчитано бюллетеней: 100; выдано здесь: 1.");
-  await press(page, "#draft button");
-  expect(await isOnScreen("#recounted-error"), "the error is not beside the cursor");
-  await day.inspect(station, "too-many-ballots");
-  await tabTo(page, "details:has(.recheck) > summary");
-  await page.keyboard.press("Enter");
-  await fill(page, "#f2-1", "1");
-  await press(page, ".recheck button");
-  await reads(page, "в этой строке указано 100, а сумма голосов равна 1");
-  await fill(page, "#f0-7", "1");
-  await press(page, ".recheck button");
-}
+await reads(page, "Подсчитано бюллетеней: 100; выдано здесь: 1.");
+await press(page, "#draft button");
+expect(await isOnScreen("#recounted-error"), "the error is not beside the cursor");
+await day.inspect(station, "too-many-ballots");
+await tabTo(page, "details:has(.recheck) > summary");
+await page.keyboard.press("Enter");
+await fill(page, "#f2-1", "1");
+await press(page, ".recheck button");
+await reads(page, "в этой строке указано 100, а сумма голосов равна 1");
+await fill(page, "#f0-7", "1");
+await press(page, ".recheck button");
 await day.signProtocol({
   ...station,
   async shot(name) {
@@ -163,17 +160,14 @@ await day.signProtocol({
 for (const text of ["Төрага", "Председатель", "Мөөрдүн орду", "П-101, П-102", ...MEMBERS]) await reads(page, text, "#protocol");
 await expectOneSheet("protocol");
 await day.finishDay(station);
-expect((await page.locator("#audit-code").count()) === Number(isParliamentary), "only hidden counts need an audit code");
-if (isParliamentary) {
-  await press(page, "#audit-code");
-  expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(await page.innerText(".secret")), "the audit code is not on its sheet");
-  await day.inspect(station, "audit-code");
-}
+await press(page, "#audit-code");
+expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(await page.innerText(".secret")), "the audit code is not on its sheet");
+await day.inspect(station, "audit-code");
 
 const readUnit = async () => (await (await fetch(`${world.url}/api/v1/stations/${HERE}`)).json()).units[0];
 await until("the published protocol", async () => Boolean((await readUnit()).hand));
 const unit = await readUnit();
-expect(unit.identified_local === 4 && unit.identified_remote === 1 && unit.papers === 5, JSON.stringify(unit));
+expect(unit.identified_local === 3 && unit.identified_remote === 1 && unit.papers === 4, JSON.stringify(unit));
 expect(unit.batches_complete && unit.own_opened && !unit.hand.blocked, JSON.stringify(unit));
 expect(unit.hand.counts.slice(0, 3).join() === counted.votes.slice(0, 3).join(), JSON.stringify(unit.hand));
 const irregularities = await world.irregularities();

@@ -11,7 +11,8 @@ fn program(name: &str) -> Option<PathBuf> {
     std::env::split_paths(&std::env::var_os("PATH")?).map(|folder| folder.join(name)).find(|file| file.is_file())
 }
 
-async fn run_day(election: &str) {
+#[tokio::test]
+async fn a_station_finishes_a_parliamentary_election_on_its_pages_without_a_flag() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     let driver = tests.join("browser/node_modules/playwright-core/package.json");
     let (Some(chromium), Some(node), true) = (program("chromium"), program("node"), driver.is_file()) else {
@@ -19,17 +20,7 @@ async fn run_day(election: &str) {
     };
     let mut command = tokio::process::Command::new(node);
     command.arg(tests.join("browser/station-story.mjs")).kill_on_drop(true);
-    command.args([tamga(), tamga_node(), chromium, tests.join("../target/browser/station")]).arg(election);
+    command.args([tamga(), tamga_node(), chromium, tests.join("../target/browser/station")]);
     let ran = command.output().await.unwrap();
     assert!(ran.status.success(), "{}{}", String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
-}
-
-#[tokio::test]
-async fn a_station_finishes_a_presidential_election_on_its_pages_without_a_flag() {
-    run_day("presidential").await;
-}
-
-#[tokio::test]
-async fn a_station_finishes_a_parliamentary_election_on_its_pages_without_a_flag() {
-    run_day("parliamentary").await;
 }

@@ -183,6 +183,8 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
             let text = language.say(
                 "The surname does not match this number, and nobody was admitted. The number is probably mistyped.",
             );
+            // Otherwise pressing Enter again would use up the remaining guesses.
+            form.set("letters", "");
             form.reject("letters", text);
             render(site, voter, &form, language)
         }
