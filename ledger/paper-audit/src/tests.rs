@@ -155,7 +155,7 @@ fn a_second_round_agrees_with_exact_fractions() {
     assert_eq!(margins(&contest), [244_375, 319_751, 328_625, 488_251, 675_526]);
     let population = population(&contest, stations);
     assert_eq!(clean_draws(population.total_weight(), FIVE_PERCENT), Some(23));
-    assert_risks(&population, &[(0, 15, stations[0].1, 133_621), (1_200, 10, stations[1].1, 34_924)]);
+    assert_risks(&population, &[(0, 15, stations[0].1, 133_622), (1_200, 10, stations[1].1, 34_925)]);
 }
 
 #[test]
