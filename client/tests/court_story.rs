@@ -190,7 +190,7 @@ fn a_paper_audit_is_reported_and_replaces_no_count() {
     assert_says(&case.first_sheet("--ledger copy"), &[&both[..], &["As it stands. Elected"]].concat(), &["station"]);
 }
 
-/// Whoever makes a bundle can leave out an act, and the rest still verifies.
+/// A bundle still verifies if its author leaves out an act.
 #[test]
 fn the_ledger_reveals_an_annulment_that_was_left_out() {
     use tamga_client::source::{DirectorySource, Tree};

@@ -133,6 +133,7 @@ fn nodes(scene: &Scene) -> Markup {
 /// Serves `GET /{lang}/verify`, the verification page.
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
+        (code_field(&scene))
         (embed_script_messages(scene.lang))
         (forms(scene.lang, ""))
         @if !scene.view().voting_sealed { p.aside { (scene.t(words::OWN)) ": " (scene.say("Voting has not been sealed yet.")) } }
@@ -143,6 +144,19 @@ pub(super) fn verify(scene: Scene) -> Response {
         }
     };
     PageContent::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
+}
+
+/// Renders a form that leads from the short code on a paper protocol to the page for comparing it.
+fn code_field(scene: &Scene) -> Markup {
+    html! {
+        form.find.panel method="get" action=(scene.link("find")) {
+            label for="code" { (scene.t(words::PAPER_CODE)) }
+            div {
+                input #code type="search" name="q" maxlength="200" required autocomplete="off" spellcheck="false";
+                button type="submit" { (scene.say("Compare")) }
+            }
+        }
+    }
 }
 
 /// Renders the verification forms, with a notice that they need JavaScript.

@@ -33,7 +33,7 @@ enum CountBody {
     Audit(AuditFinding),
 }
 
-/// What an audit board found, according to the flags of its record.
+/// An audit board's finding, according to the flags of its record.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum AuditFinding {
     Agrees,

@@ -18,7 +18,7 @@ use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tally::{CertainResult, certain_result};
 
-/// What an audit of the whole ledger adds to a court bundle about a station or a constituency.
+/// The findings that an audit of the whole ledger adds to a court bundle about a station or a constituency.
 #[derive(Debug, Clone, Serialize)]
 pub struct LedgerFindings {
     /// The number of audited entries.
