@@ -43,7 +43,7 @@ pub(super) fn render(app: &App, session: &Session, language: Language, form: &Fo
     html! {
         div.screen {
             p { (language.say("Print this form. Each member checks their own fingerprint and signs beside it. Then deliver it to your territorial commission.")) }
-            p.notice #status role="status" data-url=(action(language, "status")) data-step=(status.step)
+            p.notice.bad[status.has_problem] #status role="status" data-url=(action(language, "status")) data-step=(status.step)
                 data-next=(url(language, if app.desk().is_some() { MEMBERS_PATH } else { "" })) { (status.text) }
             button #print type="button" data-print autofocus[!form.has_errors()] { (language.say("Print")) }
         }
@@ -128,6 +128,7 @@ struct Status {
     /// A value that changes when the page has to be loaded again.
     step: String,
     text: String,
+    has_problem: bool,
 }
 
 fn read_status(app: &App, language: Language) -> Status {
@@ -136,14 +137,15 @@ fn read_status(app: &App, language: Language) -> Status {
         session.iter().flat_map(|session| &session.settings.members).filter(|member| member.pending.is_some());
     // Before the desk opens, a page that was loaded again would look the same.
     let step = if app.desk().is_some() { format!("desk-{}", pending.count()) } else { "setup".to_owned() };
-    let text = match app.problem().as_deref() {
+    let problem = app.problem().clone();
+    let text = match problem.as_deref() {
         None => language.say("Waiting for the commission's approval. This page continues by itself.").to_owned(),
         Some(EnrolmentError::Unreachable(_)) => {
             language.say("There is no connection to the commission's service. The computer keeps trying.").to_owned()
         }
         Some(error) => describe(error, language),
     };
-    Status { step, text }
+    Status { step, text, has_problem: problem.is_some() }
 }
 
 async fn report_status(State(app): Shared, PageLanguage(language): PageLanguage) -> Response {

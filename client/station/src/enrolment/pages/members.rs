@@ -15,9 +15,9 @@ use crate::enrolment::messages::{Role, Seat};
 use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::Session;
 use crate::pages::StationPages;
-use crate::pages::kit::{FormData, FormField, PageLanguage, redirect, url};
+use crate::pages::kit::{FormData, FormField, PageLanguage, notice, redirect, url};
 use axum::Router;
-use axum::extract::{Path, State};
+use axum::extract::{Path, RawQuery, State};
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
@@ -28,6 +28,8 @@ use tamga_words::{Language, say};
 
 /// The submit button that sends the new key to the commission instead of signing for it here.
 const ASK_COMMISSION: &str = "ask-commission";
+/// The query with which the list of members confirms a replacement.
+const REPLACED: &str = "replaced";
 
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
@@ -43,9 +45,9 @@ fn render_page(desk: &StationPages, language: Language, path: &str, main: &Marku
     desk.render(language, path, &html! { link rel="stylesheet" href="/enrolment.css"; (main) })
 }
 
-async fn show_members(State(app): Shared, PageLanguage(language): PageLanguage) -> Response {
+async fn show_members(State(app): Shared, PageLanguage(language): PageLanguage, RawQuery(query): RawQuery) -> Response {
     match app.desk() {
-        Some(desk) => render(&app, desk, language, &FormData::default()),
+        Some(desk) => render(&app, desk, language, &query.into_iter().map(|name| (name, String::new())).collect()),
         None => redirect(language, ""),
     }
 }
@@ -57,6 +59,7 @@ pub(super) fn render(app: &App, desk: &StationPages, language: Language, form: &
         div.screen {
             h1 { (language.say("Members")) }
             (form.render_errors(language))
+            @if form.get(REPLACED).is_some() { (notice(language.say("The key has been replaced. The new passphrase works from now on."))) }
             table #members {
                 tr {
                     @for heading in [language.say("Full name"), language.say("Role"), language.say("Key fingerprint"), language.say("Action")] {
@@ -120,7 +123,8 @@ async fn show_new_key(
     // Tick a quorum that does not include the member whose key is replaced.
     let position = session.settings.members[..index].iter().filter(|member| member.current.is_some()).count();
     let others = (0..desk.members().len()).filter(|signer| *signer != position).take(desk.quorum());
-    let form = others.map(|signer| (format!("signs{signer}"), "yes".to_owned())).collect();
+    let mut form: FormData = others.map(|signer| (format!("signs{signer}"), "yes".to_owned())).collect();
+    form.set(&format!("signs{position}"), "");
     render_new_key(desk, &session, index, language, &form)
 }
 
@@ -189,7 +193,8 @@ async fn create_key(
         match apply(&app, desk, index, (seat, passphrase), signers).await {
             Ok(Some(ReportOutcome::Refused(refusal))) => form.reject("", describe_rejection(refusal.slug(), language)),
             Ok(Some(ReportOutcome::NotTaken(reason))) => form.reject("", describe_rejection(&reason, language)),
-            Ok(_) => return redirect(language, MEMBERS_PATH),
+            Ok(Some(_)) => return redirect(language, &format!("{MEMBERS_PATH}?{REPLACED}")),
+            Ok(None) => return redirect(language, MEMBERS_PATH),
             Err(error) => form.reject("", describe(&error, language)),
         }
     }
