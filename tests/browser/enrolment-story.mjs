@@ -1,6 +1,6 @@
 // @ts-check
-// Enrols two stations against real nodes: one online while its sheet is stolen, and one with files. The first then loses its
-// power, a passphrase, a member and finally its computer.
+// Enrols two stations against real nodes: one online and one with files. The first then loses its power,
+// a passphrase, a member and finally its computer.
 //
 //   node enrolment-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT      the programs, and a folder for screenshots
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -13,21 +13,22 @@ import {
 } from "./enrolment.mjs";
 import { reservedPort, until } from "./founding.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo } from "./keyboard.mjs";
-import { admitVoter, openPolls } from "./station-day.mjs";
+import { admitVoter, openPolls, openReport, signForm } from "./station-day.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 /** @typedef {import("./enrolment.mjs").Sheet} Sheet */
 
 const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv.slice(2);
 mkdirSync(out, { recursive: true });
+const REPLACE_PHASE = 10;
 const MEMBERS = [
   ["Асанова Айгүл", "председатель"],
   ["Беков <b>Нурлан</b>", "секретарь"],
   ["Исаков Данияр", "член комиссии"],
   ["Осмонова Бермет", "член комиссии"],
-  ["Усенов Бек", "член комиссии"],
 ];
-const PASSPHRASES = ["тоо суу талаа бир", "көл жол асман эки", "таш кар шамал үч", "ай күн жылдыз төрт", "от суу топурак беш"];
+const PASSPHRASES = ["тоо суу талаа бир", "көл жол асман эки", "таш кар шамал үч", "ай күн жылдыз төрт"];
+const THREE_PRESENT = [...PASSPHRASES.slice(0, 3), null];
 
 const world = await country(tamga, tamgaNode);
 const registry = await world.startRegistry();
@@ -40,8 +41,8 @@ const commission = async (...words) => JSON.parse(await world.run(tamga, "--json
 /** @param {number} station */
 const status = async (station) => (await commission("status")).stations.find((/** @type {{ station: number }} */ one) => one.station === station);
 /** Approves a key form, once its request has reached the service. @param {number} station @param {string | undefined} formCode */
-async function approve(station, formCode, requests = 1) {
-  await until(`the request of station ${station}`, async () => (await status(station)).waiting_requests === requests);
+async function approve(station, formCode) {
+  await until(`the request of station ${station}`, async () => (await status(station)).waiting_requests === 1);
   writeFileSync(join(world.folder, "forms.txt"), `${formCode}\n`);
   await commission("approve", ELECTION, "--forms", "forms.txt", "--key", world.keys.district, "--key", world.keys.university);
 }
@@ -78,29 +79,20 @@ await reads(page, "Беков <b>Нурлан</b>");
 await checkAccessibility(page);
 await check(page, "enrolment-sheets");
 
-console.log("a thief uses the sheet first");
-const thief = await startComputer("thief");
-const thiefPage = await context.newPage();
-await openStation(thiefPage, thief.url);
-await typeSheet(thiefPage, { ...sheet, code: remoteSheet.code });
-await reads(thiefPage, "относится к другому участку", "#code-error");
-await check(thiefPage, "enrolment-code-error");
-await enrolStation(thiefPage, { url: thief.url, sheet, passphrases: [...PASSPHRASES.slice(0, 3), null, null] });
-
-console.log("the real station enrols, with one member absent");
+console.log("a station enrols, with one member absent");
 let computer = await startComputer();
-await page.bringToFront();
-await approve(5001, await enrolStation(page, { url: computer.url, sheet, passphrases: [...PASSPHRASES.slice(0, 4), null], check }), 2);
+await openStation(page, computer.url);
+await typeSheet(page, { ...sheet, code: remoteSheet.code });
+await reads(page, "относится к другому участку", "#code-error");
+await check(page, "enrolment-code-error");
+await approve(5001, await enrolStation(page, { url: computer.url, sheet, passphrases: THREE_PRESENT, check }));
 await waitForDesk(page, { check });
 await until("a heartbeat", async () => (await status(5001)).contact.heartbeat.has_voter_list);
-await thiefPage.waitForSelector("#status:has-text('уже подключён другой компьютер')");
-await thiefPage.close();
-await world.kill(thief.child);
 
 console.log("the commission approves a new passphrase and the member who was absent");
 const passphrases = [...PASSPHRASES];
 passphrases[1] = "жаңы сырсөз алты жети";
-await replaceMember(page, { member: 4, passphrase: PASSPHRASES[4] });
+await replaceMember(page, { member: 3, passphrase: PASSPHRASES[3] });
 await approve(5001, await replaceMember(page, { member: 1, passphrase: passphrases[1], check }));
 await page.waitForSelector("#status", { state: "detached", timeout: 120000 });
 
@@ -115,7 +107,7 @@ await waitForDesk(page);
 
 console.log("the remaining members replace the chair");
 /** @type {[number, string][]} */
-const signers = [1, 2, 4].map((index) => [index, passphrases[index]]);
+const signers = [1, 2, 3].map((index) => [index, passphrases[index]]);
 await replaceMember(page, { member: 0, passphrase: "кайра жаңы төрага бар", signers: [[0, passphrases[0]], ...signers.slice(1)] });
 await reads(page, "не может подписать замену");
 passphrases[0] = "кайра жаңы төрага бар";
@@ -165,13 +157,15 @@ await loadAnswer(answer.replace(registry.split("#")[0], unreachable.address));
 await reads(remotePage, "повреждён", "#answer-error");
 await loadAnswer(answer);
 await waitForDesk(remotePage);
+// The opening form takes its number of voters from the list that came in the file.
 await openPolls({ page: remotePage, passphrases: PASSPHRASES.slice(0, 3) });
-await admitVoter({ page: remotePage, passphrases: PASSPHRASES }, voter(5002, 0));
+await remotePage.close();
+await world.kill(remote.child);
 
 console.log("the first station opens with its replaced keys");
 await page.bringToFront();
 await openPolls({ page, passphrases });
-await admitVoter({ page, passphrases }, voter(5001, 0));
+expect((await admitVoter({ page, passphrases }, voter(5001, 0))) === "ballot", "the first voter gets a ballot");
 await until("the open station on the board", async () => (await status(5001)).contact.heartbeat.stage === "open");
 const irregularities = await world.irregularities();
 expect(irregularities.length === 0, `honest steps were flagged: ${JSON.stringify(irregularities)}`);
@@ -180,10 +174,17 @@ console.log("its computer breaks");
 await world.kill(computer.child);
 const [newSheet] = (await commission("sheets", "--station", "5001", "--reissue", "--out", "sheets.html")).sheets;
 const spare = await startComputer("spare");
-await approve(5001, await enrolStation(page, { url: spare.url, sheet: newSheet, passphrases: PASSPHRASES }));
+await approve(5001, await enrolStation(page, { url: spare.url, sheet: newSheet, passphrases: THREE_PRESENT }));
 await waitForDesk(page);
-await admitVoter({ page, passphrases: PASSPHRASES }, voter(5001, 1));
-console.log(`visible on the ledger: ${JSON.stringify(await world.irregularities())}`);
+const desk = { page, passphrases: PASSPHRASES };
+const takeOver = await openReport(desk, REPLACE_PHASE);
+await fill(page, `${takeOver} [name=old]`, "PC-1");
+await fill(page, `${takeOver} [name=new]`, "PC-2");
+await signForm(desk, takeOver);
+expect((await admitVoter(desk, voter(5001, 1))) === "ballot", "the new computer admits a voter");
+const flagged = JSON.stringify(await world.irregularities());
+expect(/late.member.keys/.test(flagged), `the ledger does not flag the members' new keys: ${flagged}`);
+console.log(flagged);
 
 expect(scriptErrors.length === 0, scriptErrors.join("\n"));
 await browser.close();

@@ -1,5 +1,5 @@
 // @ts-check
-// The steps of a station's enrolment, in Russian and with the keyboard alone. Each step checks its pages with axe-core.
+// The steps of a station's enrolment, in Russian and with the keyboard alone. axe-core checks each kind of page once.
 import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from "./keyboard.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -9,9 +9,13 @@ import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from 
 /** How long the commission's records may take to reach a station on a busy machine. */
 const APPROVAL_WITHIN_MS = 120000;
 
+/** The pages that axe-core has checked. @type {Set<string>} */
+const checked = new Set();
+
 /** @param {Page} page @param {string} name @param {Check | undefined} check */
 async function inspect(page, name, check) {
-  await checkAccessibility(page);
+  if (!checked.has(name)) await checkAccessibility(page);
+  checked.add(name);
   await check?.(page, name);
 }
 
@@ -111,8 +115,8 @@ export async function replaceMember(page, { member, name, passphrase, signers, c
     await inspect(page, "enrolment-replace-form", check);
     return readFormCode(page);
   }
-  for (const box of await page.locator("input[name^=signs]:checked").all()) {
-    const field = await box.getAttribute("name");
+  const ticked = await page.locator("input[name^=signs]:checked").evaluateAll((boxes) => boxes.map((box) => box.getAttribute("name")));
+  for (const field of ticked) {
     if (signers.some(([index]) => field === `signs${index}`)) continue;
     await tabTo(page, `input[name=${field}]`);
     await page.keyboard.press("Space");

@@ -35,6 +35,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tamga_commission::console::render_board;
 use tamga_commission::service::{DayStage, EnrolmentState, Heartbeat, ServiceClient, Sheet};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::UnitId;
@@ -43,6 +44,9 @@ use tamga_station::StationCard;
 use tamga_station::enrolment::{
     EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, ServiceConnection, Signed, VerifiedElection,
 };
+use tamga_verify::source::HttpSource;
+use tamga_verify::verify::{VerifiedSource, audit};
+use tamga_words::Language;
 use tokio::task::JoinSet;
 
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
@@ -53,6 +57,8 @@ const ACCESS: &str = "--access enrolment/central.access";
 /// The running programs, which end when this is dropped.
 struct Installation {
     programs: PathBuf,
+    /// The URL of the first node.
+    node: String,
     children: Vec<Child>,
     folder: tempfile::TempDir,
 }
@@ -120,6 +126,7 @@ impl Installation {
         for name in ORGANISATIONS {
             self.start(&format!("tamga-node run --config {name}/node.toml"));
         }
+        self.node = format!("https://{}", addresses[3]);
         let deadline = Instant::now() + Duration::from_secs(120);
         for node in &addresses[3..6] {
             let checkpoint = format!("tamga checkpoint https://{node} --genesis {id}");
@@ -246,7 +253,8 @@ async fn main() {
     let members = read_size("TAMGA_BENCH_MEMBERS", 11);
     let own_folder = || std::env::current_exe().unwrap().ancestors().nth(2).map(Path::to_owned).unwrap();
     let programs = std::env::var_os("TAMGA_BENCH_PROGRAMS").map_or_else(own_folder, PathBuf::from);
-    let mut installation = Installation { programs, children: Vec::new(), folder: tempfile::tempdir().unwrap() };
+    let mut installation =
+        Installation { programs, node: String::new(), children: Vec::new(), folder: tempfile::tempdir().unwrap() };
     installation.found(stations);
     installation.write("members.csv", &member_table(stations, members));
     let generate = |station: u32| (0..=members).map(|index| tamga_test_election::key(station * 100 + index)).collect();
@@ -283,11 +291,15 @@ async fn main() {
 
 async fn time_board(installation: &Installation, stations: u32) {
     let client = ServiceClient::from_access_file(installation.read("enrolment/central.access").as_bytes()).unwrap();
+    let source = HttpSource::new(&installation.node).unwrap();
+    let audited = audit(&VerifiedSource::open(&source, client.election()).unwrap(), |_, _| {}).unwrap();
     let mut slowest = Duration::ZERO;
     for _ in 0..5 {
         let started = Instant::now();
         let board = client.board().await.unwrap();
+        let page = render_board(&audited.state, &board, Language::Ru);
         slowest = slowest.max(started.elapsed());
+        assert!(page.matches("<tr").count() >= stations as usize);
         let working =
             board.stations.iter().filter(|row| row.state == EnrolmentState::Enrolled && row.contact.is_some());
         assert_eq!(working.count(), stations as usize);
