@@ -63,7 +63,8 @@ export async function go(page, key = "Enter") {
   await focused(page);
   await Promise.all([page.waitForEvent("load"), page.keyboard.press(key)]);
   // A page's first field takes the focus a moment after the page has loaded.
-  await page.waitForFunction(() => document.activeElement !== document.body || !document.querySelector("[autofocus]"));
+  await page.waitForFunction(() =>
+    document.activeElement !== document.body || ![...document.querySelectorAll("[autofocus]")].some((one) => one.checkVisibility()));
 }
 
 /** Follows a link or presses a button. @param {Page} page @param {string} selector */
