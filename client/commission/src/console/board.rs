@@ -70,7 +70,7 @@ pub(super) struct BoardRow<'a> {
     pub(super) is_counted: bool,
     pub(super) is_annulled: bool,
     pub(super) voters: u64,
-    /// What the enrolment service knows about the station.
+    /// The station's chair and last heartbeat, from the enrolment service.
     pub(super) live: Option<&'a StationStatus>,
 }
 

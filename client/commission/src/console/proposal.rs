@@ -82,7 +82,7 @@ pub(super) fn enqueue(console: &Console, drafts: Vec<Draft>, language: Language)
     let author = first.record().author_key();
     let waiting = open.iter().flat_map(|item| item.unrecorded(state)).map(Draft::record);
     let waiting: Vec<u64> = waiting.filter(|one| one.author_key() == author).map(|one| one.sequence).collect();
-    // The ledger rejects a sequence number that is far below the author's highest, so only so many records can wait.
+    // The ledger rejects a sequence number that is far below the author's highest, which limits how many can wait.
     if waiting.len() + drafts.len() > RECORDS_MAX {
         return Err(say!(
             language,

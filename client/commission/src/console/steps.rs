@@ -4,9 +4,11 @@ use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
-use tamga_ledger::kinds::{HolderClass, Stage};
+use tamga_ledger::kinds::{Basis, HolderClass, Stage};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::check_territorial_table;
+use tamga_ledger::tally::tally_at;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
 
@@ -15,7 +17,7 @@ pub(super) struct Step {
     pub(super) id: &'static str,
     pub(super) title: &'static str,
     pub(super) is_done: bool,
-    /// What is still missing. It is empty if the step is done or can be taken now.
+    /// The unmet conditions. The list is empty if the step is done or can be taken now.
     pub(super) blockers: Vec<String>,
     /// The console's page for this step.
     pub(super) path: Option<&'static str>,
@@ -143,15 +145,17 @@ impl Planner<'_> {
 
     fn after_voting(self) -> Vec<Step> {
         let Self { state, language, .. } = self;
-        let protocols =
-            self.describe(Stage::Results, |lack| matches!(lack, Lack::Protocols { .. } | Lack::Recounts { .. }));
+        let protocols = self.missing_protocols();
         let totals = self.describe(Stage::Results, |lack| matches!(lack, Lack::Totals { .. }));
-        let cases = self.describe(Stage::Results, |lack| matches!(lack, Lack::Cases { .. }));
+        let open = state.cases().values().filter(|case| case.is_open()).count() as u64;
+        let cases = (open > 0).then(|| describe_prerequisite(&Lack::Cases { open }, language));
+        let cases = Step::new("cases", language.say("Decide the complaints"), cases).with_page("/cases");
         let release = if state.rules() >= 4 { "tamga holders release" } else { "tamga record draft total" };
         let mut steps = vec![
             Step::new("protocols", language.say("Stations send their protocols"), protocols).with_page(""),
             Step::new("totals", language.say("Open the totals of hidden counts"), totals).with_command(release),
-            Step::new("cases", language.say("Decide the complaints"), cases).with_page("/cases"),
+            // Complaints can be decided at any time, but more are to be expected until the voting has ended.
+            Step { is_done: cases.is_done && state.seal(Stage::Voting).is_some(), ..cases },
         ];
         if !state.definition().territories().is_empty() {
             steps
@@ -169,6 +173,20 @@ impl Planner<'_> {
         }
         steps.push(self.seal("seal-archive", Stage::Archive));
         steps
+    }
+
+    /// Describes the protocols that are still due. Stations need not wait for the Voting seal to send them.
+    fn missing_protocols(self) -> Vec<String> {
+        let Self { state, now_ms, language } = self;
+        let tally = tally_at(state, now_ms);
+        let is_due = |unit: &UnitId| tally.annulled.binary_search(unit).is_err() && state.is_due(*unit, Basis::Hand);
+        let is_missing = |unit: &UnitId| {
+            state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_none_or(|protocol| protocol.blocked)
+        };
+        let units: Vec<UnitId> = state.definition().units().filter(is_due).filter(is_missing).collect();
+        let missing = (!units.is_empty()).then_some(Lack::Protocols { units });
+        let recounts = (!tally.awaiting_recount.is_empty()).then_some(Lack::Recounts { units: tally.awaiting_recount });
+        missing.iter().chain(&recounts).map(|lack| describe_prerequisite(lack, language)).collect()
     }
 
     /// Describes the selected prerequisites of a stage's seal, or says that an earlier seal must come first.

@@ -173,6 +173,8 @@ fn each_step_says_what_blocks_it() {
     let mut world = World::open_4(&plan, &[1]);
     assert!(blockers(&world, "enrolment").0 && blockers(&world, "seal-roll").0);
     assert!(blockers(&world, "seal-voting").1.contains("units that are not closed: 1/1"));
+    assert!(blockers(&world, "protocols").1.ends_with("1/1, 2/1, 3/1, 4/1"));
+    assert_eq!(blockers(&world, "cases"), (false, String::new()));
     world.close_4(1, [0, 0]);
     world.time_ms = world.time_ms.max(tamga_test_election::EMBARGO_MS);
     world.publish_admissions();

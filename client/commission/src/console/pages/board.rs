@@ -186,7 +186,7 @@ pub(super) fn describe_contact(row: &BoardRow<'_>, service_ms: u64, language: La
     };
     match contact.heartbeat.not_sent {
         0 => age,
-        count => format!("{age}, {}", say!(language, "{count} not sent yet", count)),
+        count => format!("{age} · {}", say!(language, "{count} not sent yet", count)),
     }
 }
 

@@ -11,7 +11,7 @@ use tamga_words::Language;
 
 pub(super) type Options = Vec<(String, String)>;
 
-/// Who must sign a record besides its author.
+/// The rule for a record's signers besides its author.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cosigners {
     /// A commission signs alone. Other organisations can sign instead if they form a quorum.

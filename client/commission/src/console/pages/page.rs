@@ -20,7 +20,7 @@ use tamga_station::pages::kit::{FormData, Layout, PageLanguage, redirect, url};
 use tamga_verify::report::audit::sentence;
 use tamga_words::{Language, say};
 
-/// What a handler knows when its request arrives. The state does not change while the handler runs.
+/// The context of one request. The state does not change while the handler runs.
 #[derive(Clone)]
 pub(super) struct Page {
     pub(super) console: Arc<Console>,
