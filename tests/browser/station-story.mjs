@@ -74,10 +74,10 @@ mkdirSync(out, { recursive: true });
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
 const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
 page.setDefaultTimeout(60000);
-/** @type {string[]} */
-const noise = [];
-page.on("console", (message) => { if (message.type() === "error") noise.push(message.text()); });
-page.on("pageerror", (error) => { noise.push(String(error)); });
+/** The browser's errors and layout problems, which are reported together at the end. @type {string[]} */
+const problems = [];
+page.on("console", (message) => { if (message.type() === "error") problems.push(message.text()); });
+page.on("pageerror", (error) => { problems.push(String(error)); });
 /** @type {day.Station} */
 const station = { page, passphrases: PASSPHRASE, shot: (name) => page.screenshot({ path: `${out}/${name}.png` }) };
 
@@ -91,7 +91,7 @@ const isOnScreen = (selector) => page.$$eval(selector, (elements) => elements.le
 async function expectOneSheet(name) {
   const pdf = await page.pdf({ path: `${out}/${name}.pdf`, preferCSSPageSize: true });
   const sheets = pdf.toString("latin1").match(/\/Type\s*\/Page\b/g)?.length;
-  expect(sheets === 1, `the ${name} takes ${sheets} sheets`);
+  if (sheets !== 1) problems.push(`the ${name} takes ${sheets} sheets`);
 }
 
 await page.goto(address);
@@ -141,7 +141,7 @@ await day.typeProtocol(station, typed);
 await day.typeProtocol(station, typed);
 await reads(page, "Подсчитано бюллетеней: 100; выдано здесь: 1.");
 await press(page, "#draft button");
-expect(await isOnScreen("#recounted-error"), "the error is not beside the cursor");
+if (!(await isOnScreen("#recounted-error"))) problems.push("the error is not beside the cursor");
 await day.inspect(station, "too-many-ballots");
 await tabTo(page, "details:has(.recheck) > summary");
 await page.keyboard.press("Enter");
@@ -153,7 +153,7 @@ await press(page, ".recheck button");
 await day.signProtocol({
   ...station,
   async shot(name) {
-    if (name === "protocol-signing") expect(await isOnScreen(".review tr, input:focus"), "a member signs without seeing every figure");
+    if (name === "protocol-signing" && !(await isOnScreen(".review tr, input:focus"))) problems.push("a signer does not see every figure");
     await station.shot?.(name);
   },
 }, QUORUM);
@@ -172,6 +172,6 @@ expect(unit.batches_complete && unit.own_opened && !unit.hand.blocked, JSON.stri
 expect(unit.hand.counts.slice(0, 3).join() === counted.votes.slice(0, 3).join(), JSON.stringify(unit.hand));
 const irregularities = await world.irregularities();
 expect(irregularities.length === 0, JSON.stringify(irregularities));
-expect(noise.length === 0, noise.join("\n"));
+expect(problems.length === 0, problems.join("\n"));
 await browser.close();
 process.exit(0);

@@ -4,7 +4,8 @@ use super::PageState;
 use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::reports::{
-    describe_outcome, phase_name, render_admitted_correction, render_report_forms, setup, sign_report, visitors_label,
+    describe_outcome, phase_name, render_admitted_correction, render_counts_to_sign, render_report_forms, setup,
+    sign_report, visitors_label,
 };
 use crate::{Conflict, Day, MemberReport, ReportOutcome, format_time_of_day};
 use axum::Router;
@@ -65,7 +66,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
     let main = html! {
         h1 { (language.say("Election day")) }
         (status)
-        div.columns {
+        div.columns.day {
             div {
                 p {
                     (station.title) ". "
@@ -82,6 +83,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
                     (render_admitted_correction(site, &day, language, form))
                 }
                 @if !day.reports.is_empty() { (render_reports(&day, language)) }
+                (render_counts_to_sign(site, &day, language))
             }
             div {
                 @if day.is_closed() {

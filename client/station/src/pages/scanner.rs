@@ -121,6 +121,7 @@ fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, lan
 fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
     let action = url(language, "/scanner");
     let known = to_figures(count);
+    let issued = site.desk().handed_out();
     let Some(sheet) = sheet(site, form) else { return html! {} };
     html! {
         div.columns {
@@ -128,7 +129,8 @@ fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, languag
                 input type="hidden" name="step" value="type";
                 input type="hidden" name="also" value=(other_constituency_numbers(&sheet));
                 @for (index, group) in vote_groups(site, &sheet, language).iter().enumerate() {
-                    fieldset {
+                    @let handed_out = issued.as_ref().and_then(|issued| issued.exactly(group.constituency));
+                    fieldset data-handed-out=[handed_out.filter(|_| group.is_remote)] {
                         legend { (group.title) }
                         @for (field, title) in &group.fields {
                             @let row = FigureRow {

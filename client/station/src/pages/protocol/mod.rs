@@ -108,10 +108,12 @@ fn render_figures_beside(
     language: Language,
 ) -> Markup {
     let groups = field_groups(site, sheet, language);
+    // A long ballot fills a column by itself, so the few remote votes go below the lines.
+    let (own, rest): (Vec<_>, Vec<_>) = groups.iter().partition(|group| group.constituency > 0 && !group.is_remote);
     html! {
         div.review {
-            div { @for group in groups.iter().take(1) { (render_table(group, figures, language)) } }
-            div { @for group in groups.iter().skip(1) { (render_table(group, figures, language)) } }
+            div { @for group in rest { (render_table(group, figures, language)) } }
+            div { @for group in own { (render_table(group, figures, language)) } }
             div.panel { (panel) }
         }
     }

@@ -2,7 +2,7 @@
 //! scanner's counts or its failure, unused mobile boxes, and voters who left without a ballot.
 
 use super::counters::{self, SCANNED};
-use super::forms::ReportForm;
+use super::forms::{ReportForm, form_id};
 use super::setup::{self, SCANNER_FAILED};
 use super::{EARLY, warn};
 use crate::pages::kit::{FormData, FormField, url};
@@ -11,7 +11,7 @@ use crate::scanner::ScannerCount;
 use crate::{Day, format_time_of_day};
 use maud::{Markup, html};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Counters, VoidedBallot};
+use tamga_ledger::kinds::{Counters, Phase, VoidedBallot};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
@@ -32,7 +32,7 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
                 (language.say("After closing time, the polls cannot be reopened. First serve everyone who is waiting \
                      and may still vote."))
             }
-            (render_scanner_counts(sheet, &count))
+            (render_scanner_questions(sheet, &count))
             @if day.is_box_out() { p.waits { (language.say("The mobile box has not been returned yet.")) } }
             (render_uncollected_ballots(sheet, day))
             (counters::render(sheet, count.ballots()))
@@ -42,8 +42,22 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Shows the scanner's counts that the members are about to sign, or asks for them.
-fn render_scanner_counts(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup {
+/// Renders the scanner's counts that the closing form covers. They stay in view beside that form while members sign.
+pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Markup {
+    let count = site.desk().scanner_count();
+    html! {
+        @if count.counts.is_some() && !day.is_closed() && site.desk().expects_scanner_counts() {
+            section.to-sign {
+                input type="hidden" form=(form_id(Phase::Close)) name=(SCANNER_COUNTS) value=(count.version());
+                h2 { (language.say("By signing, you also confirm that these are the scanner's counts:")) }
+                (scanner::render_counts(site, &count, language))
+            }
+        }
+    }
+}
+
+/// Renders what the closing form asks about the scanner's counts.
+fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup {
     let ReportForm { site, language, sent, .. } = *sheet;
     let link = |text: &str| html! { p { a href=(url(language, "/scanner")) { (text) } } };
     let sends = language.say("The scanner sends its counts to the ledger itself.");
@@ -51,9 +65,6 @@ fn render_scanner_counts(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup
         @if let Some(error) = sent.error(SCANNER_COUNTS) { p.error tabindex="-1" autofocus { (error) } }
         @if site.desk().expects_scanner_counts() {
             @if count.counts.is_some() {
-                input type="hidden" name=(SCANNER_COUNTS) value=(count.version());
-                p { (language.say("By signing, you also confirm that these are the scanner's counts:")) }
-                (scanner::render_counts(site, count, language))
                 (link(language.say("Correct the scanner's counts")))
             } @else {
                 (link(language.say("First enter the scanner's counts")))

@@ -8,6 +8,11 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::Phase;
 use tamga_words::{Language, say};
 
+/// Returns the id of the form element for a phase's report.
+pub(super) fn form_id(phase: Phase) -> String {
+    format!("report-{}", phase as u8)
+}
+
 /// The form for one phase's report.
 pub(super) struct ReportForm<'a> {
     pub(super) site: &'a PageState,
@@ -37,7 +42,7 @@ impl<'a> ReportForm<'a> {
         html! {
             details open[is_next || !self.sent.is_empty()] {
                 summary { strong { (title) } }
-                form method="post" action=(url(self.language, "/day")) autocomplete="off" {
+                form id=(form_id(self.phase)) method="post" action=(url(self.language, "/day")) autocomplete="off" {
                     input type="hidden" name="phase" value=(self.phase as u8);
                     (content)
                     @if self.sent.has(WARNED) || self.sent.has(SIGN_ANYWAY) {

@@ -14,6 +14,7 @@ mod forms;
 pub(super) mod setup;
 mod submit;
 
+pub(super) use closing::render_counts_to_sign;
 pub(super) use forms::{render_admitted_correction, render_report_forms};
 pub(super) use submit::{sign_report, split_numbers};
 
