@@ -64,7 +64,7 @@ pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
     for record in drafts.iter().map(Draft::record) {
         match body::<KeyRegistration>(record) {
             Some(registration) => registered.extend(registration.grants),
-            None => others.push(render_record(page, record)?),
+            None => others.push(render_record(page, record, drafts.len() == 1)?),
         }
     }
     let mut groups: BTreeMap<(Scope, HolderClass), Vec<PublicKey>> = BTreeMap::new();
@@ -74,7 +74,8 @@ pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
     Some(html! { @for other in others { (other) } @if !groups.is_empty() { (render_registrations(page, &groups)) } })
 }
 
-fn render_record(page: &Page, record: &Record) -> Option<Markup> {
+/// Describes one record. `is_alone` is true if its item has no other records.
+fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup> {
     if let Some(act) = body::<LegalAct>(record) {
         return Some(render_act(page, record.scope, &act));
     }
@@ -97,6 +98,9 @@ fn render_record(page: &Page, record: &Record) -> Option<Markup> {
         });
     }
     let text = record_in_words(record, page.language).ok()??;
+    // The page's title and its warnings already say what a seal's first line says.
+    let is_explained = seal_stage(record).is_some() && page.view.trust.is_some() && is_alone;
+    let text = text.lines().skip(usize::from(is_explained)).map(str::trim_start).collect::<Vec<_>>().join("\n");
     Some(html! { p.lines { (text) } })
 }
 
