@@ -5,7 +5,7 @@ use super::{AuditView, BoardMember, Task};
 use axum::response::Response;
 use maud::{Markup, html};
 use tamga_ledger::kinds::BallotCondition;
-use tamga_paper_audit::{Finding, UnitCount, words};
+use tamga_paper_audit::{Decision, Finding, UnitCount, words};
 use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, url};
 use tamga_words::{Language, say};
 
@@ -20,10 +20,10 @@ fn render_page(view: &AuditView, path: &str, title: &str, language: Language, ma
         .render(&html! { h1 { (title) } (main) })
 }
 
-/// Returns a unit's number followed by its station's name.
+/// Returns the station's name, followed by the unit's number.
 fn unit_title(view: &AuditView, task: Task) -> String {
     let station = view.state.definition().station(task.unit.station);
-    format!("{} {}", task.unit, station.map_or("", |station| station.title.as_str()))
+    format!("{} ({})", station.map_or("", |station| station.title.as_str()), task.unit)
 }
 
 fn refresh_button(language: Language) -> Markup {
@@ -37,7 +37,7 @@ fn refresh_button(language: Language) -> Markup {
 fn audit_state(view: &AuditView, language: Language) -> Markup {
     let Some(status) = &view.status else { return notice(language.say("No paper audit has been planned yet.")) };
     html! {
-        p #decision .notice data-decision=(status.decision.slug()) {
+        p #decision .notice.bad[status.decision >= Decision::DrawMore] data-decision=(status.decision.slug()) {
             strong { (words::decision(language, status.decision)) ". " }
             (words::explanation(language, status.decision)) " "
             (say!(
