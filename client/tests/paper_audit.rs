@@ -211,7 +211,7 @@ fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
     let mut annulled = election.fork();
     for station in 1..=5 {
         let act = legal_act(&station.to_string(), Issuer::Central, ActEffect::Annul);
-        assert!(annulled.world.by_organisations(&[1, 2], Scope::Station(station), &act).is_accepted());
+        assert!(annulled.world.by_organisations(&[1], Scope::Station(station), &act).is_accepted());
     }
     assert!(annulled.audit().draws > confirmed.draws);
     annulled.assert_all_agree(annulled.audit().decision);
