@@ -149,7 +149,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/author/src/election/second_round/mod.rs", "part of the election's files, in all languages at once"),
     ("client/author/src/registry/roll_file.rs", "column headings in input tables"),
     ("client/commission/src/service/member_table.rs", "column headings and roles in input tables"),
-    ("client/station/src/pages/layout.rs", "names of languages"),
+    ("client/station/src/pages/kit/layout.rs", "names of languages"),
     ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),
     ("ledger/tables/src/read/figure.rs", "months that a spreadsheet puts in place of numbers"),
@@ -168,6 +168,9 @@ fn no_sentence_stands_in_the_code_in_kyrgyz_or_russian() -> TestResult {
     let mut found = Vec::new();
     let mut exceptions = BTreeSet::new();
     for (name, source) in sources::read(&root(), &["client", "node/site/src", "node/src", "ledger", "consensus/src"])? {
+        if name.ends_with("/tests.rs") {
+            continue;
+        }
         for text in cyrillic_literals(&tokenise(source.split("#[cfg(test)]").next().unwrap_or_default())) {
             if LETTERS.iter().any(|(file, _)| *file == name) {
                 exceptions.insert(name.clone());

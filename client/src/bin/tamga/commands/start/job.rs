@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::Language;
 
-/// What the user asked for.
+/// The commands that the start page offers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum JobKind {
     Verify,

@@ -16,7 +16,7 @@ use tamga_platform::process::open_browser;
 use tamga_words::say;
 
 #[derive(Serialize)]
-struct Serving {
+struct ServerInfo {
     address: String,
 }
 
@@ -27,9 +27,9 @@ pub(crate) fn run(arguments: &StartArgs, output: &Output) -> CliResult {
         let token = hex::encode(random_bytes::<32>(&OsEntropy));
         let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
         server.handle().mount(pages::router());
-        let serving = Serving { address: server.handle().address() };
-        let address = &serving.address;
-        output.print("start", "serving", &serving, || {
+        let info = ServerInfo { address: server.handle().address() };
+        let address = &info.address;
+        output.print("start", "serving", &info, || {
             say!(language, "Open {address} in a browser. Keep this window open while you work.", address)
         });
         // If no browser opens, the user still has the printed address.
