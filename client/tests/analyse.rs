@@ -133,7 +133,8 @@ fn write_ledger(folder: &Folder) -> String {
     assert!(world.count_4(3, &[6, 6, 0, 0, 0], &[(1, [0; 5])]).is_accepted());
     let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
     let note = audited::publish(&trust, &world, 3);
-    copy::Copy { note, ..copy::Copy::from_leaves(&world.leaves) }.write(&folder.path("kg-2027"));
+    let archive = vec![(world.state.size().get(), note.clone())];
+    copy::Copy { note, archive, ..copy::Copy::from_leaves(&world.leaves) }.write(&folder.path("kg-2027"));
     folder.write("copies.csv", "УИК;К1;К2;К3;Против всех;Недействительные\n1;9;11;0;0;0\n2;3;4;0;0;0\n3;6;6;0;0;0\n");
     world.state.election_id().to_string()
 }
