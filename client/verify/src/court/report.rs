@@ -14,16 +14,17 @@ const SUMMARY_STYLE: &str = "\
 .status{font-size:1.15em;font-weight:bold;padding:.5em .7em;border:2px solid #555;border-left-width:10px}\
 .status.annulled{border-color:#a11}\
 .summary h2{margin:1em 0 .3em}.summary li{overflow-wrap:anywhere}\
-.counts{margin:.3em 0}.counts caption{text-align:left;font-style:italic}\
+.counts{margin:.3em 0;font-size:.85em}.counts caption{text-align:left;font-style:italic}\
 .counts td,.counts th{padding:.1em .4em;text-align:right;font-variant-numeric:tabular-nums}\
 .counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
 .counts tr.differs>*,.counts tr:last-child>*{font-weight:bold}.counts tr.differs>*{background:#fde8e8}\
 .outcome li:first-child{font-weight:bold}\
 .sources{font-size:.9em}.sources ul{list-style:none;padding:0}\
 @media print,(min-width:44rem){.columns{display:grid;grid-template-columns:1fr 1fr;gap:0 1.5em}}\
-@media print{.summary{font-size:8.5pt;line-height:1.25;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
+@media print{.summary{font-size:9pt;line-height:1.25;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
 .summary h2{font-size:10pt;margin:.7em 0 .2em}.summary .election{font-size:10pt}\
-.summary p,.summary ul,.summary li{margin:.2em 0}.summary .trial{padding:.1em .5em}.onward{display:none}}";
+.summary p,.summary ul,.summary li{margin:.2em 0}.summary .trial{padding:.1em .5em}\
+.counts{font-size:.95em}.onward{display:none}}";
 
 /// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
 #[must_use]
@@ -51,7 +52,9 @@ pub fn court_report(
         @for (language, code, summary) in &summaries {
             section.summary id=(code) lang=(code) {
                 (head(&subject(&bundle.subject, *language), &election.title, election.real == 0, *language))
-                @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) { p { (place) } }
+                @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) {
+                    p { (place) }
+                }
                 (summary.first_sheet(*language))
                 p.onward { a href={ "#full-" (code) } { (language.say("Full report")) } }
             }

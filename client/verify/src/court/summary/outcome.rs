@@ -65,7 +65,7 @@ fn scenarios(known: &Constituency, present: &CertainResult, influence: &Influenc
     if influence.answer != Answer::Undecided {
         let text = match influence.holds_in_any_recount {
             true => language.say("No recount here could change this outcome, however the ballots are marked."),
-            false => language.say("A recount here might change this outcome, depending on what it finds."),
+            false => language.say("A recount here might change this outcome, provided that the ballots count."),
         };
         lines.push(text.to_owned());
     }
