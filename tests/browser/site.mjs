@@ -127,8 +127,8 @@ for (const [screen, viewport] of [PHONE, DESKTOP].entries()) {
       await checkSums(page, name);
       const clip = { x: 0, y: 0, width: viewport.width, height: Math.min(scrollHeight, SCREENSHOT_HEIGHT_MAX) };
       await page.screenshot({ path: `${out}/site/${name}.png`, fullPage: true, clip });
-      // axe is slow, and the markup is the same in all languages, so they take turns.
-      if (turn === (index + screen) % LANGUAGES.length) await checkAccessibility(page, name);
+      // axe is slow, so it examines each page once. Widths and languages take turns.
+      if (screen === index % 2 && turn === index % LANGUAGES.length) await checkAccessibility(page, name);
     }
   }
   await page.close();
