@@ -8,6 +8,7 @@ use std::sync::Arc;
 use maud::{Markup, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Station;
+use tamga_ledger::tally::BasisResult;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
@@ -108,13 +109,18 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     })
 }
 
+/// Returns whether there is anything to list. Remote votes can remain after every station has left the count.
+const fn has_hand_count(hand: &BasisResult) -> bool {
+    hand.coverage.n > 0 || !hand.remote_counts.is_empty()
+}
+
 /// Renders a link to the results by station, for a whole constituency or for its stations in one territory. It is
 /// empty until a hand protocol has been counted.
 pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> Markup {
     let query = territory.map(|number| format!("?territory={number}")).unwrap_or_default();
     let mut rows = scene.view().results.constituencies.iter();
     html! {
-        @if rows.any(|row| row.constituency == constituency && row.hand.coverage.n > 0) {
+        @if rows.any(|row| row.constituency == constituency && has_hand_count(&row.hand)) {
             a.button href=(scene.link(&format!("votes/{constituency}{query}"))) { (scene.say("Results by station")) }
         }
     }
@@ -163,7 +169,7 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
     Some(html! {
         section aria-labelledby="stations" {
             h2 #stations { (scene.t(words::STATIONS)) }
-            @if table.race.row.hand.coverage.n == 0 { p { (scene.say("No hand count has been published yet.")) } }
+            @if !has_hand_count(&table.race.row.hand) { p { (scene.say("No hand count has been published yet.")) } }
             @else {
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Results by station")) {
                     table.sums {
