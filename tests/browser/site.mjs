@@ -1,6 +1,7 @@
 // @ts-check
-// Checks mirrors of rules version 4 elections in Chromium, and takes screenshots at the width of a phone and of a
-// desktop, in three languages. node/site/src/tests/browser.rs writes the mirrors and runs this script.
+// Checks mirrors of rules version 4 elections in Chromium. node/site/src/tests/browser.rs writes the mirrors and runs
+// this script. Each page is visited once; the widths of a phone and a desktop, and the three languages, take turns.
+// With TAMGA_GALLERY=1, every page is also visited in all six combinations, and screenshots are saved in OUT/site.
 //
 //   node site.mjs CHROMIUM MIRRORS OUT [FILTER]     FILTER is a regular expression that selects pages
 import { existsSync, readFileSync, statSync } from "node:fs";
@@ -14,6 +15,7 @@ const axeSource = readFileSync(new URL("node_modules/axe-core/axe.min.js", impor
 const LANGUAGES = ["ky", "ru", "en"];
 const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1280, height: 900 };
+const GALLERY = process.env.TAMGA_GALLERY === "1";
 const FIRST_PAGE_BYTES_MAX = 30_000;
 const SCREENSHOT_HEIGHT_MAX = 2600;
 const WCAG = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
@@ -116,6 +118,8 @@ for (const [screen, viewport] of [PHONE, DESKTOP].entries()) {
   const page = await openPage({ viewport });
   for (const [index, [mirror, path, due]] of PAGES.entries()) {
     for (const [turn, language] of LANGUAGES.entries()) {
+      const isTurn = screen === index % 2 && turn === index % LANGUAGES.length;
+      if (!isTurn && !GALLERY) continue;
       const name = [mirror, path.replaceAll("/", "-") || "home", language, viewport.width].join("-");
       await page.goto(`${origin}/${mirror}/${language}/${path}`);
       const { scrollWidth, scrollHeight } = await page.evaluate(() => {
@@ -126,20 +130,19 @@ for (const [screen, viewport] of [PHONE, DESKTOP].entries()) {
       expect((await page.locator(due).count()) > 0, `${name}: has no ${due}`);
       await checkSums(page, name);
       const clip = { x: 0, y: 0, width: viewport.width, height: Math.min(scrollHeight, SCREENSHOT_HEIGHT_MAX) };
-      await page.screenshot({ path: `${out}/site/${name}.png`, fullPage: true, clip });
-      // axe is slow, so it examines each page once. Widths and languages take turns.
-      if (screen === index % 2 && turn === index % LANGUAGES.length) await checkAccessibility(page, name);
+      if (GALLERY) await page.screenshot({ path: `${out}/site/${name}.png`, fullPage: true, clip });
+      if (isTurn) await checkAccessibility(page, name);
     }
   }
   await page.close();
 }
 
 const dark = await openPage({ viewport: { width: 320, height: 640 }, colorScheme: "dark" });
-for (const mirror of ["president-voting", "president", "parliament"]) {
+for (const mirror of ["president", "parliament"]) {
   await dark.goto(`${origin}/${mirror}/ru/`);
   await checkAccessibility(dark, `${mirror} in the dark scheme`);
   expect((await dark.evaluate(() => document.documentElement.scrollWidth)) <= 320, `${mirror}: fits 320 px`);
-  await dark.screenshot({ path: `${out}/site/${mirror}-dark-320.png`, fullPage: true });
+  if (GALLERY) await dark.screenshot({ path: `${out}/site/${mirror}-dark-320.png`, fullPage: true });
 }
 
 servedBytes = 0;

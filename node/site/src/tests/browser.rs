@@ -1,7 +1,7 @@
 //! Checks the pages of rules version 4 elections in Chromium, with axe-core (`tests/browser/site.mjs`).
 //!
-//! The mirrors that it checks, and screenshots of their pages, stay in `target/browser/site/`. The presidential home
-//! page is also saved as `target/browser/results-site.png`, which the README shows.
+//! The mirrors that it checks stay in `target/browser/site/`, with screenshots of their pages if `TAMGA_GALLERY=1`. The
+//! presidential home page is always saved as `target/browser/results-site.png`, which the README shows.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
