@@ -18,7 +18,7 @@
 //!
 //! 1. `tamga enrolment import` and `sheets`.
 //! 2. Each station parses its code, fetches and verifies the election, proves possession of its keys and sends its
-//!    request. It uses the client of `tamga station`, with a new TLS connection for each call. 16 stations work at once.
+//!    request. It uses the client of `tamga station`, with a new TLS connection for each call. 16 work at once.
 //! 3. `tamga enrolment approve` with every form code: two organisations sign, and the nodes judge each record.
 //! 4. Each station polls until it has verified the receipts of all its keys, and sends a heartbeat.
 //!
@@ -42,7 +42,8 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::public_key;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
-    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, ServiceConnection, Signed, VerifiedElection,
+    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, ServiceConnection, SignedMessage,
+    VerifiedElection,
 };
 use tamga_verify::source::HttpSource;
 use tamga_verify::verify::{VerifiedSource, audit};
@@ -105,7 +106,7 @@ impl Installation {
     }
 
     /// Founds the election on three nodes, pins it as `kg`, and starts the service.
-    fn found(&mut self, stations: u32) {
+    fn start_election(&mut self, stations: u32) {
         self.run("tamga-node init --rehearsal");
         let sockets: Vec<_> = (0..9).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addresses: Vec<_> = sockets.iter().map(|socket| socket.local_addr().unwrap().to_string()).collect();
@@ -209,7 +210,7 @@ impl Computer {
         let device = &self.keys[0];
         let request =
             EnrolmentRequest::new(id, &code, device, StationCard::make(unit, device, Digest([0; 32])), members, 1);
-        service.enrol(Signed::new(&request, id, device)).await.unwrap();
+        service.enrol(SignedMessage::new(&request, id, device)).await.unwrap();
         (request.form_code(id).to_string(), (unit.station == 1).then_some(election))
     }
 
@@ -217,7 +218,7 @@ impl Computer {
         let (unit, _, service) = self.connect();
         let heartbeat = Heartbeat { stage: DayStage::NotOpened, is_offline: false, not_sent: 0, has_voter_list: false };
         let poll = Poll { unit, revision: 1, heartbeat: Some(heartbeat), wants_answer: true, wants_election: false };
-        let poll = Signed::new(&poll, &self.sheet.genesis, &self.keys[0]);
+        let poll = SignedMessage::new(&poll, &self.sheet.genesis, &self.keys[0]);
         for _ in 0..300 {
             if let Progress::Registered(Some(answer)) = service.poll(poll.clone()).await.unwrap() {
                 let proven = answer.verify(&election).unwrap();
@@ -255,7 +256,7 @@ async fn main() {
     let programs = std::env::var_os("TAMGA_BENCH_PROGRAMS").map_or_else(own_folder, PathBuf::from);
     let mut installation =
         Installation { programs, node: String::new(), children: Vec::new(), folder: tempfile::tempdir().unwrap() };
-    installation.found(stations);
+    installation.start_election(stations);
     installation.write("members.csv", &member_table(stations, members));
     let generate = |station: u32| (0..=members).map(|index| tamga_test_election::key(station * 100 + index)).collect();
     let keys: Vec<Vec<SigningKey>> = (1..=stations).map(generate).collect();

@@ -62,7 +62,7 @@ impl AccessFile {
     }
 }
 
-/// What the service keeps of an access file.
+/// The service's record of an access file.
 #[derive(Serialize, Deserialize)]
 struct AccessGrant {
     party: Party,

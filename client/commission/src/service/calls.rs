@@ -5,7 +5,7 @@
 use super::access::Party;
 use super::member_table::{Appointee, MemberTable};
 use serde::{Deserialize, Serialize};
-use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, Signed};
+use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, SignedMessage};
 
 pub(super) const COMMISSION_PATH: &str = "/v1/commission";
 
@@ -19,13 +19,13 @@ pub(super) enum CommissionCall {
     Sheets(Option<u32>),
     Reissue(u32),
     Requests,
-    UploadRequest(Signed<EnrolmentRequest>),
+    UploadRequest(SignedMessage<EnrolmentRequest>),
     AnswerFile(u32),
     SendLetter(Party, HexBytes),
     TakeLetter,
 }
 
-/// What the service knows about the stations in a commission's territory.
+/// The live state of the stations in a commission's territory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Board {
     /// The time on the service's clock, in Unix milliseconds.
@@ -68,6 +68,6 @@ pub enum EnrolmentState {
 pub struct Contact {
     /// When the heartbeat arrived, by the service's clock, in Unix milliseconds.
     pub at_ms: u64,
-    /// What the station reported.
+    /// The station's report.
     pub heartbeat: Heartbeat,
 }

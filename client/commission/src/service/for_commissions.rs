@@ -16,7 +16,7 @@ use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::UnitId;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
-    AnswerFile, EnrolmentRequest, HexBytes, Rejection, Role, Signed, member_scope, registry_client,
+    AnswerFile, EnrolmentRequest, HexBytes, Rejection, Role, SignedMessage, member_scope, registry_client,
 };
 use tokio::time::timeout;
 
@@ -214,7 +214,7 @@ impl EnrolmentService {
         pending
     }
 
-    fn upload_request(&self, party: &Party, signed: &Signed<EnrolmentRequest>) -> Result<u32, Rejection> {
+    fn upload_request(&self, party: &Party, signed: &SignedMessage<EnrolmentRequest>) -> Result<u32, Rejection> {
         let request = self.verify_request(signed)?;
         let station = request.unit().station;
         self.check_station(party, station)?;

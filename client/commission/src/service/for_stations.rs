@@ -11,7 +11,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{
-    Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, Signed, StationCall, Welcome,
+    Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, SignedMessage, StationCall, Welcome,
 };
 
 /// How many unregistered computers may use one code over the network. A commission may add as many again from files, so
@@ -81,7 +81,10 @@ impl EnrolmentService {
     }
 
     /// Checks that a request is signed by the computer that it describes.
-    pub(super) fn verify_request(&self, signed: &Signed<EnrolmentRequest>) -> Result<EnrolmentRequest, Rejection> {
+    pub(super) fn verify_request(
+        &self,
+        signed: &SignedMessage<EnrolmentRequest>,
+    ) -> Result<EnrolmentRequest, Rejection> {
         let (signer, request) = signed.verify(&self.settings.election)?;
         if signer == request.card.record_key { Ok(request) } else { Err(Rejection::RequestInvalid) }
     }
@@ -147,7 +150,7 @@ impl EnrolmentService {
         store.save_station(station, file)
     }
 
-    fn poll(&self, signed: &Signed<Poll>) -> Result<Progress, Rejection> {
+    fn poll(&self, signed: &SignedMessage<Poll>) -> Result<Progress, Rejection> {
         let (device, poll) = signed.verify(&self.settings.election)?;
         let store = self.store.lock();
         let keys = self.keys.read();

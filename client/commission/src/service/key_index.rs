@@ -13,7 +13,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_station::enrolment::HexBytes;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
-/// What the ledger says about a key in one role.
+/// A key's status in the ledger, for one role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyStatus {
     Unregistered,

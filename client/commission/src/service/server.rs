@@ -58,7 +58,7 @@ pub struct ServicePlan {
     pub folder: PathBuf,
     /// The `HOST:PORT` at which stations and commissions reach the service. It is printed on the sheets.
     pub address: String,
-    /// The servers that enrolled stations are told to use.
+    /// The servers that enrolled stations use.
     pub addresses: Addresses,
     /// The disk that holds the folder.
     pub disk: Arc<dyn Disk>,

@@ -2,9 +2,9 @@
 //!
 //! | file | contents | if it is lost |
 //! |---|---|---|
-//! | `service.json`, `tls.pem` | the secret from which the codes derive, and the TLS key | every station needs a new sheet |
+//! | `service.json`, `tls.pem` | the secret behind the codes, and the TLS key | every station needs a new sheet |
 //! | `members.json` | the table of members | import it again |
-//! | `stations/N.json` | a station's requests, and how often its code was reissued | stations send their requests again |
+//! | `stations/N.json` | a station's requests and code generation | stations send their requests again |
 //! | `contacts.json` | the last heartbeats, saved periodically | the next heartbeats replace it |
 //! | `access/` | the hashes of the access tokens | issue new access files |
 
@@ -57,7 +57,7 @@ impl ServiceSettings {
     }
 }
 
-/// What the service knows about one station.
+/// One station's code generation and requests.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct StationFile {
     /// How often the code has been reissued.

@@ -19,7 +19,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
-    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, Seat, ServiceConnection, Signed,
+    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, Seat, ServiceConnection, SignedMessage,
 };
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{World, audited, copy, id, key, public, sign_genesis, title, unit};
@@ -33,7 +33,7 @@ use tokio::task::JoinHandle;
 const NAMES: [&str; 3] = ["Асанова Айгүл", "Беков Нурлан", "Исаков Данияр"];
 const HEARTBEAT: Heartbeat = Heartbeat { stage: DayStage::Open, is_offline: false, not_sent: 2, has_voter_list: true };
 
-struct Running {
+struct RunningService {
     service: Arc<EnrolmentService>,
     address: String,
     stop: oneshot::Sender<()>,
@@ -44,7 +44,7 @@ struct Country {
     world: World,
     trust: Trust,
     folder: TempDir,
-    running: Running,
+    running: RunningService,
 }
 
 /// Publishes the world's ledger, and passes it to `read`.
@@ -56,7 +56,7 @@ fn read_ledger<T>(world: &World, trust: &Trust, read: impl FnOnce(&VerifiedSourc
     read(&VerifiedSource::open(&source, trust.election_id()).unwrap())
 }
 
-async fn start_service(world: &World, trust: &Trust, folder: &Path) -> Running {
+async fn start_service(world: &World, trust: &Trust, folder: &Path) -> RunningService {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let plan = ServicePlan {
@@ -74,7 +74,7 @@ async fn start_service(world: &World, trust: &Trust, folder: &Path) -> Running {
     });
     let (stop, stopped) = oneshot::channel();
     let task = tokio::spawn(Arc::clone(&service).serve_until(listener, async { drop(stopped.await) }));
-    Running { service, address, stop, task }
+    RunningService { service, address, stop, task }
 }
 
 impl Country {
@@ -96,7 +96,7 @@ impl Country {
     }
 
     async fn restart(self) -> Self {
-        let Self { world, trust, folder, running: Running { service, stop, task, .. } } = self;
+        let Self { world, trust, folder, running: RunningService { service, stop, task, .. } } = self;
         drop(stop);
         task.await.unwrap().unwrap();
         drop(service);
@@ -137,7 +137,7 @@ impl Country {
     async fn poll(&self, computer: &Computer, heartbeat: Option<Heartbeat>) -> Result<Progress, EnrolmentError> {
         let Computer { unit, revision, .. } = *computer;
         let poll = Poll { unit, revision, heartbeat, wants_answer: true, wants_election: true };
-        self.connect(computer).poll(Signed::new(&poll, &computer.election, &computer.device)).await
+        self.connect(computer).poll(SignedMessage::new(&poll, &computer.election, &computer.device)).await
     }
 
     async fn review(&self, typed: &str) -> Approval {
@@ -187,8 +187,8 @@ impl Computer {
         EnrolmentRequest::new(&self.election, &self.code, &self.device, card, members, self.revision)
     }
 
-    fn sign(&self, request: &EnrolmentRequest) -> Signed<EnrolmentRequest> {
-        Signed::new(request, &self.election, &self.device)
+    fn sign(&self, request: &EnrolmentRequest) -> SignedMessage<EnrolmentRequest> {
+        SignedMessage::new(request, &self.election, &self.device)
     }
 
     fn file(&self) -> Vec<u8> {

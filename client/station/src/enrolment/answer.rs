@@ -1,4 +1,4 @@
-//! What the service sends to a station, and how the station verifies it against the genesis digest.
+//! The service's answers to a station, and their verification against the genesis digest.
 
 use super::code::EnrolmentCode;
 use super::error::EnrolmentError;
@@ -67,7 +67,7 @@ pub struct Addresses {
     pub site: Option<String>,
 }
 
-/// What a computer needs once its keys are in the ledger.
+/// The addresses and proofs that a computer needs once its keys are in the ledger.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Answer {
     /// The servers to use.

@@ -2,7 +2,7 @@
 
 use super::code::EnrolmentCode;
 use super::error::{EnrolmentError, Rejection};
-use super::messages::{Poll, Progress, STATION_PATH, Signed, StationCall, Welcome, to_json};
+use super::messages::{Poll, Progress, STATION_PATH, SignedMessage, StationCall, Welcome, to_json};
 use super::request::EnrolmentRequest;
 use axum::body::{Body, Bytes};
 use http::{StatusCode, header};
@@ -75,7 +75,7 @@ impl ServiceConnection {
     ///
     /// # Errors
     /// The same as for [`call`](Self::call).
-    pub async fn enrol(&self, request: Signed<EnrolmentRequest>) -> Result<(), EnrolmentError> {
+    pub async fn enrol(&self, request: SignedMessage<EnrolmentRequest>) -> Result<(), EnrolmentError> {
         self.call(STATION_PATH, None, to_json(&StationCall::Enrol(request))).await
     }
 
@@ -83,7 +83,7 @@ impl ServiceConnection {
     ///
     /// # Errors
     /// The same as for [`call`](Self::call).
-    pub async fn poll(&self, poll: Signed<Poll>) -> Result<Progress, EnrolmentError> {
+    pub async fn poll(&self, poll: SignedMessage<Poll>) -> Result<Progress, EnrolmentError> {
         self.call(STATION_PATH, None, to_json(&StationCall::Poll(poll))).await
     }
 

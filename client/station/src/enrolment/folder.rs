@@ -2,7 +2,7 @@
 //!
 //! | file | contents | protection |
 //! |---|---|---|
-//! | `enrolment.json` | the unit, the members, the addresses and the encrypted device key | a MAC under the device key |
+//! | `enrolment.json` | the unit, members, addresses and encrypted device key | a MAC under the device key |
 //! | `election.json` | the genesis entry and the definition | the genesis digest |
 //! | `members/KEY-ID/record.key` | one member's key | that member's passphrase |
 //! | `voters.pack` | the offline voter list | encrypted to the device, and signed by the registry |
@@ -48,7 +48,7 @@ pub(super) struct Settings {
     pub(super) members: Vec<Member>,
     /// The revision of the request, or 0 until the members have sent it for the first time.
     pub(super) revision: u64,
-    /// What the service answered, once the device key is in the ledger.
+    /// The service's answer, once the device key is in the ledger.
     pub(super) registration: Option<Registration>,
 }
 

@@ -34,12 +34,12 @@ pub enum StationCall {
         code_proof: Digest,
     },
     /// Submits or revises a request. The response is empty.
-    Enrol(Signed<EnrolmentRequest>),
+    Enrol(SignedMessage<EnrolmentRequest>),
     /// Sends a heartbeat and asks about the request. The response is a [`Progress`].
-    Poll(Signed<Poll>),
+    Poll(SignedMessage<Poll>),
 }
 
-/// What the holder of a valid code is told. It has no phone numbers.
+/// The response to someone who has a valid code. It has no phone numbers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Welcome {
     /// The genesis entry and the definition.
@@ -142,7 +142,7 @@ pub enum DayStage {
 
 /// A message that is signed with a computer's device key. It is kept as JSON text, so that the signed bytes are exact.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Signed<T> {
+pub struct SignedMessage<T> {
     device: PublicKey,
     text: String,
     signature: Signature,
@@ -150,7 +150,7 @@ pub struct Signed<T> {
     content: PhantomData<T>,
 }
 
-impl<T: Serialize + DeserializeOwned> Signed<T> {
+impl<T: Serialize + DeserializeOwned> SignedMessage<T> {
     /// Signs `content` for one election.
     #[must_use]
     pub fn new(content: &T, election: &ElectionId, device: &SigningKey) -> Self {

@@ -42,8 +42,8 @@ pub use code::{EnrolmentCode, FormCode, fingerprint};
 pub use connection::{RESPONSE_BYTES_MAX, ServiceConnection};
 pub use error::{EnrolmentError, Rejection};
 pub use messages::{
-    DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, Poll, Progress, Role, STATION_PATH, Seat, Signed, StationCall,
-    Welcome,
+    DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, Poll, Progress, Role, STATION_PATH, Seat, SignedMessage,
+    StationCall, Welcome,
 };
 pub use request::{EnrolmentRequest, MEMBERS_MAX, NAME_BYTES_MAX, REQUEST_BYTES_MAX, RequestedMember, member_scope};
 pub use sync::registry_client;

@@ -4,7 +4,7 @@ use super::answer::{Answer, VerifiedElection};
 use super::code::EnrolmentCode;
 use super::error::{EnrolmentError, Rejection};
 use super::folder::{Folder, Member, Registration, Settings};
-use super::messages::{Seat, Signed, Welcome};
+use super::messages::{Seat, SignedMessage, Welcome};
 use super::request::EnrolmentRequest;
 use crate::connection::TlsIdentity;
 use crate::{OfflineVoterList, StationCard, VoterListError, VoterListFile};
@@ -18,7 +18,7 @@ use tamga_ledger::sign;
 /// The number of keys that a computer needs while it does not know the election's quorum.
 const QUORUM_ASSUMED: usize = 2;
 
-/// What was typed from the sheet.
+/// The details that were typed from the sheet.
 pub(super) struct Invitation {
     pub(super) unit: UnitId,
     pub(super) service: String,
@@ -138,8 +138,8 @@ impl Session {
         EnrolmentRequest::new(election, code, &self.device, self.card(), members, *revision)
     }
 
-    pub(super) fn signed_request(&self) -> Signed<EnrolmentRequest> {
-        Signed::new(&self.request(), &self.settings.election, &self.device)
+    pub(super) fn signed_request(&self) -> SignedMessage<EnrolmentRequest> {
+        SignedMessage::new(&self.request(), &self.settings.election, &self.device)
     }
 
     /// Whether any key of this computer waits for registration.

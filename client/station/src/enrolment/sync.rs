@@ -4,7 +4,7 @@
 use super::app::App;
 use super::connection::ServiceConnection;
 use super::error::EnrolmentError;
-use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, Signed};
+use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, SignedMessage};
 use crate::Desk;
 use crate::connection::{RegistryClient, TlsIdentity};
 use std::io;
@@ -75,7 +75,7 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
         wants_answer: wants_answer || session.election.is_none(),
         wants_election: session.election.is_none(),
     };
-    let poll = Signed::new(&poll, &settings.election, &session.device);
+    let poll = SignedMessage::new(&poll, &settings.election, &session.device);
     let mut progress = service.poll(poll.clone()).await?;
     if matches!(progress, Progress::Missing) {
         service.enrol(session.signed_request()).await?;
