@@ -89,8 +89,8 @@ impl Installation {
         printed
     }
 
-    fn start(&mut self, line: &str) -> &mut Child {
-        let child = self.command(line).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    fn start(&mut self, line: &str, stdout: Stdio) -> &mut Child {
+        let child = self.command(line).stdout(stdout).stderr(Stdio::null()).spawn().unwrap();
         self.children.push(child);
         self.children.last_mut().unwrap()
     }
@@ -125,7 +125,7 @@ impl Installation {
         self.run(&format!("tamga ceremony sign founding --id {id} --key {}", keys.join(" ")));
         drop(sockets);
         for name in ORGANISATIONS {
-            self.start(&format!("tamga-node run --config {name}/node.toml"));
+            self.start(&format!("tamga-node run --config {name}/node.toml"), Stdio::null());
         }
         self.node = format!("https://{}", addresses[3]);
         let deadline = Instant::now() + Duration::from_secs(120);
@@ -138,7 +138,7 @@ impl Installation {
         }
         self.run(&format!("tamga trust add kg {id} https://{}", addresses[3..6].join(" https://")));
         self.run(&format!("tamga election submit kg founding/election --key {} --records definition", keys[0]));
-        let service = self.start("tamga --json enrolment serve kg --folder enrolment");
+        let service = self.start("tamga --json enrolment serve kg --folder enrolment", Stdio::piped());
         let mut printed = serde_json::Deserializer::from_reader(service.stdout.as_mut().unwrap()).into_iter::<Value>();
         let first = printed.next().unwrap().unwrap();
         assert_eq!(first["outcome"], "serving", "{first}");
