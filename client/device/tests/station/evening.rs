@@ -7,7 +7,7 @@ use crate::town::{Town, report};
 use crate::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
 use crate::{Browser, FIGURES, PROTOCOL, closed, pages};
 use std::time::Duration;
-use tamga_client::author::phase;
+use tamga_client::author::{open_phase, phase};
 use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Basis, Phase};
 use tempfile::TempDir;
@@ -86,9 +86,6 @@ async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_
     let earlier_form = browser.get("/en/day").await;
 
     let counts = r#"{"counts":{"1":[1,1,0,0,1],"2":[0,0,1,0,0]}}"#;
-    set_time(&town, CLOSES_MS - 1);
-    assert_eq!(device(&browser, "scanner", counts).await.0, "409", "running totals would reveal votes");
-    set_time(&town, CLOSES_MS);
     for wrong in [r#"{"counts":{"1":[1]}}"#, r#"{"counts":{"1":[18446744073709551615,1,0,0,0]}}"#] {
         assert_eq!(device(&browser, "scanner", wrong).await.0, "422", "{wrong}");
     }
@@ -97,6 +94,19 @@ async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_
     assert!(page.contains("counts have changed") && state(&town).unit(unit(1)).unwrap().papers() == 0, "{page}");
     assert!(close(&browser, &page).await.contains("Closing: recorded."));
     assert_eq!((state(&town).unit(unit(1)).unwrap().papers(), irregular(&town)), (4, vec![]));
+}
+
+#[tokio::test]
+async fn a_scanner_cannot_show_running_totals_while_people_vote() {
+    let town = town(true, LegalChoices::default()).await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let counts = r#"{"counts":{"1":[0,0,0,0,0]}}"#;
+    assert_eq!(device(&browser, "scanner", counts).await.0, "409");
+    set_time(&town, CLOSES_MS);
+    assert_eq!(device(&browser, "scanner", counts).await.0, "204");
 }
 
 #[tokio::test]
