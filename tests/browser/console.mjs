@@ -81,3 +81,17 @@ export async function openSeal(page, stage) {
   await shows(page, `#step-seal-${stage}:not(:has(.hint))`);
   await press(page, `#step-seal-${stage} a`);
 }
+
+/**
+ * Sends a form without loading it, checks that its draft's page shows a text, and discards the draft. This is a quick test of
+ * the forms that an election seldom needs.
+ * @param {Page} page @param {string} path @param {Record<string, string>} form @param {string} text
+ */
+export async function tryForm(page, path, form, text) {
+  const { origin } = new URL(page.url());
+  const draft = await page.request.post(`${origin}/ru${path}`, { form, headers: { origin } });
+  const shown = await draft.text();
+  expect(draft.url().includes("/queue/") && shown.includes(text), `${path} does not lead to "${text}": ${shown.split("<main")[1]}`);
+  const discarded = await page.request.post(`${draft.url()}/discard`, { form: { discard: "yes" }, headers: { origin } });
+  expect((await discarded.text()).includes('data-progress="discarded"'), `the draft of ${path} was not discarded`);
+}

@@ -8,7 +8,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
-import { addSigner, attach, fillAct, navigate, openIncoming, openSeal, recorded, review, shows, sign } from "./console.mjs";
+import { addSigner, attach, fillAct, navigate, openIncoming, openSeal, recorded, review, shows, sign, tryForm } from "./console.mjs";
 import { CANDIDATES, DISTRICT, ELECTION, country, voter } from "./country-world.mjs";
 import { enrolStation, waitForDesk } from "./enrolment.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from "./keyboard.mjs";
@@ -69,10 +69,10 @@ const district = await openConsole(await startConsole("district", world.keys.dis
 const universityProgram = await startConsole("university", world.keys.university, "university.access");
 const university = await openConsole(universityProgram);
 const stations = await Promise.all(world.stations.map(async ({ number }) => {
-  const { said } = await world.serving("station", "--folder", `station-${number}`);
+  const { child, said } = await world.serving("station", "--folder", `station-${number}`);
   const page = await context.newPage();
   const shot = number === 5001 ? (/** @type {string} */ name) => shoot(page, `station-${name}`) : undefined;
-  return { number, url: /** @type {string} */ (said.address), page, passphrases: PASSPHRASES, shot };
+  return { number, child, url: /** @type {string} */ (said.address), page, passphrases: PASSPHRASES, shot };
 }));
 const [school, club] = stations;
 
@@ -83,11 +83,12 @@ await press(district, "#import");
 await reads(district, "Участков: 2. Членов комиссий: 6.");
 await press(district, "#sheets");
 await inspect(district, "sheets");
-const sheets = [];
-for (const { number } of stations) {
-  const read = async (/** @type {string} */ part) => (await district.innerText(`[data-station="${number}"] .sheet-${part}`)).trim();
-  sheets.push({ station: number, address: await read("address"), code: await read("code"), genesis: await read("digest") });
+/** Reads a sheet from the district's screen. @param {number} station */
+async function readSheet(station) {
+  const read = async (/** @type {string} */ part) => (await district.innerText(`[data-station="${station}"] .sheet-${part}`)).trim();
+  return { station, address: await read("address"), code: await read("code"), genesis: await read("digest") };
 }
+const sheets = [await readSheet(5001), await readSheet(5002)];
 await navigate(district, "");
 await reads(district, "Осмонов <b>Тилек</b> +996 700 500201", "[data-station='5002'][data-problem=not-enrolled]");
 await inspect(district, "board-before");
@@ -121,8 +122,28 @@ await inspect(university, "second-signature");
 await sign(university);
 await recorded(district);
 
+step("the club's computer breaks, and two organisations approve its replacement");
+await navigate(district, "");
+await press(district, "[data-station='5002'] th a");
+await press(district, "#reissue");
+await world.kill(club.child);
+await club.page.bringToFront();
+const spare = (await world.serving("station", "--folder", "spare")).said.address;
+const spareCode = await enrolStation(club.page, { url: spare, sheet: await readSheet(5002), passphrases: PASSPHRASES });
+await navigate(district, "/enrolment");
+await shows(district, "[data-request='5002'] p.waits");
+await fill(district, "#codes", spareCode);
+await addSigner(district, "university");
+await review(district, "#approve");
+await sign(district, DISTRICT_PASSPHRASE);
+await openIncoming(university);
+await reads(university, "Отзываемый ключ", "#record");
+await inspect(university, "replacement");
+await sign(university);
+
 step("the stations open, one after the other");
 for (const { page } of stations) await waitForDesk(page);
+await tryForm(district, "/stations/5001", { unit: "1", scanner: "yes" }, "есть АСУ");
 await school.page.bringToFront();
 await openPolls(school);
 await navigate(central, "");
@@ -130,6 +151,10 @@ await shows(central, "tbody tr:first-child[data-station='5002'][data-problem=not
 await inspect(central, "board-opening");
 await press(central, "[data-station='5002'] th a");
 await inspect(central, "station");
+const key = (await central.locator("input[name=key]").first().getAttribute("value")) ?? "";
+await tryForm(central, "/stations/5002", { revoke: "yes", key, reason: "2" }, "устройство, 5002/1");
+await tryForm(central, "/stations/5001", { unit: "1", closure: "1" }, "с публичными замечаниями");
+await tryForm(university, "/cases/new", { category: "2", place: "5001", text: "Пропал свет." }, "происшествие");
 await club.page.bringToFront();
 await openPolls(club, { seals: "П-003 П-004" });
 
@@ -184,6 +209,20 @@ const effect = await central.locator("#effect tbody tr").first().locator("td").a
 expect(effect.join() === "4,1", `the leader's votes before and after the annulment: ${effect}`);
 await inspect(central, "act-effect");
 await press(central, "#discard");
+const act = { number: "Б-1", date: "24.01.2027", issuer: "4", text: "Решение" };
+const tomorrow = new Date(Date.now() + 30 * 3600000).toISOString().slice(0, 10);
+/** @type {[string, Record<string, string>, string][]} */
+const otherActs = [
+  ["recount", { place: "5002" }, "5002 · Нура, клуб"],
+  ["extend", { place: "5002", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`],
+  ["raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, "500 (Кыргызская Республика)"],
+  ["strike", { candidate0: "1-1" }, "После акта"],
+  ["withdraw", { candidate0: "1-2" }, `: ${CANDIDATES[1]}</strong>`],
+  ["lot", { candidate0: "1-3", candidate1: "1-2" }, `${CANDIDATES[2]}, ${CANDIDATES[1]}`],
+  ["elect", { candidate0: "1-3" }, "с публичными замечаниями"],
+  ["succeed", { candidate0: "1-1", candidate1: "1-3" }, `${CANDIDATES[0]} → ${CANDIDATES[2]}`],
+];
+for (const [kind, fields, shown] of otherActs) await tryForm(central, `/acts/new/${kind}`, { ...act, ...fields }, shown);
 
 step("the results cannot be sealed unnoticed while a complaint is open, so the district decides it");
 await openSeal(central, "results");
@@ -246,6 +285,13 @@ await press(central, "#discard");
 await navigate(central, "/acts");
 expect(!(await central.innerText("#acts")).includes("А-1"), "the discarded act was recorded");
 await inspect(central, "acts");
+
+step("epilogue: the console shows a paper audit that has been planned");
+const quorum = [world.keys.cec, world.keys.university, world.keys.observers];
+await world.run(tamga, "paper-audit", "plan", ELECTION, "--roll-at", `${tomorrow} 14:00`, "--by", "cec", "--by", "university", "--by", "observers", "--out", "plan.cbor", "--yes", "--submit-with", ...quorum);
+await navigate(central, "/next");
+await shows(central, "#paper-audit");
+await inspect(central, "paper-audit");
 
 step("epilogue: the archive's seal survives a crash, and waits for two keys that are kept offline");
 /** Follows a link to a file, and saves it. @param {Page} page @param {string} selector @param {string} name */
