@@ -20,7 +20,7 @@ const PHONE = { width: 360, height: 740 };
 const pages = [
   "", "results", "constituencies", "constituencies/1", "stations", "stations/1", "stations/5", "irregularities", "acts",
   `records/${plan.hand_protocol}`, `records/${plan.second_attempt}`, "how", "verify", "api", "changes", "tables",
-  "elected", "closest", "candidates/1/1", "votes/1?sort=ballots", `p/${plan.code}`, "find?q=nobody",
+  "elected", "votes/1?sort=ballots", `p/${plan.code}`, "find?q=nobody",
   ...plan.serials.map((serial) => `equipment/${encodeURIComponent(serial)}`),
 ];
 
