@@ -64,7 +64,7 @@ pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
 pub(crate) struct Sample {
     /// The index of the batch of each draw.
     pub(crate) draws: Vec<usize>,
-    /// The risk after the last draw that has been counted together with all earlier ones.
+    /// The risk, based on the draws before the first one that has not been counted yet.
     pub(crate) risk_ppm: u32,
     /// Whether these draws reach the risk limit, provided that the uncounted ones show no error.
     pub(crate) is_sufficient: bool,

@@ -107,7 +107,7 @@ impl Threads {
         self.blocking.run(counted).await
     }
 
-    /// Waits for a free thread, for a call that starts its own blocking work. The semaphore is never closed, so the
+    /// Reserves a thread for a caller that spawns its own blocking work. The semaphore is never closed, so the
     /// result is always `Some`.
     pub(super) async fn reserve(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.permits).acquire_owned().await.ok()

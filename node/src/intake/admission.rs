@@ -519,7 +519,7 @@ impl Intake {
         unavailable("failed", "this node cannot read its ledger; submit to another node")
     }
 
-    /// Waits up to `limit` for every record that this node has promised to reach the ledger. Returns false on timeout.
+    /// Waits up to `limit` until all records promised by this node are in the ledger. Returns false on timeout.
     pub(crate) async fn wait_for_promised_records(&self, limit: Duration) -> bool {
         let empty = async {
             while self.outbox.usage().records > 0 && !self.context.is_stopping() {

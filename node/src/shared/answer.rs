@@ -92,7 +92,7 @@ pub enum CoreError {
     /// The configuration contradicts the genesis record.
     #[error("configuration: {0}")]
     Setup(String),
-    /// The genesis record is not a valid one.
+    /// The genesis record is invalid.
     #[error(transparent)]
     Trust(#[from] TrustError),
     /// This node id has taken part in the cluster before, but the data folder no longer records the Raft votes that it

@@ -122,7 +122,7 @@ impl Board {
         Ok(())
     }
 
-    /// Handles the form of one unit. Its `step` is `review`, `sign`, or anything else to show the form.
+    /// Handles a unit's count form. Any `step` other than `review` or `sign` displays the form.
     fn handle_count(&self, task: Task, mut form: FormData, language: Language) -> Response {
         let view = self.view();
         let Some(sheet) = CountSheet::new(&view.state, task) else { return redirect(language, "") };

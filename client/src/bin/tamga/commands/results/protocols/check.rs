@@ -114,8 +114,8 @@ struct FindingCollector<'a> {
     broken: Vec<Vec<Broken>>,
     faults: Vec<RowFault>,
     out: FindingsFile,
-    /// The line number of the latest malformed row, used to detect rows that also break a control relation. It is
-    /// cleared on the first such detection.
+    /// The line number of the latest malformed row, kept so that the row is not counted twice if it also breaks a
+    /// control relation.
     last_malformed: Option<u64>,
     malformed_and_broken: u64,
 }
