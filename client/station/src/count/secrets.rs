@@ -23,6 +23,9 @@ const SEED_BYTES_MAX: u64 = 256;
 const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
 const PART_FILE_BYTES_MAX: u64 = 16 << 20;
 
+/// A secret file's name and content.
+pub(crate) type SecretFile = (&'static str, Zeroizing<Vec<u8>>);
+
 /// The names of the files that open a protocol's commitments: one for the current protocol and one for a pending
 /// correction. Encrypted and unencrypted files have different names.
 struct PartNames {
@@ -100,7 +103,7 @@ impl Desk {
     }
 
     /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.
-    pub(crate) fn read_part(&self) -> io::Result<Option<(&'static str, Zeroizing<Vec<u8>>)>> {
+    pub(crate) fn read_part(&self) -> io::Result<Option<SecretFile>> {
         for name in [SEALED.current, CLEAR.current] {
             if let Some(bytes) = self.read_if_present(name, PART_FILE_BYTES_MAX)? {
                 return Ok(Some((name, bytes)));

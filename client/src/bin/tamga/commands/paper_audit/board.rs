@@ -63,7 +63,7 @@ impl NodeLedger {
         let shares = keys.iter().map(|(_, key)| draft.share_with(key.signer()));
         let shares = shares.collect::<Result<Vec<_>, _>>().map_err(library_error)?;
         let submission = draft.merge(&shares).map_err(library_error)?;
-        let client = NodeClient::new(opened.trust.clone(), &self.nodes, &*self.source)?;
+        let client = NodeClient::new(opened.trust, &self.nodes, &*self.source)?;
         let answer = client.submit_for_verdict(&submission)?;
         if !answer.accepted {
             return Ok(Some(answer.verdict));
