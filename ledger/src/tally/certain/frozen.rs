@@ -63,7 +63,7 @@ pub struct FrozenContest {
     /// The ballot positions of the disqualified candidates, whose votes do not count.
     #[n(4)]
     pub disqualified: Vec<u32>,
-    /// The ballot positions of the candidates who cannot take a seat ([`LegalStatus::without_seat`]).
+    /// The ballot positions of the candidates who cannot take a seat (`LegalStatus::without_seat`).
     #[n(5)]
     pub without_seat: Vec<u32>,
     /// The shown counts plus the opened total of hidden cells ([`CertainResult::counts`]).
