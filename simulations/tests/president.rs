@@ -40,7 +40,10 @@ async fn both_rounds_pass_their_audits_and_elect_a_president() {
 async fn only_the_paper_audit_catches_falsified_counts() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let arguments = "election-day --election president --scale 0.0005 --nodes 3 --falsify --report".split(' ');
-    let options = Options::parse_from(arguments.chain(file.path().to_str()));
+    // The default folder is named after the process, and the other test already uses it.
+    let folder = tempfile::tempdir().unwrap();
+    let paths = [file.path().to_str().unwrap(), "--dir", folder.path().to_str().unwrap()];
+    let options = Options::parse_from(arguments.chain(paths));
     let is_good = run_election(&options, &Console::default(), &OnceLock::new()).await.unwrap();
     let report: Value = serde_json::from_slice(&std::fs::read(file.path()).unwrap()).unwrap();
     assert!(!is_good);
