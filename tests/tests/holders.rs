@@ -183,7 +183,7 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
         let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
         assert!(held.contains("protocol: not sent yet") && held.contains("notice, entry"), "{held}");
         let early = by_quorum(reader, 2, "seal voting --yes").await;
-        assert!(early.err.contains("a quorum can only seal without the commission from"), "{early:?}");
+        assert!(early.err.contains("a quorum cannot seal without the commission before"), "{early:?}");
     }
     let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
