@@ -191,7 +191,7 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     sleep_until(closes_ms + 2_000).await;
     for what in ["close-unit --reason connection --station 3 --unit 1", "seal voting --yes"] {
         let recorded = by_quorum(reader, 0, what).await;
-        assert!(recorded.out.contains("in place of the commission"), "{recorded:?}");
+        assert!(recorded.out.contains("without-commission"), "{recorded:?}");
     }
     for _ in 0..2 {
         assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
@@ -247,7 +247,7 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let results_seal = reader.steps(DAY, "The last two seals").remove(0);
     run_step(reader, &results_seal).await;
     let archived = by_quorum(reader, 0, "seal archive --yes").await;
-    assert!(archived.out.contains("in place of the commission"), "{archived:?}");
+    assert!(archived.out.contains("without-commission"), "{archived:?}");
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;
