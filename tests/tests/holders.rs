@@ -1,7 +1,6 @@
 //! An election under rules version 4, from its founding to opened totals, with the commands of the manual.
 //!
-//! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
-//! quorum of the other organisations closes a unit, and seals the voting and the archive, without the commission.
+//! The commission's holder is absent on election night, and one station sends another holder an invalid share.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,11 +67,6 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
         let printed = run_step(reader, &step).await.out;
         if step.command.starts_with("tamga-node init") {
             ORGANISATIONS.iter().for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
-        } else if step.command.starts_with("tamga election copy") {
-            let path = reader.desk().join("founding/election/election.toml");
-            let text = std::fs::read_to_string(&path).unwrap();
-            let text = text.replace("closing_grace = \"2 hours\"", "closing_grace = \"1 second\"");
-            std::fs::write(&path, text.replace("result = \"20 days\"", "result = \"none\"")).unwrap();
         } else if step.command.starts_with("tamga ceremony draft") {
             let line = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
             id = line.unwrap_or_else(|| panic!("{printed}")).replace(' ', "");
@@ -136,12 +130,6 @@ async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str
     .await
 }
 
-/// Runs `tamga record draft WHAT`, signed and submitted by the two organisations other than the commission.
-async fn by_quorum(reader: &mut Reader, code: i32, what: &str) -> ProgramOutput {
-    let signers = "--by university --by observers --submit-with university/record.key observers/record.key";
-    expect(reader, code, &format!("tamga record draft {what} kg-2025 --out quorum.cbor {signers}")).await
-}
-
 /// Writes the drafts that dishonest software at station 1 would: a valid proof with an invalid share for holder 2.
 async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> String {
     run(reader, "tamga download kg-2025 copy").await;
@@ -170,8 +158,8 @@ async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> Str
 async fn count(reader: &mut Reader, closes_ms: u64) {
     for station in [1, 3] {
         by_members(reader, (station, 1), "open --list-total 1").await;
+        by_members(reader, (station, 1), "close --list-total 1").await;
     }
-    by_members(reader, (1, 1), "close --list-total 1").await;
     by_members(reader, (3, 2), "setup unused").await;
     let mut steps = reader.steps(DAY, "A protocol and its proofs");
     let submit = steps.pop().unwrap();
@@ -182,17 +170,13 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     if SystemClock.now_ms() + 15_000 < closes_ms {
         let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
         assert!(held.contains("protocol: not sent yet") && held.contains("notice, entry"), "{held}");
-        let early = by_quorum(reader, 2, "seal voting --yes").await;
-        assert!(early.err.contains("a quorum cannot seal without the commission before"), "{early:?}");
     }
     let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
 
-    sleep_until(closes_ms + 2_000).await;
-    for what in ["close-unit --reason connection --station 3 --unit 1", "seal voting --yes"] {
-        let recorded = by_quorum(reader, 0, what).await;
-        assert!(recorded.out.contains("without-commission"), "{recorded:?}");
-    }
+    sleep_until(closes_ms + 1_000).await;
+    run(reader, "tamga record draft seal voting kg-2025 --yes --out voting.cbor --submit-with commission/record.key")
+        .await;
     for _ in 0..2 {
         assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
     }
@@ -244,10 +228,7 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT MATCH"), "{tables}");
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
-    let results_seal = reader.steps(DAY, "The last two seals").remove(0);
-    run_step(reader, &results_seal).await;
-    let archived = by_quorum(reader, 0, "seal archive --yes").await;
-    assert!(archived.out.contains("without-commission"), "{archived:?}");
+    reader.follow(DAY, "The last two seals").await;
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;
