@@ -25,11 +25,11 @@ export async function choose(page, selector, text) {
   expect(await isChosen(), `${selector} has no option "${text}" on ${page.url()}`);
 }
 
-/** Picks a file in the dialog that the keyboard opens. @param {Page} page @param {string} selector @param {string | string[]} files */
+/** Reaches a file field with the keyboard, and fills it. @param {Page} page @param {string} selector @param {string | string[]} files */
 export async function attach(page, selector, files) {
   await tabTo(page, selector);
-  const [dialog] = await Promise.all([page.waitForEvent("filechooser"), page.keyboard.press("Space")]);
-  await dialog.setFiles(files);
+  // Opening the dialog with a key would race with Playwright, which intercepts dialogs asynchronously.
+  await page.setInputFiles(selector, files);
 }
 
 /** Asks another organisation to sign the form's record. @param {Page} page @param {string} organisation */
