@@ -75,7 +75,13 @@ pub(crate) enum FrameStatus<'a> {
 
 /// Returns the length of `segment` without its trailing zeros.
 pub(crate) fn used_bytes(segment: &[u8]) -> usize {
-    segment.iter().rposition(|byte| *byte != 0).map_or(0, |at| at + 1)
+    // A preallocated segment ends in megabytes of zeros, so skip those a page at a time.
+    const ZEROS: [u8; 4_096] = [0; 4_096];
+    let mut rest = segment;
+    while let Some(shorter) = rest.strip_suffix(&ZEROS) {
+        rest = shorter;
+    }
+    rest.iter().rposition(|byte| *byte != 0).map_or(0, |at| at + 1)
 }
 
 /// Determines whether `segment` has a valid frame, damage, an unfinished write or no more data at `offset`. `used` is

@@ -196,7 +196,9 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
 
     fn load(&mut self, page: u64) -> Result<(), String> {
         let at = page * PAGE as u64;
-        self.bytes.resize(PAGE, 0);
+        if self.bytes.is_empty() {
+            self.bytes = vec![0; PAGE];
+        }
         let read = self.table.file.read_exact_at(&mut self.bytes, at);
         read.map_err(|error| format!("cannot be read at byte {at}: {error}"))?;
         match self.bytes.split_last_chunk() {
