@@ -41,8 +41,9 @@ async function checkLanguage(page, language, name) {
  * @param {string} name
  */
 async function checkAccessibility(page, name) {
+  const options = { rules: { "target-size": { enabled: true } }, resultTypes: ["violations"] };
   /** @type {import("axe-core").AxeResults} */
-  const results = await page.evaluate(`${axeSource}; axe.run({ rules: { "target-size": { enabled: true } } })`);
+  const results = await page.evaluate(`${axeSource}; axe.run(${JSON.stringify(options)})`);
   const violations = results.violations.map((rule) => `${rule.id}: ${rule.nodes[0].html}`);
   assert.deepEqual(violations, [], name);
   assert(results.passes.length > 10, `${name} was not examined`);

@@ -97,7 +97,7 @@ async function inspect(name) {
     await page.screenshot({ path: join(out, `audit-board-${name}-${width}.png`), fullPage: true });
   }
   /** @type {{ violations: unknown[] }} */
-  const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ${AXE_RULES} })`);
+  const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ${AXE_RULES}, resultTypes: ["violations"] })`);
   assert.deepEqual(found.violations, [], name);
 }
 

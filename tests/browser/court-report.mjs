@@ -31,7 +31,7 @@ const pdf = (await page.pdf({ preferCSSPageSize: true })).toString("latin1");
 assert.equal(pdf.match(/\/Type \/Page\b/g)?.length, 3, "each summary takes one sheet");
 
 /** @type {import("axe-core").AxeResults} */
-const found = await page.evaluate(`${axe}; axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] })`);
+const found = await page.evaluate(`${axe}; axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"], resultTypes: ["violations"] })`);
 assert.deepEqual(found.violations.map((violation) => `${violation.id}: ${violation.nodes[0].html}`), []);
 assert.ok(found.passes.length > 5);
 await browser.close();

@@ -46,7 +46,7 @@ async function open(options, look) {
 
 async function accessible(page, name) {
   // Run by the test itself, not by the page: its policy forbids foreign scripts, as it should.
-  const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] })`);
+  const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"], resultTypes: ["violations"] })`);
   for (const violation of found.violations) {
     const where = violation.nodes.slice(0, 3).map((node) => node.target.join(" ")).join("; ");
     expect(false, `${name}: ${violation.id}: ${violation.help} (${where})`);
