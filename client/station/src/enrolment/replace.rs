@@ -5,7 +5,7 @@
 
 use super::app::App;
 use super::error::EnrolmentError;
-use super::folder::Member;
+use super::folder::{Member, MemberKey};
 use super::request::member_scope;
 use crate::{Desk, DeskError, ReportOutcome};
 use tamga_ledger::ids::PublicKey;
@@ -16,7 +16,7 @@ impl App {
     /// Signs and sends the record that puts the pending key of the member at `index` in the place of their current one.
     /// Returns `None` if the member does not have both.
     ///
-    /// Offline, the new key is used at once. Records are delivered in order, so the ledger learns of it first.
+    /// The new key is used at once, even offline. Records are delivered in order, so the ledger learns of it first.
     pub(super) async fn replace_member(
         &self,
         desk: &Desk,
@@ -37,17 +37,25 @@ impl App {
             Ok(submission)
         };
         let submission = sign()?;
+        // The spooled record will revoke the old key, even if the power fails or the browser leaves the page while the
+        // nodes are slow to answer. So the desk must stop using that key now.
+        self.set_member_key(index, new)?;
         let is_offline = desk.day().is_offline();
         let outcome = if is_offline { ReportOutcome::Kept } else { desk.submit_signed(&submission).await? };
-        let is_accepted = matches!(outcome, ReportOutcome::Recorded(_) | ReportOutcome::Kept);
+        if !matches!(outcome, ReportOutcome::Recorded(_) | ReportOutcome::Kept) {
+            self.set_member_key(index, old)?;
+        }
+        Ok(Some(outcome))
+    }
+
+    fn set_member_key(&self, index: usize, key: MemberKey) -> Result<(), EnrolmentError> {
         self.change(|session| {
             session.revise(|settings| {
                 if let Some(member) = settings.members.get_mut(index) {
                     member.pending = None;
-                    member.current = Some(if is_accepted { new } else { old });
+                    member.current = Some(key);
                 }
             })
-        })?;
-        Ok(Some(outcome))
+        })
     }
 }
