@@ -149,11 +149,15 @@ impl Desk {
     /// Returns whether voting is still meant to continue here. It first looks for new acts, because one may have
     /// changed the closing time a moment ago.
     pub(crate) async fn is_before_closing_time(&self) -> bool {
+        self.refresh_facts().await;
+        self.node_time_ms() < self.closes_ms()
+    }
+
+    /// Looks for new acts without waiting for the next regular read. Without a connection, the known acts still apply.
+    pub(crate) async fn refresh_facts(&self) {
         if self.has_rules_4() && !self.day().is_offline() {
-            // Without a connection, the acts that are already known decide.
             let _ = timeout(PATIENCE.deadline, self.read_facts()).await;
         }
-        self.node_time_ms() < self.closes_ms()
     }
 
     /// Returns when the embargo on this unit's counts ends, in milliseconds since the Unix epoch.
@@ -166,6 +170,14 @@ impl Desk {
         let end_ms = embargo_end_ms(election, self.definition(), acts, Scope::Unit(self.unit()), now_ms);
         // Until the acts have been read again after a restart, rely on the extension that the journal remembers.
         if self.has_rules_4() && facts.acts.is_none() { end_ms.max(closes_ms) } else { end_ms }
+    }
+
+    /// Returns when the embargo ends, if an act has extended or renewed it and it still holds back this unit's counts.
+    pub(crate) fn extended_embargo_end_ms(&self) -> Option<u64> {
+        let now_ms = self.node_time_ms();
+        let scheduled_ms = embargo_end_ms(self.election(), self.definition(), &[], Scope::Unit(self.unit()), now_ms);
+        let is_public = self.day().count.is_some_and(|count| count.is_recorded());
+        Some(self.embargo_end_ms()).filter(|end_ms| !is_public && *end_ms > scheduled_ms.max(now_ms))
     }
 }
 

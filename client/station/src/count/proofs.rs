@@ -33,7 +33,9 @@ impl Desk {
             return Ok(Vec::new());
         }
         let mut drafts = Vec::new();
-        if self.node_time_ms() < self.embargo_end_ms() {
+        // An act can renew the embargo until the unit's counts are public, so a first protocol always gets a notice.
+        // It is only sent if the protocol is held back.
+        if count.corrects.is_none() || self.node_time_ms() < self.embargo_end_ms() {
             self.resume_author(signers, false)?;
             let notice = ProtocolNotice { protocol: protocol.id() };
             drafts.push(self.builder().draft(Scope::Unit(self.unit()), signers, &notice)?);

@@ -141,9 +141,10 @@ impl Desk {
             SubmitOutcome::Refused { refusal, .. } => {
                 self.device.withdraw(&record)?;
                 if refusal.code == Refusal::Embargo.slug() {
-                    // This machine's clock is fast, and by the nodes' the embargo has not ended. Keep the record for
-                    // later.
+                    // Either this machine's clock is fast, or an act that it has not read yet has renewed the embargo.
+                    // Keep the record for later.
                     self.clock_ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
+                    self.refresh_facts().await;
                     return Ok(ReportOutcome::Kept);
                 }
                 Ok(ReportOutcome::NotTaken(refusal.text))

@@ -3,6 +3,7 @@
 use super::PageState;
 use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
+use super::protocol::render_extended_embargo;
 use super::reports::{
     describe_outcome, phase_name, render_admitted_correction, render_counts_to_sign, render_report_forms, setup,
     sign_report, visitors_label,
@@ -111,6 +112,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
                 ))
             }
         }
+        (render_extended_embargo(site, language))
         @if let Some(text) = elsewhere_notice(day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {

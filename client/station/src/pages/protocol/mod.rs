@@ -28,6 +28,7 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use std::sync::Arc;
+use tamga_author::author::time_in_words;
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
@@ -54,6 +55,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
     let main = html! {
         h1 { (language.say("Hand count protocol")) }
         (status)
+        @if count.is_signed() { (render_extended_embargo(site, language)) }
         @match &sheet(site, form) {
             None => p { (language.say("This election has no protocol form.")) },
             Some(_) if !is_closed && count.typed.is_empty() => {
@@ -76,6 +78,22 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
         }
     };
     render_page(site, language, "/protocol", &main)
+}
+
+/// Explains why the counts are held back longer than scheduled, if an act that extends voting is the reason.
+pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Markup {
+    html! {
+        @if let Some(end_ms) = site.desk().extended_embargo_end_ms() {
+            p.waits id="embargo" {
+                (say!(
+                    language,
+                    "A legal act has extended voting, so the embargo on counts now ends at {time}. This computer \
+                     sends no counts before then.",
+                    time = time_in_words(end_ms)
+                ))
+            }
+        }
+    }
 }
 
 /// Renders a form that only consists of a button.
