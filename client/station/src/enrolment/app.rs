@@ -11,6 +11,7 @@ use crate::pages::kit::{LocalServer, ServerHandle};
 use crate::pages::{MemberRole, SigningMember, SitePlan, StationPages};
 use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList, PATIENCE};
 use std::io;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
@@ -19,6 +20,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_words::Language;
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// How long the desk waits for the nodes before it opens. Voters may be queuing.
@@ -49,6 +51,7 @@ pub struct StationPlan {
 /// A station's local web server. It enrols the computer if necessary, and then serves the desk.
 pub struct StationApp {
     server: LocalServer,
+    /// The election that the program starts with.
     app: Arc<App>,
     _lock: Option<LockGuard>,
 }
@@ -68,32 +71,23 @@ impl StationApp {
             Err(error) => return Err(EnrolmentError::File { path, error }),
         };
         let server = LocalServer::bind(port, new_token(&*entropy), language).await?;
-        let folder = Folder { path, disk, entropy };
-        let stage = folder.read_settings()?.map_or(Stage::New, |file| Stage::Locked(Box::new(file)));
-        let app = Arc::new(App {
-            folder,
-            clock,
-            language,
-            server: server.handle(),
-            stage: Mutex::new(stage),
-            problem: Mutex::default(),
-            desk: OnceLock::new(),
-            opening: tokio::sync::Mutex::default(),
-        });
-        app.server.mount(pages::setup_routes(&app));
+        let root = Folder { path, disk, entropy };
+        let number = root.read_current_election()?;
+        let computer = Computer { root, clock, language, server: server.handle(), tasks: Mutex::default() };
+        let app = App::open(Arc::new(computer), number)?;
         Ok(Self { server, app, _lock: lock })
     }
 
     /// Returns the URL to open in a browser on this computer. Keep it secret: anyone who has it can use the desk.
     #[must_use]
     pub fn address(&self) -> String {
-        self.app.server.address()
+        self.app.computer.server.address()
     }
 
     /// Returns the base URL for an identification device on this computer. It works once the desk is open.
     #[must_use]
     pub fn device_address(&self) -> String {
-        self.app.server.device_address()
+        self.app.computer.server.device_address()
     }
 
     /// Serves the pages and talks to the commission's service until the program ends.
@@ -102,12 +96,28 @@ impl StationApp {
     /// Any I/O error from the server.
     pub async fn serve(self) -> io::Result<()> {
         let Self { server, app, _lock } = self;
-        let reporting = tokio::spawn(sync::keep_reporting(Arc::clone(&app)));
-        let fetching = tokio::spawn(sync::keep_voter_list_current(app));
+        let computer = Arc::clone(&app.computer);
+        app.activate();
         let served = server.serve().await;
-        reporting.abort();
-        fetching.abort();
+        computer.tasks().abort_all();
         served
+    }
+}
+
+/// The parts of the program that stay when it switches to another election.
+struct Computer {
+    /// The station's folder, which contains the files of all elections.
+    root: Folder,
+    clock: Arc<dyn Clock>,
+    language: Language,
+    server: ServerHandle,
+    /// The current election's background tasks.
+    tasks: Mutex<JoinSet<()>>,
+}
+
+impl Computer {
+    fn tasks(&self) -> MutexGuard<'_, JoinSet<()>> {
+        self.tasks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -121,12 +131,12 @@ pub(super) enum Stage {
     Unlocked(Box<Session>),
 }
 
-/// The state that the pages and the background tasks share.
+/// One election's state, which the pages and the background tasks share.
 pub(super) struct App {
+    computer: Arc<Computer>,
+    /// The election's position among those that this computer has served.
+    number: NonZeroU32,
     pub(super) folder: Folder,
-    clock: Arc<dyn Clock>,
-    language: Language,
-    server: ServerHandle,
     stage: Mutex<Stage>,
     /// Why the last exchange with the service failed, if it did.
     problem: Mutex<Option<Arc<EnrolmentError>>>,
@@ -136,6 +146,56 @@ pub(super) struct App {
 }
 
 impl App {
+    fn open(computer: Arc<Computer>, number: NonZeroU32) -> Result<Arc<Self>, EnrolmentError> {
+        let folder = computer.root.open_election(number)?;
+        let stage = folder.read_settings()?.map_or(Stage::New, |file| Stage::Locked(Box::new(file)));
+        Ok(Arc::new(Self {
+            computer,
+            number,
+            folder,
+            stage: Mutex::new(stage),
+            problem: Mutex::default(),
+            desk: OnceLock::new(),
+            opening: tokio::sync::Mutex::default(),
+        }))
+    }
+
+    /// Replaces the pages and the background tasks with this election's. Nothing else refers to the election that was
+    /// active before, so its desk closes and its device key is dropped.
+    fn activate(self: Arc<Self>) {
+        let mut tasks = JoinSet::new();
+        tasks.spawn(sync::keep_reporting(Arc::clone(&self)));
+        tasks.spawn(sync::keep_voter_list_current(Arc::clone(&self)));
+        // Dropping a `JoinSet` aborts its tasks.
+        *self.computer.tasks() = tasks;
+        self.computer.server.mount(pages::setup_routes(&self));
+    }
+
+    /// Returns the number of the next election, or `None` if this one has not been enrolled yet.
+    pub(super) fn next_election(&self) -> Option<NonZeroU32> {
+        self.number.checked_add(1).filter(|_| !matches!(*self.stage(), Stage::New))
+    }
+
+    pub(super) const fn previous_election(&self) -> Option<NonZeroU32> {
+        NonZeroU32::new(self.number.get() - 1)
+    }
+
+    /// Switches the computer to another election. Once it is unlocked, this does nothing until the day is finished.
+    ///
+    /// A locked computer may switch, because its members may have changed or forgotten their passphrases since the
+    /// last election.
+    pub(super) fn switch_election(&self, number: NonZeroU32) -> Result<(), EnrolmentError> {
+        // Hold the lock throughout, so that nobody unlocks the computer in the meantime.
+        let stage = self.stage();
+        let is_finished = self.desk().is_some_and(|pages| pages.desk().can_switch_off());
+        if is_finished || !matches!(*stage, Stage::Unlocked(_)) {
+            let other = Self::open(Arc::clone(&self.computer), number)?;
+            self.computer.root.write_current_election(number)?;
+            other.activate();
+        }
+        Ok(())
+    }
+
     pub(super) fn stage(&self) -> MutexGuard<'_, Stage> {
         self.stage.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -211,7 +271,7 @@ impl App {
         let Some(plan) = self.plan_desk(&session)? else { return Ok(()) };
         let desk = Arc::new(Desk::open(&self.folder.path, plan)?);
         let device_token = new_token(&*self.folder.entropy);
-        self.folder.write(DEVICE_TOKEN_FILE, device_token.as_bytes())?;
+        self.computer.root.write(DEVICE_TOKEN_FILE, device_token.as_bytes())?;
         // If no node answers, the desk catches up later.
         let _ = timeout(CATCH_UP_WITHIN, desk.catch_up()).await;
         let station = StationPages::new(SitePlan {
@@ -219,20 +279,21 @@ impl App {
             members: Vec::new(),
             quorum: session.quorum(),
             disk: Arc::clone(&self.folder.disk),
-            language: self.language,
+            language: self.computer.language,
             site: session.settings.registration.as_ref().and_then(|known| known.addresses.site.clone()),
             browser_token: String::new(),
             device_token,
             rehearsal: session.is_rehearsal(),
         });
         station.add_link(pages::MEMBERS_PATH, |language| language.say("Members"));
+        station.set_after_finish(pages::render_next_election);
         // The stage stays locked, so that no change of members is missed and no page sees a half-open desk.
         if let Stage::Unlocked(session) = &*self.stage() {
             set_signers(&station, session);
-            station.mount(&self.server, pages::desk_routes(self));
+            station.mount(&self.computer.server, pages::desk_routes(self));
             self.desk.get_or_init(|| station);
         }
-        tokio::spawn(async move { desk.keep_delivering().await });
+        self.computer.tasks().spawn(async move { desk.keep_delivering().await });
         Ok(())
     }
 
@@ -259,7 +320,7 @@ impl App {
         let mut registries: Vec<Arc<dyn Attestor>> = Vec::new();
         for registry in &known.addresses.registries {
             let client = sync::registry_client(registry, &session.identity)?;
-            let clock = Arc::clone(&self.clock);
+            let clock = Arc::clone(&self.computer.clock);
             registries.push(Arc::new(client.with_signing_key(
                 session.settings.election,
                 session.device.clone(),
@@ -275,7 +336,7 @@ impl App {
             attestor: (!registries.is_empty()).then(failover),
             pack: self.saved_voter_list(session),
             disk: Arc::clone(&self.folder.disk),
-            clock: Arc::clone(&self.clock),
+            clock: Arc::clone(&self.computer.clock),
             entropy,
         }))
     }

@@ -204,7 +204,7 @@ impl Folder {
         self.disk.replace(&path, bytes).map_err(EnrolmentError::in_file(&path))
     }
 
-    fn read(&self, name: &str, bytes_max: u64) -> Result<Option<Vec<u8>>, EnrolmentError> {
+    pub(super) fn read(&self, name: &str, bytes_max: u64) -> Result<Option<Vec<u8>>, EnrolmentError> {
         let path = self.path.join(name);
         match self.disk.read(&path, bytes_max) {
             Ok(bytes) => Ok(Some(bytes)),
@@ -217,7 +217,7 @@ impl Folder {
         self.path.join("members").join(key.id().to_string())
     }
 
-    fn damaged(&self, name: &str) -> EnrolmentError {
+    pub(super) fn damaged(&self, name: &str) -> EnrolmentError {
         EnrolmentError::Damaged { path: self.path.join(name) }
     }
 }

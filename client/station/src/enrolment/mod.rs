@@ -14,6 +14,7 @@
 //! | `answer` | verifies what the service sends against the genesis digest |
 //! | `connection` | [`ServiceConnection`]: JSON over TLS, with the service's key pinned |
 //! | `folder` | what the computer saves, so that it starts again after a power cut |
+//! | `elections` | one folder for each election that the computer serves |
 //! | `session` | the steps of enrolment, as changes to that saved state |
 //! | `app` | [`StationApp`]: serves the enrolment pages, and then the desk |
 //! | `sync` | sends requests and heartbeats, and fetches the offline voter list |
@@ -27,6 +28,7 @@ mod answer;
 mod app;
 mod code;
 mod connection;
+mod elections;
 mod error;
 mod folder;
 mod messages;

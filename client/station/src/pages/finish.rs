@@ -3,7 +3,7 @@
 use super::kit::{FormData, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
 use super::paper::{in_paper_languages, render_print_button};
-use super::protocol::render_letterhead;
+use super::protocol::{render_extended_embargo, render_letterhead};
 use super::{PageState, scanner};
 use crate::checklist::EveningTask;
 use axum::Router;
@@ -44,6 +44,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                     p { (language.say("Complete the steps below. This page updates itself.")) }
                 }
             }
+            (render_extended_embargo(site, language))
             ul.checklist {
                 @for (task, is_done) in tasks {
                     li.done[is_done].todo[!is_done] {
@@ -57,6 +58,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                 }
             }
             (render_reminders(site, language))
+            @if let Some(render) = site.after_finish.get().filter(|_| is_finished) { (render(language)) }
         }
     };
     render_page(site, language, "/finish", &main)

@@ -51,7 +51,7 @@ use maud::Markup;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use tamga_keys::Key;
 use tamga_ledger::kinds::Phase;
 use tamga_platform::disk::Disk;
@@ -90,6 +90,8 @@ struct PageState {
     /// The members' roles, by the path of their key.
     roles: Mutex<Vec<(PathBuf, MemberRole)>>,
     links: Mutex<Vec<ExtraLink>>,
+    /// Renders what the checklist offers once the day is finished.
+    after_finish: OnceLock<fn(Language) -> Markup>,
     notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
     /// The typed numbers that wait for confirmation, oldest first.
@@ -138,6 +140,7 @@ impl StationPages {
             plan,
             roles: Mutex::default(),
             links: Mutex::default(),
+            after_finish: OnceLock::new(),
             notices: Mutex::default(),
             answers: Mutex::default(),
             pending: Mutex::default(),
@@ -176,6 +179,11 @@ impl StationPages {
     /// Adds a link to the navigation. `path` has no language code.
     pub fn add_link(&self, path: &'static str, title: fn(Language) -> &'static str) {
         lock(&self.0.links).push((path, title));
+    }
+
+    /// Adds a section to the end-of-day checklist, which is shown once every step is done.
+    pub(crate) fn set_after_finish(&self, render: fn(Language) -> Markup) {
+        self.0.after_finish.get_or_init(|| render);
     }
 
     /// Returns a page with the station's header and footer.

@@ -5,12 +5,16 @@
 //! | `setup` | from the sheet's code to the request |
 //! | `key_form` | the printed key form, the request's status, and the files for a station without a connection |
 //! | `unlock` | the first page after a restart |
+//! | `switch` | starting the next election, and returning to the previous one |
 //! | `members` | replacing a member or a forgotten passphrase, at the desk |
 
 mod key_form;
 mod members;
 mod setup;
+mod switch;
 mod unlock;
+
+pub(super) use switch::render_next_election;
 
 use super::app::{App, Stage};
 use super::error::EnrolmentError;
@@ -45,6 +49,7 @@ pub(super) fn desk_routes(app: &Arc<App>) -> Router {
 
 fn common_routes() -> Router<Arc<App>> {
     key_form::routes()
+        .merge(switch::routes())
         .route("/enrolment.js", get(async || script(include_str!("status.js"))))
         .route("/enrolment.css", get(async || stylesheet(include_str!("enrolment.css"))))
 }
@@ -60,8 +65,8 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
     }
     let stage = app.stage().clone();
     let (main, unit, is_rehearsal) = match &stage {
-        Stage::New => (setup::render_start(language, form), None, false),
-        Stage::Locked(file) => (unlock::render(&file.settings, language, form), Some(file.settings.unit), false),
+        Stage::New => (setup::render_start(app, language, form), None, false),
+        Stage::Locked(file) => (unlock::render(app, &file.settings, language, form), Some(file.settings.unit), false),
         Stage::Unlocked(session) => {
             let main = if session.is_sent() {
                 key_form::render_waiting(app, session, language, form)

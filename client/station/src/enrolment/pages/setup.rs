@@ -1,5 +1,6 @@
 //! The first steps on a new computer: the sheet's code, the election, and each member's passphrase.
 
+use super::switch::render_previous_election;
 use super::{
     Shared, action, describe, finish_step, read_new_passphrase, read_seat, render_new_passphrase, render_role,
 };
@@ -35,7 +36,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route("/{language}/enrolment/restart", post(restart))
 }
 
-pub(super) fn render_start(language: Language, form: &FormData) -> Markup {
+pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Markup {
     let hint = language.say("Leave this empty for the computer in the polling room.");
     html! {
         h1 { (language.say("Enrol this computer")) }
@@ -60,6 +61,7 @@ pub(super) fn render_start(language: Language, form: &FormData) -> Markup {
             }
             button { (language.say("Continue")) }
         }
+        (render_previous_election(app, language))
     }
 }
 

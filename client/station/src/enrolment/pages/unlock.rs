@@ -1,5 +1,6 @@
 //! The first page after a restart: any one member decrypts the computer's key with their own passphrase.
 
+use super::switch::{render_next_election, render_previous_election};
 use super::{Shared, action, describe, finish_step};
 use crate::enrolment::app::{App, Stage};
 use crate::enrolment::error::EnrolmentError;
@@ -29,13 +30,17 @@ const fn unlocking_key<'a>(settings: &Settings, member: &'a Member) -> Option<&'
     if settings.registration.is_some() { member.current.as_ref() } else { member.pending.as_ref() }
 }
 
-pub(super) fn render(settings: &Settings, language: Language, form: &FormData) -> Markup {
+pub(super) fn render(app: &App, settings: &Settings, language: Language, form: &FormData) -> Markup {
     let option = |(index, member): (usize, &Member)| {
         unlocking_key(settings, member).map(|key| (index.to_string(), key.public.seat.name.clone()))
     };
     let options = settings.members.iter().enumerate().filter_map(option).collect();
     html! {
         h1 { (language.say("Unlock this computer")) }
+        @if let Some(election) = app.folder.read_election(&settings.election) {
+            @let title = &election.trust.election().title;
+            p #election { strong { (language.select(&title.ky, &title.ru, &title.en)) } }
+        }
         p { (language.say("Any one member can unlock it with their own passphrase. No connection is needed.")) }
         form method="post" action=(action(language, "unlock")) autocomplete="off" {
             (form.render_errors(language))
@@ -43,6 +48,8 @@ pub(super) fn render(settings: &Settings, language: Language, form: &FormData) -
             (FormField::password("passphrase", language.say("Passphrase")).state(form))
             button { (language.say("Unlock")) }
         }
+        (render_next_election(language))
+        (render_previous_election(app, language))
     }
 }
 

@@ -1,0 +1,52 @@
+//! The buttons that start the computer's next election, and that return to the previous one.
+
+use super::{Shared, action, finish_step};
+use crate::enrolment::app::App;
+use crate::pages::kit::{FormData, PageLanguage};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::post;
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_words::Language;
+
+pub(super) fn routes() -> Router<Arc<App>> {
+    Router::new()
+        .route("/{language}/enrolment/next", post(open_next))
+        .route("/{language}/enrolment/previous", post(open_previous))
+}
+
+/// Renders the button for the next election. It is folded, so that it cannot be pressed by accident.
+pub(in crate::enrolment) fn render_next_election(language: Language) -> Markup {
+    html! {
+        details #next-election {
+            summary { (language.say("Use this computer for the next election or round")) }
+            p { (language.say("You need a new enrolment sheet. This election's keys and records are kept, and you can return to them. Until you do, none of its records are sent.")) }
+            form method="post" action=(action(language, "next")) {
+                button.quiet { (language.say("Start the next election")) }
+            }
+        }
+    }
+}
+
+/// Renders the button for the previous election, if the computer has one.
+pub(super) fn render_previous_election(app: &App, language: Language) -> Markup {
+    html! {
+        @if app.previous_election().is_some() {
+            form method="post" action=(action(language, "previous")) {
+                button.quiet #previous-election { (language.say("Return to the previous election")) }
+            }
+        }
+    }
+}
+
+async fn open_next(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    let outcome = app.next_election().map_or(Ok(()), |number| app.switch_election(number));
+    finish_step(&app, language, form, outcome)
+}
+
+async fn open_previous(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    let outcome = app.previous_election().map_or(Ok(()), |number| app.switch_election(number));
+    finish_step(&app, language, form, outcome)
+}
