@@ -74,12 +74,13 @@ pub(super) struct BoardRow<'a> {
     pub(super) live: Option<&'a StationStatus>,
 }
 
-/// Returns the stations that have a device's key and a quorum of members' keys, none of them revoked.
+/// Returns the stations whose polling room has a device's key and a quorum of members' keys, none of them revoked.
 pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     let mut members: BTreeMap<u32, u32> = BTreeMap::new();
     let mut with_device = BTreeSet::new();
     for key in state.keys().filter_map(|(id, _)| state.key(id)).filter(|key| key.revoked.is_none()) {
         match (key.class, key.scope.station()) {
+            _ if matches!(key.scope, Scope::Unit(unit) if unit.is_mobile()) => {}
             (HolderClass::Member, Some(station)) => *members.entry(station).or_default() += 1,
             (HolderClass::Device, Some(station)) => drop(with_device.insert(station)),
             _ => {}

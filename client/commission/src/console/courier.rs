@@ -7,7 +7,7 @@
 use super::Console;
 use super::names::party_of_key;
 use super::proposal::review;
-use super::queue::QueueItem;
+use super::queue::{QueueItem, RECORDS_MAX};
 use crate::service::{Party, ServiceClient};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::author::Share;
 use tamga_device::SubmitOutcome;
-use tamga_ledger::ids::{Digest, RecordId};
+use tamga_ledger::ids::{Digest, KeyId, RecordId};
 use tamga_ledger::state::State;
 use tamga_ledger::trust::Trust;
 use tamga_message::{Message, ToMessage as _};
@@ -27,8 +27,8 @@ const ROUND_EVERY: Duration = Duration::from_secs(2);
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 /// The maximum number of letters that are taken from the service in one round.
 const LETTERS_MAX: usize = 64;
-/// The number of open items above which new ones are not accepted by letter.
-const OPEN_ITEMS_MAX: usize = 1_000;
+/// The number of open items that one signer can add by letter. A signer who reaches it does not affect the others.
+pub(super) const SIGNER_ITEMS_MAX: usize = 2 * RECORDS_MAX;
 
 /// The outcomes of recent attempts to deliver the queue's items.
 #[derive(Default)]
@@ -129,8 +129,11 @@ pub(super) async fn keep_exchanging(console: &Arc<Console>) -> Infallible {
 pub(super) fn receive(console: &Console, letter: &[u8]) {
     let Ok(item) = QueueItem::from_bytes(letter, &console.plan.election) else { return };
     let state = &console.view().state;
-    let is_vouched_for = item.signatures.keys().any(|signer| party_of_key(state, signer).is_some());
-    if !is_vouched_for || open_items(console, state).len() >= OPEN_ITEMS_MAX {
+    let open = open_items(console, state);
+    let is_known = open.iter().any(|other| other.id == item.id);
+    let has_room =
+        |signer: &KeyId| open.iter().filter(|other| other.signatures.contains_key(signer)).count() < SIGNER_ITEMS_MAX;
+    if !item.signatures.keys().any(|signer| party_of_key(state, signer).is_some() && (is_known || has_room(signer))) {
         return;
     }
     let item = QueueItem { created_ms: console.plan.clock.now_ms(), is_discarded: false, ..item };

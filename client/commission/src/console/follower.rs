@@ -90,6 +90,8 @@ impl Follower {
         auditor.checkpoint(opened.checkpoint.note().to_string().as_bytes());
         let total = opened.size().get();
         let mut next = auditor.state().size().get();
+        // A round that failed may have noted verdicts that were never audited.
+        self.irregular.retain(|leaf, _| *leaf < next);
         if next < total {
             let report_progress = |done| {
                 if shown.trust.is_none() {

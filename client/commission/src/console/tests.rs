@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use tamga_author::author::{Draft, DraftSet, RecordBuilder};
 use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_ledger::kinds::{ActEffect, Counters, Issuer, Phase};
-use tamga_ledger::record::Scope;
+use tamga_ledger::kinds::{ActEffect, Counters, HolderClass, Issuer, KeyRegistration, Kind, Phase};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::SystemClock;
@@ -102,6 +102,39 @@ fn the_service_cannot_put_a_record_in_the_queue_or_bring_back_a_discarded_one() 
     console.queue.lock().set_discarded(&genuine.id, true).unwrap();
     courier::receive(&console, &genuine.to_bytes());
     assert!(!console.queue.lock().get(&genuine.id).unwrap().is_open(&world.state));
+}
+
+#[test]
+fn one_signer_cannot_crowd_the_others_out_of_the_queue() {
+    let world = World::defined_4(&Plan4::new());
+    let folder = tempfile::tempdir().unwrap();
+    let console = open_console(folder.path(), &world).unwrap();
+    let is_received_from = |organisation| {
+        let item = signed_item(&world, &[record_key(organisation), record_key(1)]);
+        courier::receive(&console, &item.to_bytes());
+        console.queue.lock().get(&item.id).is_some()
+    };
+    assert!((0..courier::SIGNER_ITEMS_MAX).all(|_| is_received_from(2)));
+    assert!(!is_received_from(2));
+    assert!(is_received_from(3));
+}
+
+#[test]
+fn a_mobile_box_alone_does_not_enrol_its_station() {
+    let mut plan = Plan4::new();
+    plan.mobile_boxes = vec![1];
+    let mut world = World::defined_4(&plan);
+    let mut register = |scope, first: u32| {
+        let grants = vec![
+            world.grant(&key(first), HolderClass::Device, scope, &[Kind::StationPhase]),
+            world.grant(&key(first + 1), HolderClass::Member, scope, &[Kind::StationPhase]),
+            world.grant(&key(first + 2), HolderClass::Member, scope, &[Kind::StationPhase]),
+        ];
+        assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+        board::enrolled_stations(&world.state).contains(&1)
+    };
+    assert!(!register(Scope::Unit(UnitId { station: 1, unit: 2 }), 900_010));
+    assert!(register(Scope::Unit(unit(1)), 900_020));
 }
 
 #[test]

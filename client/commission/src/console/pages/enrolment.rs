@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
@@ -244,9 +244,11 @@ fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormDa
 
 fn render_request(page: &Page, request: &PendingRequest) -> Markup {
     let language = page.language;
+    let unit = UnitId { station: request.station, unit: request.unit };
+    let place = if unit.is_mobile() { Scope::Unit(unit) } else { Scope::Station(unit.station) };
     html! {
         div data-request=(request.station) {
-            h3 { (names::station(page.definition(), request.station)) }
+            h3 { (names::place(page.definition(), place, language)) }
             p.hint {
                 (names::time(request.received_ms)) " · " (language.say("computer")) " " code {
                     (request.machine_fingerprint())
