@@ -5,9 +5,9 @@ mod version_4;
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    BallotBatch, Basis, Body, CHECKS, Cell, ClosureReason, Counters, Countersign, CountersignFinding, Custody,
-    CustodyEvent, EquipmentKind, HolderClass, IdentificationVoid, KeyRegistration, Kind, LineValue, Phase, Protocol,
-    ProtocolBasis, RollAmendment, RollChunk, RotationReason, Stage, StationPhase, SummaryTable, TotalOpening,
+    BallotBatch, Basis, Body, CHECKS, CaseState, Cell, ClosureReason, Counters, Countersign, CountersignFinding,
+    Custody, CustodyEvent, EquipmentKind, HolderClass, IdentificationVoid, KeyRegistration, Kind, LineValue, Phase,
+    Protocol, ProtocolBasis, RollAmendment, RollChunk, RotationReason, Stage, StationPhase, SummaryTable, TotalOpening,
     UnitClosure, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
@@ -306,7 +306,8 @@ fn custody(body: &Custody, language: Language) -> String {
 }
 
 /// Returns the display name of the role that a key is registered for.
-pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -> &'static str {
+#[must_use]
+pub const fn class_word(class: Option<HolderClass>, language: Language) -> &'static str {
     match class {
         Some(HolderClass::Organisation) => language.say("organisation"),
         Some(HolderClass::Registry) => language.say("registry"),
@@ -319,6 +320,31 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
         Some(HolderClass::ShareHolder) => language.say("holder of shares"),
         Some(HolderClass::Territorial) => language.say("territorial commission"),
         None => "?",
+    }
+}
+
+/// Returns the display name of a case's category.
+#[must_use]
+pub const fn case_category_word(category: u8, language: Language) -> &'static str {
+    match category {
+        1 => language.say("complaint"),
+        2 => language.say("incident"),
+        3 => language.say("disputed identification"),
+        _ => language.say("unknown category"),
+    }
+}
+
+/// Returns the display name of a case's state.
+#[must_use]
+pub fn case_state_word(state: u8, language: Language) -> &'static str {
+    match CaseState::from_number(state) {
+        Some(CaseState::Filed) => language.say_as("act", "filed"),
+        Some(CaseState::Examined) => language.localize("examined"),
+        Some(CaseState::Granted) => language.say_as("act", "granted"),
+        Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
+        Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
+        Some(CaseState::Appealed) => language.say("appealed"),
+        None => language.localize("a state that this program does not know"),
     }
 }
 

@@ -5,11 +5,12 @@ use crate::service::{Party, fingerprint};
 use tamga_author::author::{place_in_words, time_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
-use tamga_ledger::kinds::{CaseState, HolderClass, Title};
+use tamga_ledger::kinds::{HolderClass, Title};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_verify::report::effect_word;
+use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
 
 pub(super) fn title(title: &Title, language: Language) -> &str {
@@ -67,42 +68,6 @@ pub(super) fn act(definition: &Definition, recorded: &RecordedAct, language: Lan
     if *scope == Scope::Election { name } else { format!("{name}, {}", place(definition, *scope, language)) }
 }
 
-pub(super) const fn case_category(category: u8, language: Language) -> &'static str {
-    match category {
-        1 => language.say("complaint"),
-        2 => language.say("incident"),
-        3 => language.say("disputed identification"),
-        _ => language.say("unknown category"),
-    }
-}
-
-pub(super) fn case_state(state: u8, language: Language) -> &'static str {
-    match CaseState::from_number(state) {
-        Some(CaseState::Filed) => language.say_as("act", "filed"),
-        Some(CaseState::Examined) => language.localize("examined"),
-        Some(CaseState::Granted) => language.say_as("act", "granted"),
-        Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
-        Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
-        Some(CaseState::Appealed) => language.say("appealed"),
-        None => language.localize("a state that this program does not know"),
-    }
-}
-
-pub(super) const fn class(class: HolderClass, language: Language) -> &'static str {
-    match class {
-        HolderClass::Organisation => language.say("organisation"),
-        HolderClass::Registry => language.say("registry"),
-        HolderClass::Device => language.say("device"),
-        HolderClass::Scanner => language.say("ballot scanner"),
-        HolderClass::Member => language.say("member"),
-        HolderClass::Node => language.say("node"),
-        HolderClass::Observer => language.say("observer"),
-        HolderClass::Custodian => language.say("custodian"),
-        HolderClass::ShareHolder => language.say("holder of shares"),
-        HolderClass::Territorial => language.say("territorial commission"),
-    }
-}
-
 /// Names the place for which a key is registered. A territorial commission's scope holds the number of its territory.
 pub(super) fn key_place(definition: &Definition, class: HolderClass, scope: Scope, language: Language) -> String {
     match (class, scope) {
@@ -155,7 +120,7 @@ pub(super) fn signer(state: &State, key: &KeyId, language: Language) -> String {
         (Some(known), _) => party(state, &known, language),
         (None, Some(known)) => {
             let place = key_place(state.definition(), known.class, known.scope, language);
-            format!("{}, {place}, {}", class(known.class, language), fingerprint(&known.key))
+            format!("{}, {place}, {}", class_word(Some(known.class), language), fingerprint(&known.key))
         }
         (None, None) => format!("{} {:.16}", language.say("key"), key.to_string()),
     }

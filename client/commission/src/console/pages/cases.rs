@@ -14,6 +14,7 @@ use tamga_ledger::kinds::{Case, CaseState};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedCase;
 use tamga_station::pages::kit::{FormData, FormField};
+use tamga_verify::words::{case_category_word, case_state_word};
 use tamga_words::say;
 
 const CATEGORIES: [u8; 3] = [1, 2, 3];
@@ -44,7 +45,7 @@ async fn list(page: Page) -> Response {
                         tr data-open[case.is_open()] {
                             td { a href=(page.url(&format!("/cases/{id}"))) { (case_name(&page, case)) } }
                             td { (names::place(page.definition(), case.scope, language)) }
-                            td { (names::case_state(case.state, language)) }
+                            td { (case_state_word(case.state, language)) }
                             td { (render_deadline(&page, case)) }
                         }
                     } }
@@ -60,7 +61,7 @@ async fn list(page: Page) -> Response {
 
 /// Names a case by its category and the entry that opened it.
 pub(super) fn case_name(page: &Page, case: &RecordedCase) -> String {
-    let category = names::case_category(case.category, page.language);
+    let category = case_category_word(case.category, page.language);
     say!(page.language, "Entry {leaf}: {category}", leaf = case.leaf, category)
 }
 
@@ -93,7 +94,7 @@ async fn submit_filing(page: Page, form: FormData) -> Response {
 
 fn render_filing(page: &Page, form: &FormData) -> Response {
     let language = page.language;
-    let categories = CATEGORIES.map(|one| (one.to_string(), names::case_category(one, language).to_owned()));
+    let categories = CATEGORIES.map(|one| (one.to_string(), case_category_word(one, language).to_owned()));
     let main = html! {
         form method="post" action=(page.url("/cases/new")) enctype="multipart/form-data" {
             (form.render_errors(language))
@@ -175,7 +176,7 @@ fn render_case(page: &Page, id: &str, form: &FormData) -> Response {
     let Some((id, case)) = find(page, id) else { return page.not_found() };
     let path = format!("/cases/{id}");
     let steps = next_steps(page, case).into_iter().map(|step| step as u8);
-    let steps: Vec<_> = steps.map(|step| (step.to_string(), names::case_state(step, language).to_owned())).collect();
+    let steps: Vec<_> = steps.map(|step| (step.to_string(), case_state_word(step, language).to_owned())).collect();
     let acts = with_blank(fields::act_options(page));
     let act_hint =
         language.say("A decision changes no count. To annul a vote or order a recount, record an act first.");
@@ -184,7 +185,7 @@ fn render_case(page: &Page, id: &str, form: &FormData) -> Response {
         dl {
             dt { (language.say("Place")) } dd { (names::place(page.definition(), case.scope, language)) }
             dt { (language.say("Filed by")) } dd { (names::signer(page.state(), &case.opened_by, language)) }
-            dt { (language.say("Status")) } dd id="state" { (names::case_state(case.state, language)) }
+            dt { (language.say("Status")) } dd id="state" { (case_state_word(case.state, language)) }
             dt { (language.say("Decide by")) } dd { (render_deadline(page, case)) }
             @if let Some(act) = case.act.and_then(|act| page.state().act(&act)) {
                 dt { (language.say("Act")) } dd { (names::act(page.definition(), act, language)) }

@@ -17,6 +17,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_verify::report::{effect_word, issuer_word};
+use tamga_verify::words::{case_category_word, case_state_word, class_word};
 use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
@@ -40,11 +41,7 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
     } else if let Some(act) = body::<LegalAct>(record) {
         format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
     } else if let Some(case) = body::<Case>(record) {
-        format!(
-            "{place}: {}, {}",
-            names::case_category(case.category, language),
-            names::case_state(case.state, language)
-        )
+        format!("{place}: {}, {}", case_category_word(case.category, language), case_state_word(case.state, language))
     } else if let Some(table) = body::<TerritorialTable>(record) {
         format!("{}: {}", language.say("Summary table"), names::territory(definition, table.territory, language))
     } else {
@@ -132,7 +129,7 @@ fn render_registrations(page: &Page, groups: &BTreeMap<(Scope, HolderClass), Vec
                 @let earlier = existing.get(&(scope, class)).map_or(0, |count| count.saturating_sub(keys.len() - new));
                 tr {
                     td { (names::key_place(page.definition(), class, scope, language)) }
-                    td { (names::class(class, language)) }
+                    td { (class_word(Some(class), language)) }
                     td.n.waits[earlier > 0] { (earlier) }
                     td { @for key in keys { code.key { (fingerprint(key)) } " " } }
                 }
@@ -215,10 +212,10 @@ fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
                 Some(id) => {
                     (state.cases().get(&id).map_or_else(|| id.to_string(), |opened| cases::case_name(page, opened)))
                 }
-                None => { (names::case_category(case.category, language)) }
+                None => { (case_category_word(case.category, language)) }
             } }
             dt { (language.say("Place")) } dd { (names::place(page.definition(), scope, language)) }
-            dt { (language.say("New status")) } dd { strong { (names::case_state(case.state, language)) } }
+            dt { (language.say("New status")) } dd { strong { (case_state_word(case.state, language)) } }
             @if case.deadline_ms != 0 { dt { (language.say("Decide by")) } dd { (names::time(case.deadline_ms)) } }
             @if let Some(id) = case.target.0 { dt { (language.say("Record")) } dd { code { (id) } } }
             @if let Some(id) = case.act.0 {

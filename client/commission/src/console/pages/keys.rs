@@ -16,6 +16,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
+use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
 
 /// The maximum size of a request file.
@@ -131,7 +132,7 @@ pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl
             ul.keys { @for (id, key) in &keys {
                 @let id = id.to_string();
                 @let text = html! {
-                    code { (fingerprint(&key.key)) } " " (names::class(key.class, language))
+                    code { (fingerprint(&key.key)) } " " (class_word(Some(key.class), language))
                     @if key.scope != Scope::Election {
                         ", " (names::key_place(page.definition(), key.class, key.scope, language))
                     }

@@ -9,10 +9,11 @@ use tamga_client::author::{
 };
 use tamga_client::report::issuer_word;
 use tamga_ledger::kinds::{
-    ActEffect, Body as _, Case, CaseState, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys,
-    RemovalReason, RotationReason, Stage, VotingSeal,
+    ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys, RemovalReason,
+    RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
+use tamga_verify::words::{case_category_word, case_state_word};
 use tamga_words::{Language, say};
 
 /// Describes an act for its signers to read before they sign.
@@ -77,21 +78,8 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
 
 /// Describes a case (a complaint or incident) for its signer to read before signing.
 fn describe_case(scope: Scope, case: &Case, language: Language) -> String {
-    let category = match case.category {
-        1 => language.say("complaint"),
-        2 => language.say("incident"),
-        3 => language.say("disputed identification"),
-        _ => language.say("unknown category"),
-    };
-    let state = match CaseState::from_number(case.state) {
-        Some(CaseState::Filed) => language.say_as("act", "filed"),
-        Some(CaseState::Examined) => language.localize("examined"),
-        Some(CaseState::Granted) => language.say_as("act", "granted"),
-        Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
-        Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
-        Some(CaseState::Appealed) => language.say("appealed"),
-        None => language.localize("a state that this program does not know"),
-    };
+    let category = case_category_word(case.category, language);
+    let state = case_state_word(case.state, language);
     let earlier = language.say("case");
     let paper = language.say("document");
     let opened = case.opened_by.0.map_or_else(String::new, |id| format!("\n  {earlier} {id}"));
