@@ -12,6 +12,10 @@ import { NODES, found } from "./founding.mjs";
 export const ELECTION = "kg";
 export const DISTRICT = 2;
 export const CANDIDATES = ["Асанов Азамат", "Бекова Айгуль", "Исаков Данияр"];
+export const STATIONS = [
+  { number: 5001, title: "Сары-Таш, школа", scanner: false },
+  { number: 5002, title: "Нура, клуб", scanner: false },
+];
 export const VOTERS_PER_STATION = 8;
 const SURNAMES = ["Абдыкадыров", "Бейшенова", "Джумабаев", "Ибраимова", "Касымов", "Мамытова", "Орозбеков", "Сыдыкова"];
 const TAG_KEYS = ["--registry-key", "registry.hex", "--commission-key", "commission.hex"];
@@ -99,14 +103,12 @@ scanner = ${scanner}
 /**
  * Starts the election. All paths in the result are relative to its `folder`, where `run` and `serving` start programs.
  * @param {string} tamga @param {string} tamgaNode
- * @param {{ stations?: Station[], districtPassphrase?: string, edit?: (definition: string) => string }} [options]
- *   `edit` changes the text of the definition. Without a passphrase, no key is encrypted.
+ * @param {{ stations?: Station[], districtPassphrase?: string, isRollOpen?: boolean, edit?: (definition: string) => string }} [options]
+ *   `edit` changes the text of the definition. Without a passphrase, no key is encrypted. `isRollOpen` leaves the
+ *   Roll seal to the caller.
  */
 export async function country(tamga, tamgaNode, options = {}) {
-  const stations = options.stations ?? [
-    { number: 5001, title: "Сары-Таш, школа", scanner: false },
-    { number: 5002, title: "Нура, клуб", scanner: false },
-  ];
+  const stations = options.stations ?? STATIONS;
   const founded = await found(tamga, tamgaNode, options.edit?.(definition(stations)) ?? definition(stations));
   const { folder, id, ports, commission, run, serving } = founded;
   const nodeUrls = [1, 2, 3].map((node) => `https://127.0.0.1:${ports.get(`800${node}`)}`);
@@ -134,7 +136,7 @@ export async function country(tamga, tamgaNode, options = {}) {
   for (const name of NODES) await run(tamga, "holders", "new", "--clear", "--out", `${name}-holder`, "--organisation", name);
   await submit(["holders", ELECTION, ...NODES.map((name) => `${name}-holder.holder`)], keys.cec, keys.university, keys.observers);
   await Promise.all(NODES.map((name) => run(tamga, "holders", "test", ELECTION, "--folder", `${name}-holder`)));
-  await submit(["seal", "roll", ELECTION], keys.cec);
+  if (!options.isRollOpen) await submit(["seal", "roll", ELECTION], keys.cec);
 
   writeFileSync(join(folder, "act.pdf"), "An act that exists in this example only.");
   const later = bishkek(Date.now() + 120 * MINUTE_MS);
@@ -153,10 +155,14 @@ export async function country(tamga, tamgaNode, options = {}) {
     nodeUrls,
     keys,
     submit,
-    /** Starts the registry's service, and returns its `HOST:PORT#KEY`. @returns {Promise<string>} */
-    async startRegistry() {
+    /**
+     * Starts the registry's service. Returns its `HOST:PORT#KEY`, or the signed value for the enrolment service.
+     * @returns {Promise<string>}
+     */
+    async startRegistry({ isSigned = false } = {}) {
       const words = ["registry", "serve", "roll.tamga", ELECTION, ...TAG_KEYS, "--key", "registry/record.key", "--folder", "registry-tls", "--voters", "voters.csv"];
-      return (await serving(...words)).said.registry;
+      const { said } = await serving(...words);
+      return isSigned ? said.enrolment : said.registry;
     },
     /** Cancels the extensions with commands. From then on, closing the polls is on time and counts may be shown. */
     async endVoting() {

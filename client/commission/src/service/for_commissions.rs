@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
-use tamga_ledger::record::UnitId;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
     AnswerFile, EnrolmentRequest, HexBytes, Rejection, Role, SignedMessage, member_scope, registry_client,
@@ -37,13 +37,14 @@ impl StationFile {
         })
     }
 
-    /// Returns the valid device key and members' keys that `request` would replace. Keys that were registered without
-    /// this service are never among them.
+    /// Returns the valid device key and members' keys that `request` would replace: those that this service has
+    /// enrolled for the unit, and those that a second round carries over. Leaving a carried key valid would give its
+    /// owner two signatures towards a quorum.
     fn superseded_keys(&self, request: &EnrolmentRequest, keys: &KeyIndex) -> (Option<KeyId>, Vec<KeyId>) {
         let unit = request.unit();
         let is_dropped = |key: &PublicKey| request.keys().all(|own| own != *key);
-        let mut device = None;
-        let mut members = BTreeSet::new();
+        let mut device = keys.valid_carried_keys(HolderClass::Device, Scope::Unit(unit)).next();
+        let mut members: BTreeSet<KeyId> = keys.valid_carried_keys(HolderClass::Member, member_scope(unit)).collect();
         for other in self.computers.iter().filter(|other| other.request.unit() == unit) {
             let status = other.status(keys);
             if status == KeyStatus::Valid && is_dropped(&other.request.card.record_key) {

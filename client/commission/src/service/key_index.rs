@@ -6,6 +6,7 @@ use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use tamga_author::registry::{granted_keys, revoked_keys, scan_accepted};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, HolderClass, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope};
@@ -30,8 +31,10 @@ struct IndexedKey {
 #[derive(Default)]
 pub(super) struct KeyIndex {
     keys: BTreeMap<KeyId, IndexedKey>,
+    /// The keys that a second round carries over from the first, by role. They have no receipts.
+    carried: BTreeMap<(HolderClass, Scope), Vec<KeyId>>,
     revoked: BTreeSet<KeyId>,
-    registry_keys: Vec<KeyId>,
+    registry_keys: Vec<PublicKey>,
     /// The receipt of each record that has been applied, by leaf.
     receipts: BTreeMap<u64, HexBytes>,
     /// The governance decisions at the largest checkpoint that has been read, and that checkpoint's size.
@@ -39,6 +42,18 @@ pub(super) struct KeyIndex {
 }
 
 impl KeyIndex {
+    /// Creates an index that knows only the keys which `definition` carries over.
+    pub(super) fn new(definition: &Definition) -> Self {
+        let mut index = Self::default();
+        for carried in definition.carried_keys().into_iter().flat_map(|carried| &carried.keys) {
+            index.carried.entry((carried.class, carried.scope)).or_default().push(carried.key.id());
+            if carried.class == HolderClass::Registry {
+                index.registry_keys.push(carried.key);
+            }
+        }
+        index
+    }
+
     /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
     pub(super) fn update(
         index: &RwLock<Self>,
@@ -72,7 +87,7 @@ impl KeyIndex {
         for granted in granted_keys(record) {
             self.keys.insert(granted.key.id(), IndexedKey { class: granted.class, scope: granted.scope, leaf });
             if granted.class == HolderClass::Registry {
-                self.registry_keys.push(granted.key.id());
+                self.registry_keys.push(granted.key);
             }
         }
         self.revoked.extend(revoked_keys(record));
@@ -100,10 +115,20 @@ impl KeyIndex {
 
     /// Returns the receipts that register the valid ones among `keys`, and every valid registry key.
     pub(super) fn receipts_for(&self, keys: impl Iterator<Item = PublicKey>) -> Vec<HexBytes> {
-        let ids = keys.map(|key| key.id()).chain(self.registry_keys.iter().copied());
+        let ids = keys.chain(self.registry_keys.iter().copied()).map(|key| key.id());
         let valid = ids.filter(|id| !self.revoked.contains(id));
         let leaves: BTreeSet<u64> = valid.filter_map(|id| Some(self.keys.get(&id)?.leaf)).collect();
         leaves.iter().filter_map(|leaf| self.receipts.get(leaf).cloned()).collect()
+    }
+
+    /// Returns the registry's keys that are not revoked.
+    pub(super) fn valid_registry_keys(&self) -> Vec<PublicKey> {
+        self.registry_keys.iter().copied().filter(|key| !self.revoked.contains(&key.id())).collect()
+    }
+
+    /// Iterates over the first round's keys that are still valid in the given role.
+    pub(super) fn valid_carried_keys(&self, class: HolderClass, scope: Scope) -> impl Iterator<Item = KeyId> + '_ {
+        self.carried.get(&(class, scope)).into_iter().flatten().copied().filter(|id| !self.revoked.contains(id))
     }
 
     pub(super) const fn history(&self) -> &HexBytes {

@@ -48,5 +48,6 @@ pub use member_table::{Appointee, MemberTable, TABLE_BYTES_MAX, TableProblem};
 pub use server::{EnrolmentService, ServicePlan};
 pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
 pub use tamga_station::enrolment::{
-    Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, Rejection, Role, fingerprint,
+    Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, RegistryPin, Rejection, Role,
+    fingerprint,
 };

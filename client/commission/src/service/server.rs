@@ -147,11 +147,11 @@ impl EnrolmentService {
             election,
             title: genesis.title.clone(),
             quorum: genesis.member_quorum,
+            keys: RwLock::new(KeyIndex::new(&verified.definition)),
             definition: verified.definition,
             identity,
             clock,
             store: Mutex::new(Store::open(Arc::clone(&disk), &folder)?),
-            keys: RwLock::default(),
             contacts: Mutex::new(read_contacts(&*disk, &folder)),
             mailbox: Mutex::default(),
             folder: LockedFolder { path: folder, disk, _lock: lock },
@@ -170,6 +170,15 @@ impl EnrolmentService {
         progress: impl FnMut(u64, u64),
     ) -> Result<u64, VerifyError> {
         KeyIndex::update(&self.keys, opened, from, progress)
+    }
+
+    /// Returns the address of a registry instance that stations would refuse, because no valid registry key has signed
+    /// its TLS key. Call it after [`update`](Self::update).
+    #[must_use]
+    pub fn find_unsigned_registry(&self) -> Option<&str> {
+        let keys = self.keys.read().valid_registry_keys();
+        let unsigned = self.addresses.registries.iter().find(|pin| !pin.is_signed_by(&self.settings.election, &keys));
+        unsigned.map(|pin| pin.address.as_str())
     }
 
     /// Serves calls until `stop` completes, then lets open connections finish and saves the heartbeats.

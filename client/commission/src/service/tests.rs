@@ -8,7 +8,7 @@ use super::*;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_ledger::definition::Territory;
+use tamga_ledger::definition::{CarriedKey, CarriedKeys, Territory};
 use tamga_ledger::ids::{Digest, ElectionId, Signature};
 use tamga_ledger::kinds::{HolderClass, KeyRegistration, Kind};
 use tamga_ledger::record::{Scope, UnitId};
@@ -79,7 +79,10 @@ async fn start_service(world: &World, trust: &Trust, folder: &Path) -> RunningSe
 
 impl Country {
     async fn new() -> Self {
-        let mut plan = Plan4::new();
+        Self::from_plan(Plan4::new()).await
+    }
+
+    async fn from_plan(mut plan: Plan4) -> Self {
         plan.mobile_boxes = vec![1];
         plan.extra.territories = vec![
             Territory::new(1, 0, title("region"), vec![]),
@@ -384,6 +387,24 @@ async fn a_forgotten_passphrase_and_a_broken_computer_replace_exactly_the_old_ke
     assert!(first.request().keys().all(|key| country.world.state.replacement_of(&key.id()).is_some()));
     assert_rejected(country.poll(&first, Some(HEARTBEAT)).await, &Rejection::ComputerRevoked);
     assert!(matches!(country.poll(&spare, None).await, Ok(Progress::Registered(_))));
+}
+
+#[tokio::test]
+async fn enrolling_for_a_second_round_replaces_the_first_rounds_keys() {
+    let carry = |seed, class, scope, kind: Kind| CarriedKey::new(public(&key(seed)), class, scope, vec![kind as u16]);
+    let mut carried = CarriedKeys::new(ElectionId([1; 32]), 5, Digest([2; 32]));
+    carried.keys =
+        (9_001..=9_003).map(|seed| carry(seed, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
+    carried.keys.push(carry(9_000, HolderClass::Device, Scope::Unit(unit(1)), Kind::Identification));
+    carried.keys.sort_by_key(|carried| carried.key);
+    let mut plan = Plan4::new();
+    plan.extra.carried_keys = Some(carried);
+    let mut country = Country::from_plan(plan).await;
+    let computer = country.computer(unit(1), 1).await;
+    country.enrol(&computer).await.unwrap();
+    assert_eq!(country.register(&computer).await.registrations, []);
+    assert!((9_000..=9_003).all(|seed| country.world.state.replacement_of(&id(&key(seed))).is_some()));
+    assert_eq!(country.status(1).await.state, EnrolmentState::Enrolled);
 }
 
 #[tokio::test]

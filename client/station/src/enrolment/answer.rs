@@ -3,6 +3,7 @@
 use super::code::EnrolmentCode;
 use super::error::EnrolmentError;
 use super::messages::{HexBytes, to_json};
+use super::registry_pin::RegistryPin;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use tamga_author::registry::granted_keys;
@@ -61,10 +62,24 @@ impl ElectionData {
 pub struct Addresses {
     /// Each node's id and `HOST:PORT`.
     pub nodes: Vec<(u32, String)>,
-    /// Each registry instance's `HOST:PORT`, and the SHA-256 of its TLS key.
-    pub registries: Vec<(String, Digest)>,
+    /// The registry's instances.
+    pub registries: Vec<RegistryPin>,
     /// The public site, for the QR code on the printed protocol.
     pub site: Option<String>,
+}
+
+impl Addresses {
+    /// Drops the registry instances whose TLS keys none of `registry_keys` has signed. Fails if that drops them all, so
+    /// that a false answer does not replace working addresses.
+    pub(super) fn without_unsigned_registries(
+        mut self,
+        election: &ElectionId,
+        registry_keys: &BTreeSet<PublicKey>,
+    ) -> Result<Self, EnrolmentError> {
+        let had_registries = !self.registries.is_empty();
+        self.registries.retain(|registry| registry.is_signed_by(election, registry_keys));
+        if had_registries && self.registries.is_empty() { Err(EnrolmentError::AnswerInvalid) } else { Ok(self) }
+    }
 }
 
 /// The addresses and proofs that a computer needs once its keys are in the ledger.
@@ -86,7 +101,7 @@ pub struct Answer {
 pub struct ProvenKeys {
     /// The keys of every class.
     pub all: BTreeSet<PublicKey>,
-    /// The keys that may sign an offline voter list.
+    /// The keys that may sign an offline voter list, or a registry instance's TLS key.
     pub registry: BTreeSet<PublicKey>,
 }
 
@@ -131,7 +146,7 @@ impl Answer {
 
 /// The file that is carried to a station without a connection.
 ///
-/// It has a section for each of the station's computers. A MAC under the sheet's code protects the registry's address,
+/// It has a section for each of the station's computers. A MAC under the sheet's code protects the servers' addresses,
 /// which nothing else authenticates.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct AnswerFile {

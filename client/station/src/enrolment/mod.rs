@@ -12,6 +12,7 @@
 //! | `request` | [`EnrolmentRequest`]: a computer's and its members' public keys |
 //! | `messages` | what a station and the commission's service say to each other |
 //! | `answer` | verifies what the service sends against the genesis digest |
+//! | `registry_pin` | [`RegistryPin`]: the registry's signed TLS key |
 //! | `connection` | [`ServiceConnection`]: JSON over TLS, with the service's key pinned |
 //! | `folder` | what the computer saves, so that it starts again after a power cut |
 //! | `elections` | one folder for each election that the computer serves |
@@ -22,7 +23,7 @@
 //! | `pages` | the browser interface |
 //!
 //! Invariants: no secret key leaves the computer. The service is trusted only for addresses; the definition, the
-//! registration of keys and the voter list's signer are verified against the genesis digest.
+//! registration of keys, the registry's TLS key and the voter list's signer are verified against the genesis digest.
 
 mod answer;
 mod app;
@@ -33,6 +34,7 @@ mod error;
 mod folder;
 mod messages;
 mod pages;
+mod registry_pin;
 mod replace;
 mod request;
 mod session;
@@ -47,5 +49,6 @@ pub use messages::{
     DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, Poll, Progress, Role, STATION_PATH, Seat, SignedMessage,
     StationCall, Welcome,
 };
+pub use registry_pin::RegistryPin;
 pub use request::{EnrolmentRequest, MEMBERS_MAX, NAME_BYTES_MAX, REQUEST_BYTES_MAX, RequestedMember, member_scope};
 pub use sync::registry_client;

@@ -164,16 +164,17 @@ impl Session {
         if !keys.all.contains(&self.settings.device) || answer.addresses.nodes.is_empty() {
             return Err(EnrolmentError::AnswerInvalid);
         }
+        // A registry key is never dropped: the saved voter list may carry its signature.
+        let mut registry_keys = keys.registry;
+        registry_keys.extend(self.settings.registration.iter().flat_map(|known| &known.registry_keys));
+        let Answer { addresses, history, .. } = answer;
+        let addresses = addresses.without_unsigned_registries(&self.settings.election, &registry_keys)?;
         self.update(|settings| {
             for member in &mut settings.members {
                 if let Some(key) = member.pending.take_if(|key| keys.all.contains(&key.public.key)) {
                     member.current = Some(key);
                 }
             }
-            // A registry key is never dropped: the saved voter list may carry its signature.
-            let mut registry_keys = keys.registry;
-            registry_keys.extend(settings.registration.take().into_iter().flat_map(|known| known.registry_keys));
-            let Answer { addresses, history, .. } = answer;
             settings.registration = Some(Registration { addresses, history, registry_keys });
         })
     }

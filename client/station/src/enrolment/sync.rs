@@ -5,13 +5,13 @@ use super::app::App;
 use super::connection::ServiceConnection;
 use super::error::EnrolmentError;
 use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, SignedMessage};
+use super::registry_pin::RegistryPin;
 use crate::Desk;
 use crate::connection::{RegistryClient, TlsIdentity};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::registry::RegistryError;
-use tamga_ledger::ids::Digest;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How often the desk's state is compared with the last one that was reported.
@@ -24,12 +24,12 @@ const REFRESH_EVERY: Duration = Duration::from_secs(600);
 const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
 const DOWNLOAD_WITHIN: Duration = Duration::from_secs(60);
 
-/// Creates a client for the registry instance with this `HOST:PORT` and TLS key.
+/// Creates a client for a registry instance.
 ///
 /// # Errors
 /// Fails if the caller's own TLS key is unusable.
-pub fn registry_client(registry: &(String, Digest), own: &TlsIdentity) -> Result<RegistryClient, EnrolmentError> {
-    Ok(RegistryClient::new(&registry.0, registry.1, own).map_err(io::Error::other)?)
+pub fn registry_client(registry: &RegistryPin, own: &TlsIdentity) -> Result<RegistryClient, EnrolmentError> {
+    Ok(RegistryClient::new(&registry.address, registry.tls_key, own).map_err(io::Error::other)?)
 }
 
 /// Sends the request, polls for its approval, and sends heartbeats, until the program ends.

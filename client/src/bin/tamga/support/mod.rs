@@ -9,6 +9,7 @@ pub(crate) mod definition;
 pub(crate) mod embargo;
 pub(crate) mod error;
 pub(crate) mod files;
+pub(crate) mod follow;
 pub(crate) mod import_report;
 pub(crate) mod keys;
 pub(crate) mod labels;

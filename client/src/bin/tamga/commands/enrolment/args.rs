@@ -44,12 +44,15 @@ pub(crate) struct EnrolmentServeArgs {
     /// The address at which stations reach the service. It is printed on their sheets. Default: the one it listens on.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) address: Option<String>,
-    /// The registry's address and the SHA-256 of its key, as tamga registry serve prints them. Repeat it for each
+    /// The registry's address and signed key, as tamga registry serve prints them for this service. Repeat it for each
     /// instance.
-    #[arg(long, value_name = "HOST:PORT#KEY")]
+    #[arg(long, value_name = "HOST:PORT#KEY#SIGNATURE")]
     pub(crate) registry: Vec<String>,
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
+    /// Another node or mirror to read as well. May be repeated.
+    #[arg(long, value_name = "URL|DIR")]
+    pub(crate) follow: Vec<String>,
     /// https://host of the ledger's site, printed as a QR code on the stations' protocols. Default: the first node.
     #[arg(long, value_name = "URL")]
     pub(crate) site: Option<String>,

@@ -2,19 +2,18 @@
 
 use super::NAME;
 use super::args::EnrolmentServeArgs;
-use crate::support::error::{CliResult, Failure, describe_verify_error, invalid_file, library_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::nodes::{assign_nodes, not_a_node_error, pinned_nodes};
 use crate::support::output::{Output, advance};
 use crate::support::pins::{PinnedServer, resolve_address};
 use crate::support::source::{open_each_source, open_source};
 use serde_json::json;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 use tamga_client::source::Source;
 use tamga_client::verify::VerifiedSource;
-use tamga_commission::service::{Addresses, CENTRAL_ACCESS_FILE, EnrolmentService, ServicePlan};
-use tamga_ledger::ids::ElectionId;
+use tamga_commission::service::{Addresses, CENTRAL_ACCESS_FILE, EnrolmentService, RegistryPin, ServicePlan};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -30,7 +29,8 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     check_address(arguments)?;
     let election = place.pinned.genesis;
     let source = open_source(&place.source, disk)?;
-    let opened = VerifiedSource::open(&*source, &election)?;
+    let others = open_sources(&arguments.follow, disk)?;
+    let opened = verify_any_source(&*source, &others, &election)?;
     let addresses = collect_addresses(arguments, &opened, &*source, &**disk)?;
     if addresses.registries.is_empty() {
         output.print_notice(
@@ -57,11 +57,18 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     let updated = service.update(&opened, 0, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     updated?;
-    for source in open_each_source(&place.source, disk)? {
-        let service = Arc::clone(&service);
-        let output = *output;
-        thread::spawn(move || follow_ledger(&*source, &election, &service, &output));
+    if let Some(registry) = service.find_unsigned_registry() {
+        return Err(usage_error!(
+            "cli.registry_not_signed",
+            "--registry {registry}: no valid registry key of this election made the signature. Copy the value that \
+             tamga registry serve prints now",
+            registry
+        ));
     }
+    let mut sources = open_each_source(&place.source, disk)?;
+    sources.extend(others.iter().cloned());
+    let followed = Arc::clone(&service);
+    follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
     runtime.block_on(async {
         let stop = stop_requested().map_err(library_error)?;
         let access = folder.join(CENTRAL_ACCESS_FILE);
@@ -106,39 +113,13 @@ fn collect_addresses(
         );
     }
     let parse_registry = |registry: &String| {
-        let parsed = registry.split_once('#').and_then(|(address, key)| Some((address.to_owned(), key.parse().ok()?)));
-        parsed.ok_or_else(|| usage_error!("cli.invalid_registry_address", "{registry} is not HOST:PORT#KEY", registry))
+        RegistryPin::parse(registry).ok_or_else(|| {
+            usage_error!("cli.invalid_signed_registry", "{registry} is not HOST:PORT#KEY#SIGNATURE", registry)
+        })
     };
     let site = arguments.site.clone().or_else(|| {
         let place = resolve_address(&arguments.place.source, disk).ok().filter(|place| place.contains("://"))?;
         place.split('#').next().map(str::to_owned)
     });
     Ok(Addresses { nodes, registries: arguments.registry.iter().map(parse_registry).collect::<Result<_, _>>()?, site })
-}
-
-/// Polls one source until the program ends. Each source has its own thread, so that a node that hangs, lags or lies
-/// cannot hold back a record.
-fn follow_ledger(source: &dyn Source, election: &ElectionId, service: &EnrolmentService, output: &Output) {
-    let language = output.language();
-    let mut next_leaf = 0;
-    let mut was_failing = false;
-    loop {
-        let updated =
-            VerifiedSource::open(source, election).and_then(|opened| service.update(&opened, next_leaf, |_, _| {}));
-        match &updated {
-            Ok(_) if was_failing => {
-                output.print_notice(&say!(language, "{source} can be read again.", source = source.name()));
-            }
-            Err(error) if !was_failing => output.print_notice(&say!(
-                language,
-                "Warning: new keys cannot be read from {source}: {reason}",
-                source = source.name(),
-                reason = describe_verify_error(error, language)
-            )),
-            _ => {}
-        }
-        was_failing = updated.is_err();
-        next_leaf = updated.unwrap_or(next_leaf);
-        thread::sleep(POLL_EVERY);
-    }
 }

@@ -4,9 +4,8 @@ use super::args::RegistryServeArgs;
 use super::roll::read_roll_for_ledger;
 use super::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
 use super::{NAME, read_station_card};
-use crate::support::error::{
-    CliResult, Failure, describe_verify_error, invalid_file, library_error, read_error, usage_error,
-};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
+use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::output::{Output, advance};
 use crate::support::source::{open_each_source, open_source};
 use serde::Serialize;
@@ -14,16 +13,14 @@ use std::io::BufReader;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 use tamga_client::registry::{AttestationSigner, LedgerRegistry};
-use tamga_client::source::Source;
 use tamga_client::station::VoterDirectory;
 use tamga_client::station::connection::{RegistryServer, TlsIdentity};
 use tamga_client::streams::FileReader;
 use tamga_client::verify::VerifiedSource;
+use tamga_commission::service::RegistryPin;
 use tamga_keys::{KeyFile, Purpose, check_mode};
-use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -39,6 +36,8 @@ struct ServiceInfo {
     address: String,
     /// The value that stations pass as `--registry`.
     registry: String,
+    /// The value that the enrolment service takes as `--registry`.
+    enrolment: String,
     /// The number of device cards that the user supplied or, if there were none, the number of devices registered in
     /// the ledger.
     devices: usize,
@@ -58,13 +57,8 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     let election = arguments.keys.pinned.genesis;
     let mut sources = open_each_source(&arguments.source, disk)?;
     let first = open_source(&arguments.source, disk)?;
-    let mut others = Vec::new();
-    for place in &arguments.follow {
-        others.extend(open_each_source(place, disk)?);
-    }
-    let opened = VerifiedSource::open(&*first, &election).or_else(|error| {
-        others.iter().find_map(|source| VerifiedSource::open(&**source, &election).ok()).ok_or(error)
-    })?;
+    let others = open_sources(&arguments.follow, disk)?;
+    let opened = verify_any_source(&*first, &others, &election)?;
     let is_real = opened.trust.election().real != 0;
     let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
     let (signer, identity) = unlock_keys(arguments, is_real, &**disk, output)?;
@@ -76,6 +70,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
             path = arguments.key.display()
         ));
     }
+    let pin = RegistryPin::new("", identity.spki_sha256(), &election, &*signer.key()).map_err(library_error)?;
     let mut server = RegistryServer::from_ledger(&opened.trust, registry.clone(), signer, cards, &identity)
         .map_err(library_error)?
         .with_signatures_required(arguments.require_signatures)
@@ -84,13 +79,10 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         server = server.with_directory(load_directory(table, &registry, &**disk, output)?);
     }
     sources.extend(others.iter().cloned());
-    for source in sources {
-        let registry = registry.clone();
-        let output = *output;
-        thread::spawn(move || follow_ledger(&*source, &election, &registry, &output));
-    }
+    let followed = registry.clone();
+    follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
-    let served = runtime.block_on(listen(arguments, server, &registry, identity.spki_sha256(), is_real, output));
+    let served = runtime.block_on(listen(arguments, server, &registry, pin, is_real, output));
     // Do not wait for a signing device that hangs.
     runtime.shutdown_background();
     served
@@ -218,7 +210,7 @@ async fn listen(
     arguments: &RegistryServeArgs,
     server: RegistryServer<LedgerRegistry>,
     registry: &LedgerRegistry,
-    tls_key: Digest,
+    mut pin: RegistryPin,
     is_real: bool,
     output: &Output,
 ) -> CliResult {
@@ -231,8 +223,15 @@ async fn listen(
     .unzip();
     let summary = registry.summary();
     let devices = if arguments.cards.is_empty() { summary.devices } else { arguments.cards.len() };
-    let info =
-        ServiceInfo { registry: format!("{address}#{tls_key}"), address, devices, voters: summary.voters, admin };
+    pin.address.clone_from(&address);
+    let info = ServiceInfo {
+        registry: format!("{address}#{}", pin.tls_key),
+        enrolment: pin.to_string(),
+        address,
+        devices,
+        voters: summary.voters,
+        admin,
+    };
     output.print(NAME, "serving", &info, || info.describe(is_real, output));
     server.serve_until(listener, admin_listener, stop).await;
     Ok(())
@@ -241,7 +240,7 @@ async fn listen(
 impl ServiceInfo {
     fn describe(&self, is_real: bool, output: &Output) -> String {
         let language = output.language();
-        let Self { registry, voters, devices, .. } = self;
+        let Self { registry, enrolment, voters, devices, .. } = self;
         let mut text = if is_real {
             say!(
                 language,
@@ -253,36 +252,11 @@ impl ServiceInfo {
         } else {
             say!(language, "Attesting voters for a rehearsal. Stations use: --registry {registry}", registry)
         };
+        text.push('\n');
+        text += &say!(language, "The enrolment service uses: --registry {enrolment}", enrolment);
         if let Some(admin) = &self.admin {
             text += &format!("\nhttp://{admin}/readyz\nhttp://{admin}/metrics");
         }
         text
-    }
-}
-
-/// Polls one source until the program ends. Each source has its own thread, so that a node that hangs, lags or lies
-/// cannot hold back a record. The registry keeps answering while the ledger is unreachable.
-fn follow_ledger(source: &dyn Source, election: &ElectionId, registry: &LedgerRegistry, output: &Output) {
-    let language = output.language();
-    let mut next_leaf = 0;
-    let mut was_failing = false;
-    loop {
-        let updated =
-            VerifiedSource::open(source, election).and_then(|opened| registry.update(&opened, next_leaf, |_, _| {}));
-        match &updated {
-            Ok(_) if was_failing => {
-                output.print_notice(&say!(language, "{source} can be read again.", source = source.name()))
-            }
-            Err(error) if !was_failing => output.print_notice(&say!(
-                language,
-                "Warning: new keys, revocations and amendments cannot be read from {source}: {reason}",
-                source = source.name(),
-                reason = describe_verify_error(error, language)
-            )),
-            _ => {}
-        }
-        was_failing = updated.is_err();
-        next_leaf = updated.unwrap_or(next_leaf);
-        thread::sleep(POLL_EVERY);
     }
 }
