@@ -32,10 +32,10 @@ use tamga_ledger::submission::{
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::proofs::{ProofOutcome, ProofQueue};
+use super::proofs::{ProofOutcome, ProofQueue, ProofSlot};
 use super::refusals::RefusalCounts;
 use crate::evidence::EvidenceCollector;
 use crate::leader::queue::Queue;
@@ -146,19 +146,29 @@ impl Intake {
         let Ok(_admission) = self.admissions.try_acquire() else {
             return busy("too many submissions are waiting at this node; ask again, or another node");
         };
-        let id = match Submission::from_bytes(&bytes) {
-            Ok(submission) => submission.signed.id(),
+        let signed = match Submission::from_bytes(&bytes) {
+            Ok(submission) => submission.signed,
             Err(error) => {
                 let rejection = Rejection::Submission(error);
                 return self.refuse(&bytes, None, rejection.slug(), advice(&rejection)).await;
             }
         };
+        let id = signed.id();
         // Register before checking the ledger, so that a verdict that arrives in between is not missed.
         let waiting = self.waiters.register(id);
         match self.ledger.record_status(id).await {
             Ok(RecordStatus::Judged(judged)) => self.promise(id, Some(judged), 0).await,
             Ok(RecordStatus::Collides) => self.refuse_collision(&bytes).await,
-            Ok(RecordStatus::Absent) => self.admit(bytes, id, waiting, deadline).await,
+            Ok(RecordStatus::Absent) => {
+                // A record in the outbox may have been promised, so it is never deferred.
+                if !self.outbox.holds(&id)
+                    && let Some(deferred) = self.proofs.defer_if_full(&signed)
+                {
+                    return deferred;
+                }
+                drop(signed);
+                self.admit(bytes, id, waiting, deadline).await
+            }
             Err(error) => self.store_failed(&error),
         }
     }
@@ -302,15 +312,15 @@ impl Intake {
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
-    /// Verifies a cell proof. If it may enter the outbox, returns its permit from the semaphore that limits concurrent
-    /// proofs. Otherwise returns the answer for the submitter.
+    /// Verifies a cell proof. If it may enter the outbox, returns its slot. Otherwise returns the answer for the
+    /// submitter.
     async fn admit_proof(
         &self,
         bytes: &Bytes,
         proof: Authentic,
         waiting: &mut VerdictWaiter<'_>,
         deadline: Instant,
-    ) -> Result<OwnedSemaphorePermit, Answer> {
+    ) -> Result<ProofSlot, Answer> {
         let id = *proof.id();
         let author = proof.record().author_key();
         // A caller who does not wait for the verdict must still wait for its turn.

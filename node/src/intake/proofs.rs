@@ -1,13 +1,14 @@
 //! Admission of cell proofs: a node verifies a proof before it promises the record.
 //!
 //! ```text
-//! signatures and all other rules ─► queue: one place a unit ─► slot ─► verified ─► outbox ─► applied: slot is free
-//!                                     │ full, or no slot in time          │ invalid
-//!                                     └─► "busy", with a time to return   └─► refusal; the unit must wait
+//! room? ─► signatures and all other rules ─► queue: one place a unit ─► slot ─► verified ─► outbox ─► applied
+//!   │                                          │ full, or no slot in time          │ invalid
+//!   └──────────────────────────────────────────┴─► "busy", with a time to return   └─► refusal; the unit must wait
 //! ```
 //!
 //! Stations wait before they get a promise, because a promise has a deadline. With only a few slots on each node, the
-//! leader never has more proofs to verify than it can sequence within seconds.
+//! leader never has more proofs to verify than it can sequence within seconds. A slot is free again when its proof has
+//! been applied. The node measures how long that takes, and derives the queue's length and the retry times from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Kind, Scope, SignedRecord};
 use tamga_ledger::submission::Authentic;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -28,9 +29,14 @@ use crate::shared::verify::digest;
 /// The maximum number of cell proofs that are queued or being verified. With their parsed copies they take at most 16
 /// MiB.
 const QUEUED_MAX: usize = 24;
-/// While the cell proof queue is full, stations are given retry times this far apart. It is roughly the time needed to
-/// verify one proof.
-const RETURN_INTERVAL: Duration = Duration::from_millis(50);
+/// The queue only takes as many proofs as can get a slot within this time, which is how long a device waits by default.
+const QUEUE_WAIT: Duration = Duration::from_secs(2);
+/// The bounds on the measured time between two proofs. The upper one keeps an outage from distorting the average.
+const SERVICE_INTERVAL_MIN: Duration = Duration::from_millis(30);
+const SERVICE_INTERVAL_MAX: Duration = Duration::from_secs(1);
+/// How many stations are told to return for each proof that this node can take. A station asks every node, so most are
+/// served elsewhere before their time comes.
+const RETURNS_PER_PROOF: u32 = 3;
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
 /// How long a unit must wait after its first invalid cell proof. Each further invalid proof doubles the wait.
@@ -44,7 +50,7 @@ pub(crate) struct ProofQueue {
     slots: Arc<Semaphore>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct UnitQueue {
     queued: BTreeSet<Scope>,
     /// The length and end time of each unit's latest back-off. The map is bounded, because a unit is only added after a
@@ -52,22 +58,36 @@ struct UnitQueue {
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
     /// The most recent retry time given to a station whose cell proof could not be queued.
     last_return: Option<Instant>,
+    /// A moving average of the time between two proofs when all slots are in use.
+    service_interval: Duration,
 }
 
 impl Default for ProofQueue {
     fn default() -> Self {
-        Self { units: Mutex::default(), slots: Arc::new(Semaphore::new(SLOTS)) }
+        let units = UnitQueue {
+            queued: BTreeSet::new(),
+            backoffs: BTreeMap::new(),
+            last_return: None,
+            service_interval: SERVICE_INTERVAL_MIN,
+        };
+        Self { units: Mutex::new(units), slots: Arc::new(Semaphore::new(SLOTS)) }
     }
 }
 
 impl UnitQueue {
+    /// Returns whether the queue has no room, or another proof would probably time out before it gets a slot.
+    fn is_full(&self) -> bool {
+        let waiting = self.queued.len().saturating_sub(SLOTS) as u32;
+        self.queued.len() >= QUEUED_MAX || self.service_interval * waiting >= QUEUE_WAIT
+    }
+
     /// Returns how long a station should wait before resending a cell proof that this node is too busy to verify.
     /// Retries are staggered because all stations finish counting at about the same time. If each retried every second,
     /// the uploads would cost more than the verification.
     fn schedule_return(&mut self) -> Duration {
         let now = Instant::now();
         let after = self.last_return.map_or(Duration::ZERO, |last| last.saturating_duration_since(now));
-        let after = (after + RETURN_INTERVAL).clamp(RETURN_AFTER_MIN, RETURN_AFTER_MAX);
+        let after = (after + self.service_interval / RETURNS_PER_PROOF).clamp(RETURN_AFTER_MIN, RETURN_AFTER_MAX);
         self.last_return = Some(now + after);
         after
     }
@@ -96,7 +116,40 @@ impl QueuePlace {
     }
 }
 
+/// One of the slots that a proof occupies from its verification until it is applied. Dropping it frees the slot.
+#[derive(Debug)]
+pub(super) struct ProofSlot {
+    queue: Arc<ProofQueue>,
+    taken_at: Instant,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl ProofSlot {
+    /// Frees the slot of an applied proof, and adds its time to the average. Invalid proofs are not measured.
+    fn finish(self) {
+        let interval = (self.taken_at.elapsed() / SLOTS as u32).clamp(SERVICE_INTERVAL_MIN, SERVICE_INTERVAL_MAX);
+        let mut units = self.queue.units.lock();
+        units.service_interval = (units.service_interval * 7 + interval) / 8;
+    }
+}
+
 impl ProofQueue {
+    /// Returns a "busy" answer if the queue is full and the record's header says that it is a cell proof.
+    ///
+    /// This runs before the record is authenticated, so it must not touch any unit's place or back-off. A forged header
+    /// can only lengthen the retry times of a full queue, up to [`RETURN_AFTER_MAX`].
+    pub(super) fn defer_if_full(&self, signed: &SignedRecord) -> Option<Answer> {
+        let is_full = self.units.lock().is_full();
+        let must_wait = is_full && signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
+        must_wait.then(|| defer_behind_others(&mut self.units.lock()))
+    }
+
+    /// Waits for a free slot. Returns `None` if there is none by `deadline`.
+    async fn take_slot(self: &Arc<Self>, deadline: Instant) -> Option<ProofSlot> {
+        let permit = timeout_at(deadline, Arc::clone(&self.slots).acquire_owned()).await.ok()?.ok()?;
+        Some(ProofSlot { queue: Arc::clone(self), taken_at: Instant::now(), _permit: permit })
+    }
+
     /// Reserves a place in the verification queue for a unit's cell proof. If that is not possible, returns an answer
     /// that tells the unit when to retry.
     fn enter(self: &Arc<Self>, unit: Scope) -> Result<QueuePlace, Answer> {
@@ -112,7 +165,7 @@ impl ProofQueue {
         if units.queued.contains(&unit) {
             return Err(defer("unit-queued", "another proof of this unit is being verified", RETURN_AFTER_MIN));
         }
-        if units.queued.len() >= QUEUED_MAX {
+        if units.is_full() {
             return Err(defer_behind_others(&mut units));
         }
         units.queued.insert(unit);
@@ -139,25 +192,22 @@ fn defer(outcome: &'static str, text: &str, after: Duration) -> Answer {
 /// The result of queueing a cell proof for verification.
 #[derive(Debug)]
 pub(super) enum ProofOutcome {
-    /// The cell proof is valid. Pass the permit to [`Intake::hold_until_applied`] once the record is in the outbox.
-    Valid(OwnedSemaphorePermit),
+    /// The cell proof is valid. Pass the slot to [`Intake::hold_until_applied`] once the record is in the outbox.
+    Valid(ProofSlot),
     Invalid,
     /// The proof was not verified. The answer says when to try again.
     Deferred(Answer),
 }
 
 impl Intake {
-    /// Queues a cell proof that passes all other rules, and verifies it if a verification permit becomes free by
-    /// `deadline`.
+    /// Queues a cell proof that passes all other rules, and verifies it if a slot becomes free by `deadline`.
     pub(super) async fn verify_proof(&self, bytes: &[u8], proof: Authentic, deadline: Instant) -> ProofOutcome {
         let place = match self.proofs.enter(proof.record().scope) {
             Ok(place) => place,
             Err(answer) => return ProofOutcome::Deferred(answer),
         };
         let deferred = || ProofOutcome::Deferred(defer_behind_others(&mut self.proofs.units.lock()));
-        let Ok(Ok(slot)) = timeout_at(deadline, Arc::clone(&self.proofs.slots).acquire_owned()).await else {
-            return deferred();
-        };
+        let Some(slot) = self.proofs.take_slot(deadline).await else { return deferred() };
         let proof = self.verifier.proofs.share(digest(bytes), proof);
         let verifier = Arc::clone(&self.verifier);
         // A separate task, so that a client who disconnects can escape neither the limits nor the back-off.
@@ -174,21 +224,23 @@ impl Intake {
         verified.await.unwrap_or_else(|_| deferred())
     }
 
-    /// Holds a cell proof's verification permit until its record has left the outbox.
-    pub(super) fn hold_until_applied(&self, id: RecordId, slot: OwnedSemaphorePermit) {
+    /// Holds a cell proof's slot until its record has left the outbox.
+    pub(super) fn hold_until_applied(&self, id: RecordId, slot: ProofSlot) {
         let outbox = Arc::clone(&self.outbox);
         let context = Arc::clone(&self.context);
         tokio::spawn(async move {
             while outbox.holds(&id) && !context.is_stopping() {
                 sleep(OUTBOX_POLL).await;
             }
-            drop(slot);
+            slot.finish();
         });
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use tamga_ledger::record::Record;
+
     use super::*;
 
     fn retry_after(queue: &Arc<ProofQueue>, station: u32) -> Option<Duration> {
@@ -205,10 +257,54 @@ mod tests {
         assert_eq!(retry_after(&queue, 0), Some(RETURN_AFTER_MIN));
         let _others: Vec<_> = (1..QUEUED_MAX as u32).map(|unit| queue.enter(Scope::Station(unit)).unwrap()).collect();
         let returns: Vec<Duration> = (100..2_700).filter_map(|station| retry_after(&queue, station)).collect();
-        assert_eq!(returns[..2], [RETURN_AFTER_MIN, RETURN_AFTER_MIN + RETURN_INTERVAL]);
+        assert_eq!(returns[..2], [RETURN_AFTER_MIN, RETURN_AFTER_MIN + SERVICE_INTERVAL_MIN / RETURNS_PER_PROOF]);
         assert_eq!(returns[2_599], RETURN_AFTER_MAX);
         drop(first);
         assert_eq!(retry_after(&queue, 100), None);
+    }
+
+    /// Passes enough proofs through the slots for the average to settle, each taking `held` until it is applied.
+    async fn serve_proofs(queue: &Arc<ProofQueue>, held: Duration) {
+        for _ in 0..100 {
+            let slot = queue.take_slot(Instant::now() + QUEUE_WAIT).await.unwrap();
+            sleep(held).await;
+            slot.finish();
+        }
+    }
+
+    fn fill(queue: &Arc<ProofQueue>) -> Vec<QueuePlace> {
+        (0..).map_while(|station| queue.enter(Scope::Station(station)).ok()).collect()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_queue_and_the_retry_times_follow_the_measured_service_rate() {
+        let queue = Arc::new(ProofQueue::default());
+        // One proof every 600 ms: the fourth in line is the first that would wait for more than two seconds.
+        serve_proofs(&queue, Duration::from_millis(600) * SLOTS as u32).await;
+        let places = fill(&queue);
+        assert_eq!(places.len(), SLOTS + 4);
+        let first = retry_after(&queue, 100).unwrap();
+        let gap = retry_after(&queue, 101).unwrap() - first;
+        assert!((199..=201).contains(&gap.as_millis()), "{gap:?}");
+        drop(places);
+
+        serve_proofs(&queue, Duration::from_secs(3_600)).await;
+        assert!(fill(&queue).len() >= SLOTS + 2, "an outage must not close the queue");
+        serve_proofs(&queue, Duration::from_millis(10)).await;
+        assert_eq!(fill(&queue).len(), QUEUED_MAX);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_full_queue_defers_cell_proofs_by_their_header_and_nothing_else() {
+        let other = tamga_test_election::signed(tamga_test_election::World::open().leaves.last().unwrap());
+        let header = Record { kind: Kind::CellProof as u16, ..other.parse().unwrap() };
+        let proof = SignedRecord { record: header.to_bytes(), signatures: other.signatures.clone() };
+        let queue = Arc::new(ProofQueue::default());
+        let mut places = fill(&queue);
+        assert!(matches!(queue.defer_if_full(&proof), Some(Answer::Unavailable { code: "busy", .. })));
+        assert!(queue.defer_if_full(&other).is_none());
+        places.pop();
+        assert!(queue.defer_if_full(&proof).is_none());
     }
 
     #[tokio::test(start_paused = true)]
