@@ -23,6 +23,7 @@ use crate::ids::ElectionId;
 use crate::judge::NewLeaf;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::Scope;
+use crate::rules::remote::ProofCheck;
 use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
@@ -46,6 +47,8 @@ pub const FINDINGS_MAX: usize = 1_000;
 /// entry but keep fewer cores busy.
 const GROUP_MIN: usize = 128;
 const GROUP_MAX: usize = 1_024;
+/// The maximum number of cell proofs that are verified as one batch on one core. Each takes up to 5 MiB of memory.
+const PROOF_BATCH_MAX: usize = 8;
 
 /// An audit in progress.
 #[derive(Debug, Clone)]
@@ -129,9 +132,10 @@ impl Chunk {
         };
         let groups = (0..self.entries.len()).into_par_iter().step_by(size);
         let checked: Vec<CheckedEntry> = groups.flat_map_iter(check_group).collect();
-        // One proof takes as long as a whole group of signatures, so each gets its own task.
+        // One proof takes as long as a whole group of signatures, so each batch of proofs gets its own task.
         let proofs: Vec<&Authentic> = checked.iter().filter_map(CheckedEntry::proof_to_verify).collect();
-        proofs.into_par_iter().with_max_len(1).for_each(|authentic| _ = authentic.verify_proof());
+        let size = proofs.len().div_ceil(rayon::current_num_threads()).clamp(1, PROOF_BATCH_MAX);
+        proofs.par_chunks(size).with_max_len(1).for_each(ProofCheck::verify_batch);
         CheckedChunk { chunk: self, checked }
     }
 }

@@ -10,6 +10,7 @@ use super::HiddenError::{self, Malformed};
 use super::group::{ELEMENT_BYTES, b, decode_points};
 use super::holders::{HolderSet, check_threshold};
 use super::keys::EncryptionKey;
+use super::range::RangeClaim;
 use super::shares::ShareCommitments;
 use super::{ensure, link, range};
 use crate::commitment::{Commitment, POSITIONS_MAX};
@@ -125,6 +126,18 @@ impl ProvenCells {
     /// # Errors
     /// [`HiddenError::Malformed`], [`HiddenError::LinkProof`] or [`HiddenError::RangeProof`].
     pub fn verify(&self, holders: &HolderSet, unit: UnitId) -> Result<(), HiddenError> {
+        range::verify(&[self.verify_except_ranges(holders, unit)?])
+    }
+
+    /// Returns whether all these records are valid. This is faster than calling [`verify`](Self::verify) on each,
+    /// because their range proofs are checked in one batch.
+    pub(crate) fn are_all_valid(records: &[(&Self, HolderSet, UnitId)]) -> bool {
+        let claims = records.iter().map(|(record, holders, unit)| record.verify_except_ranges(holders, *unit));
+        claims.collect::<Result<Vec<_>, _>>().and_then(|claims| range::verify(&claims)).is_ok()
+    }
+
+    /// Checks everything but the range proofs, and returns them for the caller to verify.
+    fn verify_except_ranges(&self, holders: &HolderSet, unit: UnitId) -> Result<RangeClaim<'_>, HiddenError> {
         self.check_shape(holders.threshold(), holders.count())?;
         let values: Vec<_> = self.cells.iter().map(ProvenCell::decode_values).collect::<Result<_, _>>()?;
         for cell in &self.cells {
@@ -133,7 +146,7 @@ impl ProvenCells {
         let ephemeral_key = self.decode_ephemeral_key()?;
         let statement = self.statement(holders, unit);
         link::verify(&statement, &self.cells, &values, ephemeral_key, &self.link_proof)?;
-        range::verify(&statement, &self.cells, &values, &self.range_proofs)
+        Ok(RangeClaim { statement, cells: &self.cells, values, proofs: &self.range_proofs })
     }
 
     pub(super) fn positions(&self) -> usize {
@@ -162,5 +175,41 @@ impl ProvenCells {
             transcript.append_message(b"ciphertext", &digest.0);
         }
         transcript
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hidden::{HolderSecret, forge};
+    use crate::ids::{ElectionId, RecordId};
+
+    #[test]
+    fn a_batch_is_valid_only_if_every_record_is() {
+        let keys = [1, 2, 3].map(|seed| HolderSecret::from_seed(&[seed; 32]).encryption_key());
+        let holders = HolderSet::new(ElectionId([1; 32]), RecordId([2; 32]), 2, &keys).unwrap();
+        let unit = UnitId { station: 1, unit: 1 };
+        let prove = |cells: &[(u32, u32, &[i64])]| forge::prove_counts(&holders, unit, cells, &[3; 32]).unwrap().proof;
+        let short = prove(&[(1, 3, &[1, 2, 0])]);
+        // This record has both bit lengths, and needs a larger generator table than the others.
+        let long = prove(&[(1, 2, &[2, 0, 0]), (2, 18, &[2; 9])]);
+        let large = prove(&[(1, 20, &[20, 0])]);
+        let negative = prove(&[(1, 3, &[-1, 4, 0])]);
+        assert_eq!(negative.verify(&holders, unit), Err(HiddenError::RangeProof));
+        let mut unlinked = short.clone();
+        unlinked.link_proof[0] ^= 1;
+
+        let are_valid = |records: &[&ProvenCells]| {
+            let batch: Vec<_> = records.iter().map(|record| (*record, holders.clone(), unit)).collect();
+            ProvenCells::are_all_valid(&batch)
+        };
+        assert!(are_valid(&[&short, &long, &large]));
+        for invalid in [&negative, &unlinked] {
+            for position in 0..3 {
+                let mut records = vec![&large, &long];
+                records.insert(position, invalid);
+                assert!(!are_valid(&records), "{position}");
+            }
+        }
     }
 }

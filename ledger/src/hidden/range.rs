@@ -3,9 +3,10 @@
 //! Counts are grouped by bit length and packed into proofs of 512 bits. The last proof of each group is only as long as
 //! it needs to be: its number of values is padded with identity commitments to the next power of two.
 
+use std::iter::repeat;
 use std::sync::OnceLock;
 
-use curve25519_dalek::ristretto::RistrettoPoint;
+use curve25519_dalek::ristretto::{CompressedRistretto, RistrettoPoint};
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::Identity;
 use minicbor::bytes::ByteVec;
@@ -79,14 +80,27 @@ fn fork_transcript(statement: &Transcript, index: usize) -> Transcript {
     transcript
 }
 
+/// A commitment to one count, with its encoding.
+type EncodedPoint = (RistrettoPoint, CompressedRistretto);
+
+/// Builds the statement for one range proof. `parameters` must have room for all the commitments.
+///
+/// This avoids `RangeStatement::init`, which would compress every commitment although the record has its encoding.
 fn pad_statement(
     parameters: &RangeParameters<RistrettoPoint>,
-    mut commitments: Vec<RistrettoPoint>,
-) -> Result<RangeStatement<RistrettoPoint>, HiddenError> {
+    commitments: &[EncodedPoint],
+) -> RangeStatement<RistrettoPoint> {
     let padded = commitments.len().next_power_of_two();
-    commitments.resize(padded, RistrettoPoint::identity());
-    // A seed nonce would let its owner recover a blinding factor, so there is none.
-    RangeStatement::init(parameters.clone(), commitments, vec![None; padded], None).map_err(|_| RangeProof)
+    let padding = repeat((RistrettoPoint::identity(), CompressedRistretto::identity()));
+    let (commitments, commitments_compressed) = commitments.iter().copied().chain(padding).take(padded).unzip();
+    RangeStatement {
+        generators: parameters.clone(),
+        commitments,
+        commitments_compressed,
+        minimum_value_promises: vec![None; padded],
+        // A seed nonce would let its owner recover a blinding factor, so there is none.
+        seed_nonce: None,
+    }
 }
 
 /// Creates the range proofs for the cells. The range proof library does not prove in constant time, so only run this on
@@ -121,43 +135,65 @@ fn prove_chunk(
     for &(value, blinding) in values {
         // This only changes a forged count, whose proof is then about another commitment than the record's.
         let value = value.cast_unsigned() & ((1 << parameters.bit_length()) - 1);
-        commitments.push(commit_value(&Scalar::from(value), blinding));
+        let commitment = commit_value(&Scalar::from(value), blinding);
+        commitments.push((commitment, commitment.compress()));
         openings.push(CommitmentOpening::new(value, vec![*blinding]));
     }
     openings.resize(padded, CommitmentOpening::new(0, vec![Scalar::ZERO]));
     let witness = RangeWitness::init(openings).map_err(|_| RangeProof)?;
-    let statement = pad_statement(parameters, commitments)?;
+    let statement = pad_statement(parameters, &commitments);
     let proof = RistrettoRangeProof::prove_with_rng(&mut transcript, &statement, &witness, rng);
     Ok(proof.map_err(|_| RangeProof)?.to_bytes().into())
 }
 
-/// Verifies a record's range proofs against each cell's per-count commitments in `values`. The caller must already have
-/// checked the record's field lengths.
+/// One record's range proofs and what they are about. The record's field lengths must already have been checked.
+pub(super) struct RangeClaim<'a> {
+    pub(super) statement: Transcript,
+    pub(super) cells: &'a [ProvenCell],
+    /// Each cell's per-count commitments: the decoded `value_commitments`, followed by the derived last one.
+    pub(super) values: Vec<Vec<RistrettoPoint>>,
+    pub(super) proofs: &'a [ByteVec],
+}
+
+impl RangeClaim<'_> {
+    /// Returns the commitments to all counts that have this bit length.
+    fn commitments(&self, bits: usize) -> Vec<EncodedPoint> {
+        let mut commitments = Vec::new();
+        for (cell, values) in self.cells.iter().zip(&self.values).filter(|(cell, _)| bit_length(cell.ballots) == bits) {
+            let (encodings, _) = cell.value_commitments.as_chunks::<ELEMENT_BYTES>();
+            for (position, value) in values.iter().enumerate() {
+                let encoding =
+                    encodings.get(position).map_or_else(|| value.compress(), |bytes| CompressedRistretto(*bytes));
+                commitments.push((*value, encoding));
+            }
+        }
+        commitments
+    }
+}
+
+/// Verifies the range proofs of one or more records. An error does not say which record is invalid.
 ///
-/// Each verification batch holds one record's proofs of one bit length, and the library derives the batch's weights
-/// from the transcripts. Every verifier therefore evaluates the same equation.
-pub(super) fn verify(
-    statement: &Transcript,
-    cells: &[ProvenCell],
-    values: &[Vec<RistrettoPoint>],
-    proofs: &[ByteVec],
-) -> Result<(), HiddenError> {
-    let mut remaining = proofs.iter().enumerate();
+/// All proofs of one bit length form one batch. The library derives the batch's weights from the transcripts of all its
+/// proofs, so the result depends only on the arguments, and no proof can be chosen to cancel another's error.
+pub(super) fn verify(claims: &[RangeClaim<'_>]) -> Result<(), HiddenError> {
+    let mut remaining: Vec<_> = claims.iter().map(|claim| claim.proofs.iter().enumerate()).collect();
     for bits in BIT_LENGTHS {
-        let group = cells.iter().zip(values).filter(|(cell, _)| bit_length(cell.ballots) == bits);
-        let commitments: Vec<RistrettoPoint> = group.flat_map(|(_, values)| values).copied().collect();
-        if commitments.is_empty() {
+        let commitments: Vec<Vec<EncodedPoint>> = claims.iter().map(|claim| claim.commitments(bits)).collect();
+        let longest = commitments.iter().map(Vec::len).max().unwrap_or(0);
+        if longest == 0 {
             continue;
         }
-        let parameters = parameters(bits, commitments.len())?;
+        let parameters = parameters(bits, longest)?;
         let mut transcripts = Vec::new();
         let mut statements = Vec::new();
         let mut batch = Vec::new();
-        for chunk in commitments.chunks(PROOF_BITS / bits) {
-            let (index, bytes) = remaining.next().ok_or(RangeProof)?;
-            transcripts.push(fork_transcript(statement, index));
-            statements.push(pad_statement(parameters, chunk.to_vec())?);
-            batch.push(RistrettoRangeProof::from_bytes(bytes).map_err(|_| RangeProof)?);
+        for ((claim, commitments), proofs) in claims.iter().zip(&commitments).zip(&mut remaining) {
+            for chunk in commitments.chunks(PROOF_BITS / bits) {
+                let (index, bytes) = proofs.next().ok_or(RangeProof)?;
+                transcripts.push(fork_transcript(&claim.statement, index));
+                statements.push(pad_statement(parameters, chunk));
+                batch.push(RistrettoRangeProof::from_bytes(bytes).map_err(|_| RangeProof)?);
+            }
         }
         RistrettoRangeProof::verify_batch(&mut transcripts, &statements, &batch, VerifyAction::VerifyOnly)
             .map_err(|_| RangeProof)?;

@@ -133,6 +133,25 @@ fn an_audit_finds_an_invalid_proof_that_all_nodes_accepted() {
 }
 
 #[test]
+fn an_audit_tells_an_invalid_proof_from_the_valid_ones_in_its_batch() {
+    let mut world = evening(3);
+    let forged = file_forgery(&mut world, 5);
+    for station in [4, 6] {
+        assert!(world.file_protocol(station, &protocol_4(station, &[], &CELLS)).is_accepted());
+    }
+    let valid = [4, 6].map(|station| world.prove(unit(station), &CELLS));
+    assert_eq!(world.file_proof(4, &valid[0]), clean());
+    assert_eq!(world.file_proof(5, &forged), refused(Refusal::ProofInvalid));
+    assert!(!is_stub(&world));
+    assert_eq!(world.file_proof(6, &valid[1]), clean());
+
+    // With one thread, neighbouring proofs share a batch.
+    let one_thread = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
+    let report = one_thread.install(|| audited(world.state.election().unwrap(), &world, false));
+    assert!(report.findings.is_empty(), "{:?}", report.findings);
+}
+
+#[test]
 fn a_station_cannot_copy_another_units_cells_or_ephemeral_key() {
     let mut world = evening(2);
     assert!(world.file_protocol(4, &protocol_4(4, &[], &CELLS)).is_accepted());

@@ -63,10 +63,14 @@ impl CellProof {
         self.proof.extract_ciphertext(confidential, holder).ok()
     }
 
+    /// Returns the proof with the holders and the unit that it is bound to, or `None` if the record names invalid ones.
+    fn bound_proof(&self, record: &Record) -> Option<(&ProvenCells, HolderSet, UnitId)> {
+        let holders = HolderSet::new(record.election, self.holders, self.threshold, &self.encryption_keys).ok()?;
+        Some((&self.proof, holders, unit_of(record).ok()?))
+    }
+
     fn is_valid(&self, record: &Record) -> bool {
-        let Ok(unit) = unit_of(record) else { return false };
-        let holders = HolderSet::new(record.election, self.holders, self.threshold, &self.encryption_keys);
-        holders.and_then(|holders| self.proof.verify(&holders, unit)).is_ok()
+        self.bound_proof(record).is_some_and(|(proof, holders, unit)| proof.verify(&holders, unit).is_ok())
     }
 }
 
@@ -85,6 +89,25 @@ impl Eq for ProofCheck {}
 impl ProofCheck {
     pub(crate) fn verify(&self, body: &CellProof, record: &Record) -> bool {
         *self.0.get_or_init(|| body.is_valid(record))
+    }
+
+    /// Verifies the cell proofs among `records` in one batch, and caches each result in its record.
+    ///
+    /// If the batch fails, each proof is verified alone. A record's result therefore never depends on the others.
+    pub(crate) fn verify_batch(records: &[&Authentic]) {
+        let mut unverified = Vec::new();
+        for authentic in records {
+            if let Content::CellProof(body, check) = authentic.content()
+                && check.0.get().is_none()
+            {
+                unverified.push((check, &**body, authentic.record()));
+            }
+        }
+        let batch: Option<Vec<_>> = unverified.iter().map(|(_, body, record)| body.bound_proof(record)).collect();
+        let are_all_valid = batch.is_some_and(|batch| ProvenCells::are_all_valid(&batch));
+        for (check, body, record) in unverified {
+            check.0.get_or_init(|| are_all_valid || body.is_valid(record));
+        }
     }
 
     /// Returns a copy of this cached verification result that treats an unverified proof as valid. A record that is
