@@ -8,13 +8,18 @@
 //! - While identifications arrive, that thread rests for as long as it works.
 //! - Other nodes verify a proof as soon as it is appended to their log. An identification right behind it waits there
 //!   for that one verification.
+//!
+//! When no identification has arrived for a while, proofs are verified in small batches, which is cheaper. The first
+//! identification after such a pause can wait for one batch.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures::future::join_all;
 use parking_lot::Mutex;
+use tamga_ledger::remote::ProofCheck;
 use tamga_ledger::submission::{Authentic, Content};
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::sync::Semaphore;
@@ -32,10 +37,21 @@ const SEQUENCED_THREADS: usize = 2;
 /// The longest that the verifying thread rests after a cell proof. Long rests would delay proofs on their way into the
 /// ledger, and the nodes that promised them would suspect the leader of withholding them.
 const REST_MAX: Duration = Duration::from_millis(100);
+/// The maximum number of cell proofs that are verified as one batch. Larger batches gain little, and would hold up an
+/// identification for longer.
+const BATCH_MAX: usize = 4;
+/// How long no identification must have arrived before cell proofs are verified in batches.
+const QUIET_MIN: Duration = Duration::from_secs(10);
 
 /// Returns whether a record is a CellProof.
 pub(crate) const fn is_cell_proof(authentic: &Authentic) -> bool {
     matches!(authentic.content(), Content::CellProof(..))
+}
+
+/// Returns whether a cell proof is valid, or `None` if it has not been verified yet.
+fn cached_result(proof: &Authentic) -> Option<bool> {
+    let Content::CellProof(_, check) = proof.content() else { return None };
+    check.result()
 }
 
 /// The threads that verify cell proofs, and their recent results.
@@ -47,8 +63,12 @@ pub(crate) struct ProofVerifier {
     /// The time until which the verifying thread pauses after checking a cell proof that is not in the Raft log yet.
     /// The lock is held during a verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
+    /// The proofs that are waiting for the lock on `rests_until`, in order of arrival.
+    waiting: Mutex<Vec<Arc<Authentic>>>,
     sequenced_threads: Semaphore,
     identifications: AtomicU64,
+    /// The last value read from `identifications`, and when it was first read. `None` until an identification arrives.
+    last_identification: Mutex<Option<(u64, Instant)>>,
 }
 
 impl ProofVerifier {
@@ -57,8 +77,10 @@ impl ProofVerifier {
             blocking,
             recent: Mutex::default(),
             rests_until: tokio::sync::Mutex::default(),
+            waiting: Mutex::default(),
             sequenced_threads: Semaphore::new(SEQUENCED_THREADS),
             identifications: AtomicU64::new(0),
+            last_identification: Mutex::default(),
         }
     }
 
@@ -83,33 +105,87 @@ impl ProofVerifier {
     }
 
     /// Verifies a cell proof that is not in the Raft log yet, and returns whether it is valid. Such proofs are verified
-    /// one at a time, in order of arrival.
+    /// on one thread, in order of arrival.
     ///
     /// Call this from a task that no client can cancel. Otherwise the next proof would start while this one still runs.
     pub(crate) async fn verify_unsequenced(&self, proof: Arc<Authentic>) -> bool {
+        if let Some(is_valid) = cached_result(&proof) {
+            return is_valid;
+        }
+        self.waiting.lock().push(Arc::clone(&proof));
         let mut rests_until = self.rests_until.lock().await;
+        self.waiting.lock().retain(|other| !Arc::ptr_eq(other, &proof) && cached_result(other).is_none());
+        // The proof may have been part of an earlier batch.
+        if let Some(is_valid) = cached_result(&proof) {
+            return is_valid;
+        }
         if let Some(until) = rests_until.take() {
             sleep_until(until).await;
         }
         let identifications = self.identifications.load(Ordering::Relaxed);
+        let mut batch = vec![Arc::clone(&proof)];
+        let others = self.batch_size() - 1;
+        batch.extend(self.waiting.lock().iter().take(others).cloned());
         let started = Instant::now();
-        let is_valid = self.verify(proof, "unsequenced").await;
+        self.verify(batch, "unsequenced").await;
         if self.identifications.load(Ordering::Relaxed) != identifications {
             *rests_until = Some(Instant::now() + started.elapsed().min(REST_MAX));
         }
-        is_valid
+        cached_result(&proof) == Some(true)
     }
 
-    /// Verifies a cell proof that is in the Raft log, so that the result is ready when the proof is applied.
-    pub(crate) async fn verify_sequenced(&self, proof: Arc<Authentic>) {
-        let _thread = self.sequenced_threads.acquire().await;
-        self.verify(proof, "sequenced").await;
+    /// Verifies cell proofs that are in the Raft log, so that the results are ready when the proofs are applied.
+    pub(crate) async fn verify_sequenced(&self, mut proofs: Vec<Arc<Authentic>>) {
+        proofs.retain(|proof| cached_result(proof).is_none());
+        let mut verifications = Vec::new();
+        for batch in proofs.chunks(self.batch_size()) {
+            let batch = batch.to_vec();
+            verifications.push(async move {
+                let _thread = self.sequenced_threads.acquire().await;
+                self.verify(batch, "sequenced").await;
+            });
+        }
+        join_all(verifications).await;
     }
 
-    async fn verify(&self, proof: Arc<Authentic>, stage: &'static str) -> bool {
+    /// Returns how many proofs may be verified together now: only one while identifications are arriving.
+    fn batch_size(&self) -> usize {
+        let count = self.identifications.load(Ordering::Relaxed);
+        let mut last = self.last_identification.lock();
+        if count != last.map_or(0, |(seen, _)| seen) {
+            *last = Some((count, Instant::now()));
+        }
+        if last.is_some_and(|(_, at)| at.elapsed() < QUIET_MIN) { 1 } else { BATCH_MAX }
+    }
+
+    /// Verifies a batch of proofs, which caches each result in its proof.
+    async fn verify(&self, batch: Vec<Arc<Authentic>>, stage: &'static str) {
+        let count = batch.len();
         let started = Instant::now();
-        let is_valid = self.blocking.run(move || proof.verify_proof()).await == Some(true);
-        metrics::histogram!("tamga_proof_seconds", "stage" => stage).record(started.elapsed());
-        is_valid
+        self.blocking.run(move || ProofCheck::verify_batch(&batch.iter().map(Arc::as_ref).collect::<Vec<_>>())).await;
+        let seconds_each = started.elapsed().as_secs_f64() / count as f64;
+        metrics::histogram!("tamga_proof_seconds", "stage" => stage).record_many(seconds_each, count);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tamga_platform::blocking::Inline;
+    use tokio::time::sleep;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn proofs_are_verified_singly_until_identifications_have_paused() {
+        let verifier = ProofVerifier::new(Arc::new(Inline));
+        assert_eq!(verifier.batch_size(), BATCH_MAX);
+        for _ in 0..3 {
+            verifier.note_identifications();
+            assert_eq!(verifier.batch_size(), 1);
+            sleep(QUIET_MIN / 2).await;
+            assert_eq!(verifier.batch_size(), 1);
+        }
+        sleep(QUIET_MIN / 2).await;
+        assert_eq!(verifier.batch_size(), BATCH_MAX);
     }
 }

@@ -167,7 +167,7 @@ impl Verifier {
     /// Verifies the cell proofs of a batch, so that they need not be verified under the state's lock when the batch is
     /// applied.
     async fn verify_proofs(&self, items: &mut [CheckedItem], time_ms: u64) {
-        let mut verifications = Vec::new();
+        let mut proofs = Vec::new();
         for (item, result) in items {
             if let Ok(proof) = result
                 && is_cell_proof(proof)
@@ -175,10 +175,10 @@ impl Verifier {
             {
                 let shared = self.proofs.share(digest(&item.0), Authentic::clone(proof));
                 Authentic::clone_from(proof, &shared);
-                verifications.push(self.proofs.verify_sequenced(shared));
+                proofs.push(shared);
             }
         }
-        join_all(verifications).await;
+        self.proofs.verify_sequenced(proofs).await;
     }
 
     /// Returns whether a cell proof's signers are authorised to submit it. If not, the rules reject the proof without

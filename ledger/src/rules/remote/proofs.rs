@@ -91,20 +91,27 @@ impl ProofCheck {
         *self.0.get_or_init(|| body.is_valid(record))
     }
 
+    /// Returns whether the proof is valid, or `None` if it has not been verified yet.
+    #[must_use]
+    pub fn result(&self) -> Option<bool> {
+        self.0.get().copied()
+    }
+
     /// Verifies the cell proofs among `records` in one batch, and caches each result in its record.
     ///
     /// If the batch fails, each proof is verified alone. A record's result therefore never depends on the others.
-    pub(crate) fn verify_batch(records: &[&Authentic]) {
+    pub fn verify_batch(records: &[&Authentic]) {
         let mut unverified = Vec::new();
         for authentic in records {
             if let Content::CellProof(body, check) = authentic.content()
-                && check.0.get().is_none()
+                && check.result().is_none()
             {
                 unverified.push((check, &**body, authentic.record()));
             }
         }
         let batch: Option<Vec<_>> = unverified.iter().map(|(_, body, record)| body.bound_proof(record)).collect();
-        let are_all_valid = batch.is_some_and(|batch| ProvenCells::are_all_valid(&batch));
+        // A single proof goes through its cache, so that it is verified only once even if it is invalid.
+        let are_all_valid = batch.is_some_and(|batch| batch.len() > 1 && ProvenCells::are_all_valid(&batch));
         for (check, body, record) in unverified {
             check.0.get_or_init(|| are_all_valid || body.is_valid(record));
         }
@@ -113,7 +120,7 @@ impl ProofCheck {
     /// Returns a copy of this cached verification result that treats an unverified proof as valid. A record that is
     /// checked with the copy must never be added to the ledger.
     pub(crate) fn assume_valid(&self) -> Self {
-        Self(Arc::new(OnceLock::from(self.0.get().copied().unwrap_or(true))))
+        Self(Arc::new(OnceLock::from(self.result().unwrap_or(true))))
     }
 }
 

@@ -117,6 +117,23 @@ async fn the_leader_sequences_identifications_while_it_verifies_a_forwarded_proo
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_invalid_proof_does_not_harm_a_valid_one_in_the_same_batch() {
+    let (alone, blocking) = start_with_slow_verification().await;
+    assert!(alone.core.forward(2, vec![EVENING.repeated_proof.clone()]).await);
+    sleep(Duration::from_millis(1)).await;
+    // Both proofs queue behind the forwarded one, and are then verified together.
+    let release = async {
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(alone.core.lookup(&id_of(&EVENING.proofs[1])), None);
+        blocking.released.notify_one();
+    };
+    let invalid = submit_for_code(&alone, &EVENING.invalid_proof);
+    let (code, (), ()) = tokio::join!(invalid, submit_accepted(&alone, &EVENING.proofs[1]), release);
+    assert_eq!(code, "proof-invalid");
+    alone.core.shutdown().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_station_that_disconnects_during_verification_still_has_to_wait_after_an_invalid_proof() {
     let (alone, blocking) = start_with_slow_verification().await;
     let submitting = alone.core.submit(EVENING.invalid_proof.clone(), None);
