@@ -234,10 +234,19 @@ pub fn tally(state: &State) -> Tally {
 /// Like [`tally`], under the acts in force at `time_ms`. An act recorded today may only take effect tomorrow.
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
-    let definition = state.definition();
     let legal = state.legal_at(time_ms);
+    let certain = if state.has_rules_4() { certain_results_under(state, &legal) } else { Vec::new() };
+    tally_from_certain(state, legal, &certain)
+}
+
+/// Like [`tally`], for a caller that has already computed `certain` with [`certain_results_under`] from the same
+/// `state` and `legal`. That is most of the work, because it reads every hidden cell. Rules versions 1 to 3 ignore
+/// `certain`.
+#[must_use]
+pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]) -> Tally {
+    let definition = state.definition();
     let mut tally = Tally {
-        constituencies: constituency_results(state, &legal),
+        constituencies: constituency_results(state, &legal, certain),
         machine_protocols: Coverage::default(),
         hand_protocols: Coverage::default(),
         blocked: Vec::new(),
@@ -263,13 +272,12 @@ pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     tally
 }
 
-fn constituency_results(state: &State, legal: &Legal) -> Vec<ConstituencyResult> {
+fn constituency_results(state: &State, legal: &Legal, certain: &[CertainResult]) -> Vec<ConstituencyResult> {
     let constituencies = state.definition().constituencies().iter();
     if !state.has_rules_4() {
         return constituencies.map(|one| result_of(state, one, legal)).collect();
     }
-    let results = constituencies.zip(certain_results_under(state, legal));
-    results.map(|(one, certain)| convert_certain(state, one, legal, &certain)).collect()
+    constituencies.zip(certain).map(|(one, certain)| convert_certain(state, one, legal, certain)).collect()
 }
 
 /// Converts a `CertainResult` to a [`ConstituencyResult`]. The converted result names no winners until all of them are

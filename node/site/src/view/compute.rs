@@ -10,12 +10,13 @@ use tamga_ledger::kinds::{Basis, CountersignFinding, Kind, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{HourCount, ProtocolInForce, State, UnitState, in_force};
 use tamga_ledger::summary::{paper_code, paper_qr};
-use tamga_ledger::tally::{Tally, tally};
+use tamga_ledger::tally::{CertainResult, Tally, tally_from_certain};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::panic_text;
 
 use super::decisions::decisions;
 use super::equipment::Pieces;
+use super::supplement::compute_certain;
 use super::{
     ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
 };
@@ -134,17 +135,19 @@ fn view_without_figures(state: &State) -> View {
 
 impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
-        let (results, decisions) = self.results(state);
+        let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
+        let certain = if has_rules_4 { compute_certain(state, &state.legal()) } else { Vec::new() };
+        let (results, decisions) = self.results(state, &certain);
         let equipment = self.pieces.follow(state);
         let units = self.units(state);
         let view =
             View { turnout: turnout(state), results, decisions, equipment, units, ..view_without_figures(state) };
         // This comes last, so that a panic leaves the supplement of the previous figures in place.
-        self.supplement = Arc::new(Supplement::compute(state, &view.results, &self.supplement));
+        self.supplement = Arc::new(Supplement::compute(state, &view.results, certain, &self.supplement));
         view
     }
 
-    fn results(&mut self, state: &State) -> Results {
+    fn results(&mut self, state: &State, certain: &[CertainResult]) -> Results {
         let inputs = [
             Kind::DefinitionPart,
             Kind::StationPhase,
@@ -169,7 +172,8 @@ impl ViewCache {
         match &self.results {
             Some((before, standing, results)) if *before == entries && *standing == acts => results.clone(),
             _ => {
-                let computed = (Arc::new(tally(state)), Arc::new(decisions(state, &state.legal())));
+                let tally = tally_from_certain(state, state.legal(), certain);
+                let computed = (Arc::new(tally), Arc::new(decisions(state, &state.legal())));
                 self.results = Some((entries, acts, computed.clone()));
                 computed
             }

@@ -127,9 +127,9 @@ pub struct ReleaseView {
 }
 
 impl Supplement {
-    /// Computes the additional figures for `state`. `tally` must come from the same state. The details of unchanged
-    /// units are shared with `previous`.
-    pub(super) fn compute(state: &State, tally: &Tally, previous: &Self) -> Self {
+    /// Computes the additional figures for `state`. `tally` and, since rules version 4, `certain` must come from the
+    /// same state. The details of unchanged units are shared with `previous`.
+    pub(super) fn compute(state: &State, tally: &Tally, certain: Vec<CertainResult>, previous: &Self) -> Self {
         let legal = &state.legal();
         if state.election().is_none_or(|election| election.rules_version < 4) {
             let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
@@ -137,7 +137,6 @@ impl Supplement {
             return Self { certain, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
-        let certain = compute_certain(state, legal);
         let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
         let audit_entries = [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount].iter().map(entries).sum();
         let is_audit_current = audit_entries == previous.audit_entries && certain == previous.certain;
@@ -205,7 +204,8 @@ impl Supplement {
     }
 }
 
-fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
+/// Computes the certain results, with shortened lists of units.
+pub(super) fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let mut results = certain_results_under(state, legal);
     results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
     results
