@@ -200,12 +200,15 @@ impl AuditCache {
             return Ok(None);
         }
         let Some(file) = self.file()? else { return Ok(None) };
-        let (state, found, reading) = self.load_file(file, ledger)?;
+        let (state, found, mut reading) = self.load_file(file, ledger)?;
         // Nodes erase confidential bodies once the ledger is archived, and a full rerun would not bring those back.
         let erased = state.seal(Stage::Archive).is_some() && reading.confidential && found.findings_total() == 0;
         if found.withheld > 0 && !erased && bodies_public(ledger) {
             return Err(CacheError::BodiesPublic);
         }
+        // If no earlier entry needed its body, ask for bodies again. Otherwise this run would skip bodies that have
+        // become public, and the next one would have to start over.
+        reading.confidential |= found.withheld == 0;
         Ok(Some((state, found, reading)))
     }
 
