@@ -47,6 +47,10 @@ pub(crate) enum HolderError {
     Holder(#[from] ShareHolderError),
     #[error("its audit has a finding: {0}")]
     Finding(String),
+    #[error("no checkpoint covers leaf {0} after {seconds} s", seconds = CHECKPOINT_WITHIN.as_secs())]
+    NoCheckpoint(u64),
+    #[error("the other holder has submitted nothing for {} s", CHECKPOINT_WITHIN.as_secs())]
+    OtherHolderSilent,
     #[error("{0}")]
     Stuck(String),
 }
@@ -183,7 +187,10 @@ impl HolderOffice {
                 next = submit(record)?.get();
             }
             drop(state);
-            state = self.audit_until(next, None, |_| true)?;
+            state = self.audit_until(next, None, |_| true).map_err(|error| match error {
+                HolderError::NoCheckpoint(_) if round.records.is_empty() => HolderError::OtherHolderSilent,
+                error => error,
+            })?;
         }
         self.audit_time = audit_time_before;
         self.release_time = Some(began.elapsed());
@@ -229,8 +236,7 @@ fn wait_for_checkpoint<'s>(
             Err(error) => return Err(error.into()),
         }
         if is_overdue {
-            let seconds = CHECKPOINT_WITHIN.as_secs();
-            return Err(HolderError::Stuck(format!("no checkpoint covers leaf {leaf} after {seconds} s")));
+            return Err(HolderError::NoCheckpoint(leaf));
         }
         std::thread::sleep(POLL_INTERVAL);
     }
