@@ -1,6 +1,7 @@
 //! An election under rules version 4, from its founding to opened totals, with the commands of the manual.
 //!
-//! The commission's holder is absent on election night, and one station sends another holder an invalid share.
+//! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
+//! quorum of the other organisations closes a unit, and seals the voting and the results, without the commission.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,19 +55,50 @@ async fn choose_closing_ms() -> u64 {
     (SystemClock.now_ms() + VOTING_MS).next_multiple_of(MINUTE_MS)
 }
 
-/// Founds `example-small-v4` as docs/guides/founding.md says, and pins it.
+/// Adds a fourth organisation to the rehearsal, because a quorum of three organisations always includes the commission.
+/// Its node never runs.
+async fn add_court(reader: &mut Reader) {
+    run(
+        reader,
+        "tamga-node init court --node 4 --organisation court --address 127.0.0.1:7004 --plaintext \
+         --organisation-keys court/organisation && cp court/court.card.json founding/",
+    )
+    .await;
+    for name in ORGANISATIONS {
+        let path = reader.desk().join(name).join("node.toml");
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, text + "\n[[peers]]\nid = 4\naddress = \"127.0.0.1:7004\"\n").unwrap();
+    }
+}
+
+/// Lets a quorum act for the commission one second after the polls close.
+fn shorten_deadlines(reader: &Reader) {
+    let path = reader.desk().join("founding/election/election.toml");
+    let text = std::fs::read_to_string(&path).unwrap();
+    let text = text.replace("closing_grace = \"2 hours\"", "closing_grace = \"1 second\"");
+    std::fs::write(&path, text.replace("result = \"20 days\"", "result = \"none\"")).unwrap();
+}
+
+/// Founds `example-small-v4` as docs/guides/founding.md says, but with four organisations, and pins it.
 async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
     let election = format!("example-small-v4 --closes {:02}:{:02}", minutes / 60, minutes % 60);
     reader.use_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
+    reader.use_free_ports("127.0.0.1:", &["7004"]);
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
     let mut id = String::new();
     for mut step in reader.steps("docs/guides/founding.md", "A rehearsal on one machine") {
         step.command = step.command.replace("example-small", &election);
+        if step.command.starts_with("tamga ceremony sign") {
+            step.command.push_str(" court/organisation/record.key");
+        }
         let printed = run_step(reader, &step).await.out;
         if step.command.starts_with("tamga-node init") {
+            add_court(reader).await;
             ORGANISATIONS.iter().for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
+        } else if step.command.starts_with("tamga election copy") {
+            shorten_deadlines(reader);
         } else if step.command.starts_with("tamga ceremony draft") {
             let line = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
             id = line.unwrap_or_else(|| panic!("{printed}")).replace(' ', "");
@@ -130,6 +162,19 @@ async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str
     .await
 }
 
+/// Runs `tamga record draft WHAT`, signed and submitted by the three organisations other than the commission.
+async fn by_quorum(reader: &mut Reader, code: i32, what: &str) -> ProgramOutput {
+    let signers = "--by university --by observers --by court \
+                   --submit-with university/record.key observers/record.key court/organisation/record.key";
+    expect(reader, code, &format!("tamga record draft {what} kg-2025 --out quorum.cbor {signers}")).await
+}
+
+/// Has the quorum record something in place of the commission, and checks that the ledger flags it.
+async fn replace_commission(reader: &mut Reader, what: &str) {
+    let recorded = by_quorum(reader, 0, what).await;
+    assert!(recorded.out.contains("without-commission"), "{recorded:?}");
+}
+
 /// Writes the drafts that dishonest software at station 1 would: a valid proof with an invalid share for holder 2.
 async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> String {
     run(reader, "tamga download kg-2025 copy").await;
@@ -158,8 +203,8 @@ async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> Str
 async fn count(reader: &mut Reader, closes_ms: u64) {
     for station in [1, 3] {
         by_members(reader, (station, 1), "open --list-total 1").await;
-        by_members(reader, (station, 1), "close --list-total 1").await;
     }
+    by_members(reader, (1, 1), "close --list-total 1").await;
     by_members(reader, (3, 2), "setup unused").await;
     let mut steps = reader.steps(DAY, "A protocol and its proofs");
     let submit = steps.pop().unwrap();
@@ -167,16 +212,18 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
         run_step(reader, step).await;
     }
     // A slow machine may have used up the voting hours by now.
-    if SystemClock.now_ms() + 15_000 < closes_ms {
+    if SystemClock.now_ms() + 25_000 < closes_ms {
         let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
         assert!(held.contains("protocol: not sent yet") && held.contains("notice, entry"), "{held}");
+        let early = by_quorum(reader, 2, "seal voting --yes").await;
+        assert!(early.err.contains("seal without the commission"), "{early:?}");
     }
     let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
 
-    sleep_until(closes_ms + 1_000).await;
-    run(reader, "tamga record draft seal voting kg-2025 --yes --out voting.cbor --submit-with commission/record.key")
-        .await;
+    sleep_until(closes_ms + 2_000).await;
+    replace_commission(reader, "close-unit --reason connection --station 3 --unit 1").await;
+    replace_commission(reader, "seal voting --yes").await;
     for _ in 0..2 {
         assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
     }
@@ -228,7 +275,9 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT MATCH"), "{tables}");
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
-    reader.follow(DAY, "The last two seals").await;
+    replace_commission(reader, "seal results --yes").await;
+    let archive_seal = reader.steps(DAY, "The last two seals").pop().unwrap();
+    run_step(reader, &archive_seal).await;
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;
