@@ -8,7 +8,13 @@ use crate::common::{self, mirror};
 use cards::{Desk, Ran};
 use common::{ORGANISATIONS, Setting, World};
 use mirror::StoreSource;
+use sha2::{Digest as _, Sha256};
+use std::process::Command;
 use tamga_client::source::download;
+use tamga_ledger::ids::{Digest, Nonce};
+use tamga_ledger::kinds::Governance;
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::submission::Submission;
 use tamga_platform::disk::OsDisk;
 
 /// A desk with a copy of a finished election in the folder `copy`.
@@ -19,9 +25,12 @@ struct GovernanceDesk {
 
 impl GovernanceDesk {
     fn new(rules: u32) -> Self {
-        let world = World::finished_in(Setting { rules, ..Setting::default() });
+        Self::from_world(&World::finished_in(Setting { rules, ..Setting::default() }))
+    }
+
+    fn from_world(world: &World) -> Self {
         let desk = Desk::new();
-        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
         Self { desk, id: world.scribe.election().to_string() }
     }
@@ -64,6 +73,44 @@ fn organisations_name_the_programs_that_nodes_should_run() {
     assert!(refused.err.contains("Check this field: version."), "{refused:?}");
     let refused = GovernanceDesk::new(1).draft(&["release", "2.0.0", "--digest", &known]);
     assert!(refused.code == 2 && refused.err.contains("founded under rules version 1"), "{refused:?}");
+}
+
+#[test]
+fn a_rebuilt_node_is_compared_with_the_approved_release() {
+    let mut world = World::founded(0, Setting { rules: 2, ..Setting::default() });
+    let approved = Digest(Sha256::digest("the approved node").into());
+    let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
+    let keys = ORGANISATIONS.map(|name| common::key(&format!("{name}/record")));
+    let keys: Vec<_> = keys.iter().collect();
+    let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, 1, Nonce([5; 16]), &release);
+    let leaf = world.entries.len();
+    world.accept(Submission::public(record.sign(&keys).unwrap()));
+    let GovernanceDesk { desk, id } = GovernanceDesk::from_world(&world);
+
+    let audit = desk.tamga(&["--json", "audit", "copy", "--genesis", &id]);
+    let report: serde_json::Value = serde_json::from_str(&audit.out).unwrap();
+    let expected = serde_json::json!([{ "leaf": leaf, "version": "2.0.0", "digests": [approved.to_string()] }]);
+    assert_eq!(report["releases"], expected, "{audit:?}");
+
+    let Some(python) = std::env::var_os("TAMGA_PYTHON") else {
+        eprintln!("SKIPPED: packaging/rebuild.py, because TAMGA_PYTHON is not set");
+        return;
+    };
+    desk.write("rebuilt/BUILDINFO", "commit: test\n");
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_tamga"), desk.path("rebuilt/tamga")).unwrap();
+    let other_election = "ab".repeat(32);
+    for (node, genesis, code) in
+        [("the approved node", &id, 0), ("another node", &id, 1), ("the approved node", &other_election, 2)]
+    {
+        desk.write("rebuilt/tamga-node", node);
+        let compared = Command::new(&python)
+            .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/rebuild.py"))
+            .args(["--no-build", "--out", "rebuilt", "--ledger", "copy", "--genesis", genesis])
+            .current_dir(desk.path("."))
+            .output()
+            .unwrap();
+        assert_eq!(compared.status.code(), Some(code), "{compared:?}");
+    }
 }
 
 /// A unit makes many drafts during the day, and the same people sign each of them.

@@ -21,6 +21,7 @@ use tamga_client::report::{Program, programs, summary_lines};
 use tamga_client::verify::{CertainView, VerifiedSource, VerifyError};
 use tamga_ledger::audit::Report;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
+use tamga_ledger::state::RecordedRelease;
 use tamga_ledger::tally::CertainResult;
 use tamga_ledger::time::StepBack;
 use tamga_paper_audit::AuditStatus;
@@ -37,6 +38,9 @@ struct AuditOutput {
     /// The software that each node claims to run (from rules version 2).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     programs: Vec<Program>,
+    /// The software releases that the organisations have approved, oldest first. Empty unless the audit passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    releases: Vec<ApprovedRelease>,
     /// Every entry that is dated before the previous one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     steps_back: Vec<StepBack>,
@@ -47,6 +51,21 @@ struct AuditOutput {
     #[serde(skip_serializing_if = "Option::is_none")]
     paper_audit: Option<AuditStatus>,
     audit: Value,
+}
+
+/// An approved software release. `packaging/rebuild.py` compares rebuilt programs with its digests.
+#[derive(Serialize)]
+struct ApprovedRelease {
+    leaf: u64,
+    version: String,
+    digests: Vec<String>,
+}
+
+impl From<&RecordedRelease> for ApprovedRelease {
+    fn from(release: &RecordedRelease) -> Self {
+        let digests = release.digests.iter().map(ToString::to_string).collect();
+        Self { leaf: release.leaf, version: release.version.clone(), digests }
+    }
 }
 
 pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -94,6 +113,7 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
         confidential: audited.confidential,
         memory_unused: audited.memory_unused,
         programs,
+        releases: if report.ok { audited.state.releases().iter().map(Into::into).collect() } else { Vec::new() },
         steps_back: audited.state.steps_back().to_vec(),
         certain: if report.ok { certain.constituencies } else { Vec::new() },
         paper_audit,
