@@ -34,8 +34,8 @@ const QUEUE_WAIT: Duration = Duration::from_secs(2);
 /// The bounds on the measured time between two proofs. The upper one keeps an outage from distorting the average.
 const SERVICE_INTERVAL_MIN: Duration = Duration::from_millis(30);
 const SERVICE_INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// How many stations are told to return for each proof that this node can take. A station asks every node, so most are
-/// served elsewhere before their time comes.
+/// The number of retries that this node schedules for each proof that it can take. A station asks every node, so most
+/// stations are served elsewhere before their retry is due.
 const RETURNS_PER_PROOF: u32 = 3;
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
