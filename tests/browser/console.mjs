@@ -1,5 +1,6 @@
 // @ts-check
 // The steps that people take at a commission's console, in Russian and with the keyboard alone.
+import { until } from "./founding.mjs";
 import { expect, fill, go, press, tabTo, tick } from "./keyboard.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -83,15 +84,40 @@ export async function openSeal(page, stage) {
 }
 
 /**
- * Sends a form without loading it, checks that its draft's page shows a text, and discards the draft. This is a quick test of
- * the forms that an election seldom needs.
- * @param {Page} page @param {string} path @param {Record<string, string>} form @param {string} text
+ * Sends a form without a browser, and returns the page that it leads to.
+ * @param {Page} page any page of the console @param {string} path @param {Record<string, string>} form
  */
-export async function tryForm(page, path, form, text) {
+async function post(page, path, form) {
   const { origin } = new URL(page.url());
-  const draft = await page.request.post(`${origin}/ru${path}`, { form, headers: { origin } });
-  const shown = await draft.text();
-  expect(draft.url().includes("/queue/") && shown.includes(text), `${path} does not lead to "${text}": ${shown.split("<main")[1]}`);
-  const discarded = await page.request.post(`${draft.url()}/discard`, { form: { discard: "yes" }, headers: { origin } });
-  expect((await discarded.text()).includes('data-progress="discarded"'), `the draft of ${path} was not discarded`);
+  const response = await page.request.post(origin + path, { form, headers: { origin } });
+  return { path: new URL(response.url()).pathname, html: (await response.text()).split("<main")[1] ?? "" };
+}
+
+/** Waits until the HTML of a console's page contains a text, and returns it. @param {Page} page @param {string} path @param {string} text */
+export async function awaitHtml(page, path, text) {
+  let html = "";
+  await until(text, async () => {
+    html = await (await page.request.get(new URL(path, page.url()).href)).text();
+    return html.includes(text);
+  }).catch(() => { throw new Error(`"${text}" has not appeared on ${path}: ${html.split("<main")[1]}`); });
+  return html;
+}
+
+/**
+ * Sends a form with plain HTTP, checks that its draft's page shows a text, signs the draft, and waits until the ledger has
+ * accepted it. This is a quick test of the forms that an election seldom needs.
+ * @param {Page} page @param {string} path @param {Record<string, string>} form @param {string} text
+ * @param {{ passphrase?: string, cosigner?: Page, isFlagged?: boolean }} [options] `cosigner` is the second signer's console
+ */
+export async function signWithHttp(page, path, form, text, { passphrase = "", cosigner, isFlagged = false } = {}) {
+  const draft = await post(page, `/ru${path}`, form);
+  expect(draft.path.includes("/queue/") && draft.html.includes(text), `${path} does not lead to "${text}": ${draft.html}`);
+  expect(draft.html.includes("bad flags") === isFlagged, `${path} predicts the wrong flags: ${draft.html}`);
+  await post(page, draft.path, { signer: "passphrase0", passphrase0: passphrase });
+  if (cosigner) {
+    await awaitHtml(cosigner, draft.path, 'name="passphrase0"');
+    await post(cosigner, draft.path, { signer: "passphrase0", passphrase0: "" });
+  }
+  const html = await awaitHtml(page, draft.path, 'data-progress="recorded"');
+  expect(html.includes("bad flags") === isFlagged, `${path} got other flags than predicted: ${html.split("<main")[1]}`);
 }

@@ -1,16 +1,18 @@
 // @ts-check
 // A whole election in the browser, against real nodes: in Russian, at 1366×768, with the keyboard alone. Two stations enrol, vote,
 // count and finish, a district decides a complaint, and the central commission seals the results with a second organisation.
-// From the moment that the programs run until that seal, nobody uses a terminal or carries a file. An epilogue then seals the
-// archive with keys that are kept offline.
+// From the moment that the programs run until that seal, nobody uses a terminal, and those two stations carry no file. A third
+// station enrols with one file each way, and is then lost. An epilogue signs the remaining forms, and seals the archive with keys
+// that are kept offline.
 //
 //   node country.mjs TAMGA TAMGA-NODE CHROMIUM OUT      the programs, and a folder for screenshots
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
-import { addSigner, attach, fillAct, navigate, openIncoming, openSeal, recorded, review, shows, sign, tryForm } from "./console.mjs";
-import { CANDIDATES, DISTRICT, ELECTION, country, voter } from "./country-world.mjs";
-import { enrolStation, waitForDesk } from "./enrolment.mjs";
+import { addSigner, attach, awaitHtml, fillAct, navigate, openIncoming, openSeal, recorded, review, shows, sign, signWithHttp } from "./console.mjs";
+import { CANDIDATES, DISTRICT, ELECTION, STATIONS, country, voter } from "./country-world.mjs";
+import { enrolStation, openStation, readFormCode, typeNewPassphrase, typeSheet, waitForDesk } from "./enrolment.mjs";
+import { reservedPort, until } from "./founding.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from "./keyboard.mjs";
 import { admitVoter, closePolls, enterProtocol, fileComplaint, finishDay, openPolls } from "./station-day.mjs";
 
@@ -20,6 +22,8 @@ const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv
 mkdirSync(out, { recursive: true });
 const DISTRICT_PASSPHRASE = "алай тоолору бийик турат";
 const PASSPHRASES = ["тоо суу талаа бир", "көл жол асман эки", "таш кар шамал үч"];
+const PASTURE = { number: 5003, title: "Кызыл-Суу, жайлоо", scanner: true };
+const PASTURE_MEMBERS = ["Токтосунов Бакыт", "Маматова Гүлнара", "Алиев Руслан"];
 const MEMBERS = [
   "5001;Асанова Айгүл;председатель;+996 555 500101",
   "5001;Беков Нурлан;секретарь;+996 555 500102",
@@ -27,13 +31,23 @@ const MEMBERS = [
   "5002;Осмонов <b>Тилек</b>;председатель;+996 700 500201",
   "5002;Усенова Бермет;секретарь;+996 700 500202",
   "5002;Жумаев Эрмек;член комиссии;",
+  ...PASTURE_MEMBERS.map((name, index) => `5003;${name};${index === 0 ? "председатель" : ""};`),
 ];
 const startedMs = Date.now();
 /** @param {string} what */
 const step = (what) => console.log(`${String(Math.round((Date.now() - startedMs) / 1000)).padStart(4)} s  ${what}`);
 
-const world = await country(tamga, tamgaNode, { districtPassphrase: DISTRICT_PASSPHRASE });
-await world.serving("enrolment", "serve", ELECTION, "--folder", "enrolment", "--listen", "127.0.0.1:0", "--registry", await world.startRegistry());
+const world = await country(tamga, tamgaNode, { stations: [...STATIONS, PASTURE], districtPassphrase: DISTRICT_PASSPHRASE, isRollOpen: true });
+const registry = await world.startRegistry({ isSigned: true });
+// The service's own source is down, so it reads the ledger from the node that it follows.
+const sources = [`http://127.0.0.1:${await reservedPort()}`, "--follow", world.url];
+const nodes = world.nodeUrls.flatMap((url, index) => ["--node", `${index + 1}=${new URL(url).host}`]);
+/** @param {string} signedRegistry */
+const startService = (signedRegistry) => world.serving("enrolment", "serve", ...sources, ...nodes, "--site", world.url, "--folder", "enrolment", "--registry", signedRegistry);
+const refused = await startService(registry.replace(/#\w+#/, `#${"0".repeat(64)}#`));
+expect(String(refused.said.error).includes("no valid registry key"), `the service takes an unsigned TLS key: ${JSON.stringify(refused.said)}`);
+await until("the refused service to end", async () => refused.child.exitCode !== null);
+await startService(registry);
 await world.run(tamga, "enrolment", "access", "--folder", "enrolment", "--territory", String(DISTRICT), "--out", "district.access");
 await world.run(tamga, "enrolment", "access", "--folder", "enrolment", "--organisation", "university", "--out", "university.access");
 writeFileSync(join(world.folder, "members.csv"), ["№ УИК;ФИО;Должность;Телефон", ...MEMBERS, ""].join("\r\n"));
@@ -52,6 +66,27 @@ async function inspect(page, name) {
   await checkAccessibility(page);
   expect(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), `${name} is wider than the screen`);
 }
+/** Opens the Kyrgyz version of a console's page, and checks that it fits the screen. @param {Page} page @param {string} name */
+async function inspectInKyrgyz(page, name) {
+  const kyrgyz = await context.newPage();
+  await kyrgyz.goto(await page.locator("a[lang=ky]").evaluate((link) => /** @type {HTMLAnchorElement} */ (link).href));
+  await shoot(kyrgyz, `${name}-ky`);
+  const isGood = () => document.documentElement.lang === "ky" && document.documentElement.scrollWidth <= window.innerWidth;
+  expect(await kyrgyz.evaluate(isGood), `${name} is not in Kyrgyz, or is wider than the screen`);
+  await kyrgyz.close();
+  await page.bringToFront();
+}
+/** Follows a link to a file, and saves it. @param {Page} page @param {string} selector @param {string} name */
+async function save(page, selector, name) {
+  await tabTo(page, selector);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.keyboard.press("Enter")]);
+  await download.saveAs(join(world.folder, name));
+}
+/** Unfolds a section of a page. @param {Page} page @param {string} details */
+async function expand(page, details) {
+  await tabTo(page, `${details} summary`);
+  await page.keyboard.press("Enter");
+}
 /** @param {string} name @param {string} key @param {string} access */
 const startConsole = (name, key, access) => world.serving("--lang", "ru", "commission", ELECTION, "--folder", `${name}-console`, "--key", key, "--enrolment", access);
 /** Opens a console, and waits until it has audited the ledger. @param {{ said: { address: string } }} program */
@@ -68,19 +103,26 @@ let central = await openConsole(centralProgram);
 const district = await openConsole(await startConsole("district", world.keys.district, "district.access"));
 const universityProgram = await startConsole("university", world.keys.university, "university.access");
 const university = await openConsole(universityProgram);
-const stations = await Promise.all(world.stations.map(async ({ number }) => {
+const computers = await Promise.all(world.stations.map(async ({ number }) => {
   const { child, said } = await world.serving("station", "--folder", `station-${number}`);
   const page = await context.newPage();
   const shot = number === 5001 ? (/** @type {string} */ name) => shoot(page, `station-${name}`) : undefined;
   return { number, child, url: /** @type {string} */ (said.address), page, passphrases: PASSPHRASES, shot };
 }));
-const [school, club] = stations;
+const [school, club, pasture] = computers;
+const stations = [school, club];
 
-step("the programs have started; the district imports its members and prints the sheets");
+step("the programs have started; the central commission seals the roll");
+await openSeal(central, "roll");
+await review(central);
+await sign(central);
+await recorded(central);
+
+step("the district imports its members and prints the sheets");
 await navigate(district, "/enrolment");
 await attach(district, "#table", join(world.folder, "members.csv"));
 await press(district, "#import");
-await reads(district, "Участков: 2. Членов комиссий: 6.");
+await reads(district, "Участков: 3. Членов комиссий: 9.");
 await press(district, "#sheets");
 await inspect(district, "sheets");
 /** Reads a sheet from the district's screen. @param {number} station */
@@ -88,7 +130,7 @@ async function readSheet(station) {
   const read = async (/** @type {string} */ part) => (await district.innerText(`[data-station="${station}"] .sheet-${part}`)).trim();
   return { station, address: await read("address"), code: await read("code"), genesis: await read("digest") };
 }
-const sheets = [await readSheet(5001), await readSheet(5002)];
+const sheets = [await readSheet(5001), await readSheet(5002), await readSheet(5003)];
 await navigate(district, "");
 await reads(district, "Осмонов <b>Тилек</b> +996 700 500201", "[data-station='5002'][data-problem=not-enrolled]");
 await inspect(district, "board-before");
@@ -100,7 +142,31 @@ for (const [index, { page, url }] of stations.entries()) {
   formCodes.push(await enrolStation(page, { url, sheet: sheets[index], passphrases: PASSPHRASES }));
 }
 
-step("the district approves both key forms, and the university signs on its own console");
+step("the third station has no connection, so the district adds its request from a file");
+await pasture.page.bringToFront();
+await openStation(pasture.page, pasture.url);
+await typeSheet(pasture.page, { ...sheets[2], address: `127.0.0.1:${await reservedPort()}` });
+await fill(pasture.page, "#genesis", sheets[2].genesis);
+await go(pasture.page);
+for (const [index, name] of PASTURE_MEMBERS.entries()) {
+  await fill(pasture.page, "#name", name);
+  await typeNewPassphrase(pasture.page, PASSPHRASES[index]);
+  await go(pasture.page);
+}
+await press(pasture.page, "#send");
+formCodes.push(await readFormCode(pasture.page));
+await expand(pasture.page, "#files");
+await save(pasture.page, "#request-file", "pasture.request");
+await navigate(district, "/enrolment");
+await expand(district, "details:has(#request)");
+await attach(district, "#request", join(world.folder, "members.csv"));
+await press(district, "details:has(#request) button");
+await shows(district, "#request-error");
+await attach(district, "#request", join(world.folder, "pasture.request"));
+await press(district, "details:has(#request) button");
+await reads(district, PASTURE_MEMBERS[1], "[data-request='5003']");
+
+step("the district approves the key forms, and the university signs on its own console");
 await navigate(district, "/enrolment");
 await shows(district, "[data-request='5001']");
 await shows(district, "[data-request='5002']");
@@ -121,6 +187,16 @@ await reads(university, "5002 · Нура, клуб", "#record");
 await inspect(university, "second-signature");
 await sign(university);
 await recorded(district);
+
+step("the district carries the answer file to the third station");
+await awaitHtml(district, "/ru/enrolment/answer/5003", '"sections"');
+await navigate(district, "");
+await press(district, "[data-station='5003'] th a");
+await save(district, "a[href$='/enrolment/answer/5003']", "pasture.answer");
+await pasture.page.bringToFront();
+await attach(pasture.page, "#answer", join(world.folder, "pasture.answer"));
+await press(pasture.page, "#load-answer");
+await waitForDesk(pasture.page);
 
 step("the club's computer breaks, and two organisations approve its replacement");
 await navigate(district, "");
@@ -143,18 +219,17 @@ await sign(university);
 
 step("the stations open, one after the other");
 for (const { page } of stations) await waitForDesk(page);
-await tryForm(district, "/stations/5001", { unit: "1", scanner: "yes" }, "есть АСУ");
+await signWithHttp(district, "/stations/5003", { unit: "1", scanner: "no" }, "АСУ нет", { passphrase: DISTRICT_PASSPHRASE });
+await pasture.page.bringToFront();
+await openPolls(pasture, { seals: "П-005 П-006" });
 await school.page.bringToFront();
 await openPolls(school);
 await navigate(central, "");
 await shows(central, "tbody tr:first-child[data-station='5002'][data-problem=not-opened] + tr[data-station='5001']:not([data-problem])");
 await inspect(central, "board-opening");
+await inspectInKyrgyz(central, "board-opening");
 await press(central, "[data-station='5002'] th a");
 await inspect(central, "station");
-const key = (await central.locator("input[name=key]").first().getAttribute("value")) ?? "";
-await tryForm(central, "/stations/5002", { revoke: "yes", key, reason: "2" }, "устройство, 5002/1");
-await tryForm(central, "/stations/5001", { unit: "1", closure: "1" }, "с публичными замечаниями");
-await tryForm(university, "/cases/new", { category: "2", place: "5001", text: "Пропал свет." }, "происшествие");
 await club.page.bringToFront();
 await openPolls(club, { seals: "П-003 П-004" });
 
@@ -171,12 +246,22 @@ step("the central commission ends the extended voting");
 await navigate(central, "/next");
 await reads(central, "5001/1, 5002/1", "#step-seal-voting");
 await inspect(central, "next-voting");
-for (const { number } of stations) {
+await inspectInKyrgyz(central, "next-voting");
+for (const { number } of computers) {
   await fillAct(central, "cancel", `О-${number}`, { "#act": `П-${number}` });
   await review(central);
   await sign(central);
   await recorded(central);
 }
+
+step("the third station is lost, so the central commission closes it and annuls its vote");
+await world.kill(pasture.child);
+await pasture.page.close();
+/** Signs one of the central commission's acts. @type {(kind: string, ...rest: [Record<string, string>, string, Parameters<typeof signWithHttp>[4]?]) => Promise<void>} */
+const signAct = (kind, fields, shown, options) =>
+  signWithHttp(central, `/acts/new/${kind}`, { number: kind, date: "24.01.2027", issuer: "4", text: "Решение", ...fields }, shown, options);
+await signWithHttp(central, "/stations/5003", { unit: "1", closure: "2" }, "5003/1", { isFlagged: true });
+await signAct("annul", { place: "5003" }, `5003 · ${PASTURE.title}`);
 
 step("the stations close and count");
 const counts = [[3, 1, 0, 0], [1, 0, 2, 0]];
@@ -208,21 +293,8 @@ await review(central);
 const effect = await central.locator("#effect tbody tr").first().locator("td").allInnerTexts();
 expect(effect.join() === "4,1", `the leader's votes before and after the annulment: ${effect}`);
 await inspect(central, "act-effect");
+await inspectInKyrgyz(central, "act-effect");
 await press(central, "#discard");
-const act = { number: "Б-1", date: "24.01.2027", issuer: "4", text: "Решение" };
-const tomorrow = new Date(Date.now() + 30 * 3600000).toISOString().slice(0, 10);
-/** @type {[string, Record<string, string>, string][]} */
-const otherActs = [
-  ["recount", { place: "5002" }, "5002 · Нура, клуб"],
-  ["extend", { place: "5002", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`],
-  ["raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, "500 (Кыргызская Республика)"],
-  ["strike", { candidate0: "1-1" }, "После акта"],
-  ["withdraw", { candidate0: "1-2" }, `: ${CANDIDATES[1]}</strong>`],
-  ["lot", { candidate0: "1-3", candidate1: "1-2" }, `${CANDIDATES[2]}, ${CANDIDATES[1]}`],
-  ["elect", { candidate0: "1-3" }, "с публичными замечаниями"],
-  ["succeed", { candidate0: "1-1", candidate1: "1-3" }, `${CANDIDATES[0]} → ${CANDIDATES[2]}`],
-];
-for (const [kind, fields, shown] of otherActs) await tryForm(central, `/acts/new/${kind}`, { ...act, ...fields }, shown);
 
 step("the results cannot be sealed unnoticed while a complaint is open, so the district decides it");
 await openSeal(central, "results");
@@ -256,50 +328,70 @@ await sign(central);
 await openIncoming(university);
 await reads(university, `: ${CANDIDATES[0]}`, "#result .outcome");
 await inspect(university, "results-seal");
+await inspectInKyrgyz(university, "results-seal");
 await sign(university);
 await recorded(central);
 await navigate(central, "/next");
 await shows(central, "#step-seal-results.done");
 await inspect(central, "next-results");
 
-step("anybody can verify the election, and nothing in it is flagged");
+step("anybody can verify the election, and only the closure of the lost station is flagged");
 const irregularities = await world.irregularities();
-expect(irregularities.length === 0, JSON.stringify(irregularities));
+const findings = /** @type {{ findings: { station: number, code: string }[] }[]} */ (irregularities).flatMap((group) => group.findings);
+expect(findings.map(({ station, code }) => `${station} ${code}`).join() === "5003 closed-by-commission", JSON.stringify(irregularities));
 const [result] = JSON.parse(await world.run(tamga, "--json", "results", ELECTION)).certain.constituencies;
 expect(result.outcome === "elected" && result.counts.join() === "4,1,2,0,0", JSON.stringify(result));
 
-step("epilogue: keys are drafted from request files, and discarded drafts stay out of the ledger");
-await world.kill(universityProgram.child);
-await Promise.all([district, university, ...stations.map(({ page }) => page)].map((page) => page.close()));
+step("epilogue: keys are registered from request files and revoked, and discarded drafts stay out of the ledger");
+await Promise.all([district, ...stations.map(({ page }) => page)].map((page) => page.close()));
 await world.run(tamga, "key", "new", "--clear", "--class", "observer", "--out", "observer");
 await navigate(central, "/keys");
 await attach(central, "#requests", join(world.folder, "members.csv"));
 await press(central, "#register");
 await shows(central, "#requests-error");
 await attach(central, "#requests", join(world.folder, "observer.request"));
-await addSigner(central, "observers");
+await addSigner(central, "university");
 await inspect(central, "keys");
 await review(central, "#register");
 await reads(central, "наблюдатель", "#record");
-await press(central, "#discard");
+await sign(central);
+await openIncoming(university);
+await sign(university);
+await recorded(central);
+const [, key = ""] = /name="key" value="(\w+)"/.exec(await awaitHtml(central, "/ru/stations/5003", 'name="key"')) ?? [];
+await signWithHttp(central, "/stations/5003", { revoke: "yes", key, reason: "2" }, "устройство, 5003/1");
 await navigate(central, "/acts");
 expect(!(await central.innerText("#acts")).includes("А-1"), "the discarded act was recorded");
 await inspect(central, "acts");
 
 step("epilogue: the console shows a paper audit that has been planned");
+const tomorrow = new Date(Date.now() + 30 * 3600000).toISOString().slice(0, 10);
 const quorum = [world.keys.cec, world.keys.university, world.keys.observers];
 await world.run(tamga, "paper-audit", "plan", ELECTION, "--roll-at", `${tomorrow} 14:00`, "--by", "cec", "--by", "university", "--by", "observers", "--out", "plan.cbor", "--yes", "--submit-with", ...quorum);
 await navigate(central, "/next");
 await shows(central, "#paper-audit");
 await inspect(central, "paper-audit");
 
+step("epilogue: the ledger accepts the remaining forms");
+await signWithHttp(university, "/cases/new", { category: "2", place: "5001", text: "Пропал свет." }, "происшествие");
+await signAct("elect", { candidate0: "1-1" }, CANDIDATES[0]);
+await signAct("lot", { candidate0: "1-3", candidate1: "1-2" }, `${CANDIDATES[2]}, ${CANDIDATES[1]}`, { isFlagged: true });
+await signAct("succeed", { candidate0: "1-1", candidate1: "1-2" }, `${CANDIDATES[0]} → ${CANDIDATES[1]}`, { isFlagged: true });
+await signAct("raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, "500 (Кыргызская Республика)", { cosigner: university });
+await signAct("extend", { place: "5003", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`);
+await signAct("recount", { place: "5002" }, "5002 · Нура, клуб");
+await signAct("withdraw", { candidate0: "1-2" }, `: ${CANDIDATES[1]}</strong>`);
+await signAct("strike", { candidate0: "1-1" }, "После акта");
+await fillAct(central, "suspend", "С-1", { "#act": "strike" });
+await review(central);
+await sign(central);
+await recorded(central);
+await navigate(central, "/acts");
+await reads(central, "не действует", "#acts tbody tr:nth-child(2)");
+await world.kill(universityProgram.child);
+await university.close();
+
 step("epilogue: the archive's seal survives a crash, and waits for two keys that are kept offline");
-/** Follows a link to a file, and saves it. @param {Page} page @param {string} selector @param {string} name */
-async function save(page, selector, name) {
-  await tabTo(page, selector);
-  const [download] = await Promise.all([page.waitForEvent("download"), page.keyboard.press("Enter")]);
-  await download.saveAs(join(world.folder, name));
-}
 /** Adds a file to a console's queue. @param {Page} page @param {string} name */
 async function addFile(page, name) {
   await navigate(page, "/queue");

@@ -81,7 +81,7 @@ export async function reads(page, text, place = "main") {
 
 /** Fails if axe-core finds a violation of WCAG 2.2 AA. @param {Page} page */
 export async function checkAccessibility(page) {
-  const run = `${AXE}; axe.run(document, { runOnly: ${JSON.stringify(STANDARDS)} })`;
+  const run = `${AXE}; axe.run(document, { runOnly: ${JSON.stringify(STANDARDS)}, resultTypes: ["violations"] })`;
   const { violations, passes } = /** @type {import("axe-core").AxeResults} */ (await page.evaluate(run));
   const found = violations.map(({ id, help, nodes }) => `${id}: ${help} (${nodes.slice(0, 3).map((node) => node.html).join("; ")})`);
   expect(found.length === 0 && passes.length > 0, `${page.url()} is not accessible:\n${found.join("\n")}`);
