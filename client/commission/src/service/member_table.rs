@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tamga_author::election::import::STATION_HEADINGS;
 use tamga_station::enrolment::{MEMBERS_MAX, NAME_BYTES_MAX, Role, Seat};
 use tamga_tables::read::{Column, Format, Noun, Record, Table, TableError, is_one_of, plain, same, words};
 
@@ -13,26 +14,7 @@ const PHONE_BYTES_MAX: usize = 64;
 
 /// The accepted headings of each column, in the order of the index constants below.
 const COLUMNS: [Column<'static>; 7] = [
-    Column::due(
-        "station",
-        &[
-            "УИК",
-            "№ УИК",
-            "УИК №",
-            "Номер УИК",
-            "№ участка",
-            "Номер участка",
-            "Участок",
-            "ШУК",
-            "ШУК №",
-            "№ ШУК",
-            "Участоктун номери",
-            "Station",
-            "Polling station",
-            "Precinct",
-        ],
-    )
-    .down(),
+    Column::due("station", STATION_HEADINGS).down(),
     Column::due("role", &["Должность", "Должность в *", "Роль", "Кызматы", "Кызмат орду", "Role", "Position"]),
     Column::optional("phone", &["Телефон*", "Тел.", "Номер телефона", "Контактный телефон", "Phone*", "Telephone"]),
     Column::optional("name", &["ФИО", "ФИО *", "Фамилия, имя, отчество", "Аты-жөнү", "ФАА", "Name", "Full name"]),

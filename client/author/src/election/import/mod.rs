@@ -17,7 +17,7 @@ mod territories;
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
-pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for, stations};
+pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
 pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;

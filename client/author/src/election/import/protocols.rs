@@ -321,21 +321,7 @@ fn invalid_line(form: &Form) -> Option<usize> {
 /// Returns the accepted headings for each column, apart from candidates' names.
 fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
-    let station = [
-        "УИК",
-        "№ УИК",
-        "УИК №",
-        "Номер УИК",
-        "Участок",
-        "№ участка",
-        "Номер участка",
-        "ШУК",
-        "№ ШУК",
-        "ШУК №",
-        "Station",
-        "Precinct",
-    ];
-    let mut all = vec![owned(&station), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];
+    let mut all = vec![owned(super::STATION_HEADINGS), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];
     all.extend(form.lines.iter().map(|line| {
         let code = &line.code;
         let title = &line.title;

@@ -27,27 +27,27 @@ const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
 
+/// The accepted headings for the column of station numbers, in any table that has one.
+pub const STATION_HEADINGS: &[&str] = &[
+    "УИК",
+    "№ УИК",
+    "УИК №",
+    "Номер УИК",
+    "№ участка",
+    "Номер участка",
+    "Участок",
+    "ШУК",
+    "ШУК №",
+    "№ ШУК",
+    "Участоктун номери",
+    "Station",
+    "Polling station",
+    "Precinct",
+];
+
 /// The accepted headings for each column of a table of stations, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
-    Column::due(
-        "station",
-        &[
-            "УИК",
-            "№ УИК",
-            "УИК №",
-            "Номер УИК",
-            "№ участка",
-            "Номер участка",
-            "Участок",
-            "ШУК",
-            "ШУК №",
-            "№ ШУК",
-            "Участоктун номери",
-            "Station",
-            "Polling station",
-            "Precinct",
-        ],
-    ),
+    Column::due("station", STATION_HEADINGS),
     Column::optional("constituency", CONSTITUENCY_NAMES),
     Column::optional(
         "title",
