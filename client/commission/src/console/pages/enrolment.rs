@@ -88,7 +88,7 @@ async fn submit_approval(page: Page, form: FormData) -> Response {
 
 fn read_approval(page: &Page, requests: &[PendingRequest], form: &mut FormData) -> Option<Vec<Draft>> {
     let language = page.language;
-    let typed = form.required("codes", language)?;
+    let typed = form.read_required("codes", language)?;
     let queued = queued_keys(page);
     let is_taken = |key: &PublicKey| queued.contains(&key.id());
     let approval = approve(&page.console.plan.election, page.state().rules(), requests, &typed, is_taken);

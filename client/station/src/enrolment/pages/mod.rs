@@ -138,7 +138,7 @@ fn render_role(language: Language, form: &FormData, default: Role) -> Markup {
 
 /// Reads the fields `name` and `role`.
 fn read_seat(form: &mut FormData, language: Language) -> Option<Seat> {
-    let name = plain(&form.required("name", language)?);
+    let name = plain(&form.read_required("name", language)?);
     if !Seat::is_valid_name(&name) {
         let length = NAME_BYTES_MAX / 2;
         form.reject("name", say!(language, "Type a name of at most {length} letters.", length));

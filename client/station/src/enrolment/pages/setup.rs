@@ -67,7 +67,7 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ma
 
 /// Reads the fields `address` and `code`.
 pub(super) fn read_invitation(form: &mut FormData, unit: UnitId, language: Language) -> Option<Invitation> {
-    let service = form.required("address", language);
+    let service = form.read_required("address", language);
     let service = service.map(|address| address.split_whitespace().collect::<String>());
     let has_port = |address: &String| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
     if service.as_ref().is_some_and(|address| !address.is_ascii() || !has_port(address)) {

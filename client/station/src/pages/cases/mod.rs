@@ -117,7 +117,7 @@ async fn post_case(
     mut form: FormData,
 ) -> Response {
     let kind = KINDS.into_iter().find(|kind| kind.name() == form.text("kind")).unwrap_or(CaseKind::Complaint);
-    form.required("text", language);
+    form.read_required("text", language);
     match file(&site, kind, None, &mut form, language).await {
         Some(index) => redirect(language, &slip_path(index)),
         None => render_cases(&site, &form, language),
@@ -185,7 +185,8 @@ async fn file(
     language: Language,
 ) -> Option<usize> {
     // A line break in the name could forge another line of the document.
-    let person = form.required("person", language).map(|name| name.split_whitespace().collect::<Vec<_>>().join(" "));
+    let person =
+        form.read_required("person", language).map(|name| name.split_whitespace().collect::<Vec<_>>().join(" "));
     for (field, limit) in [("person", PERSON_CHARS_MAX), ("text", TEXT_CHARS_MAX)] {
         if form.text(field).chars().count() > limit {
             form.reject(field, say!(language, "This is too long. The most characters allowed: {limit}.", limit));

@@ -100,7 +100,7 @@ impl FormData {
     }
 
     /// Returns the field's text without surrounding spaces. Rejects the field if it is empty.
-    pub fn required(&mut self, name: &str, language: Language) -> Option<String> {
+    pub fn read_required(&mut self, name: &str, language: Language) -> Option<String> {
         let text = Some(self.text(name).to_owned()).filter(|text| !text.is_empty());
         if text.is_none() {
             self.reject(name, language.say("Fill in this field."));

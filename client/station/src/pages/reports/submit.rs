@@ -157,7 +157,7 @@ fn build_report(
 }
 
 fn build_replacement(form: &mut FormData, language: Language) -> Option<StationPhase> {
-    let [old, new] = ["old", "new"].map(|name| form.required(name, language));
+    let [old, new] = ["old", "new"].map(|name| form.read_required(name, language));
     if old.is_some() && old == new {
         form.reject("new", language.say("The two serial numbers must differ."));
     }

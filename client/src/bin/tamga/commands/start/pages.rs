@@ -79,7 +79,7 @@ fn render_start(language: Language, form: &FormData) -> Response {
 }
 
 async fn verify_file(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
-    let Some(digest) = form.required("file-digest", language) else { return render_start(language, &form) };
+    let Some(digest) = form.read_required("file-digest", language) else { return render_start(language, &form) };
     match form.file("file").map(save_upload) {
         Some(Ok(path)) => {
             let arguments = arguments_for("verify", digest, path.clone().into());
@@ -96,8 +96,8 @@ async fn audit_election(
     PageLanguage(language): PageLanguage,
     mut form: FormData,
 ) -> Response {
-    let source = form.required("source", language);
-    let digest = form.required("audit-digest", language);
+    let source = form.read_required("source", language);
+    let digest = form.read_required("audit-digest", language);
     let Some((source, digest)) = source.zip(digest) else { return render_start(language, &form) };
     // "Copy as path" in Windows Explorer adds quotes.
     let arguments = arguments_for("audit", digest, source.trim_matches('"').into());
