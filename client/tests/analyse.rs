@@ -175,6 +175,23 @@ fn a_sample_is_drawn_once_and_checked_against_its_commitment() {
 }
 
 #[test]
+fn a_station_number_matches_with_or_without_a_thousands_separator() {
+    let folder = Folder::new();
+    let heading = folder.read("protocols.csv").lines().next().unwrap().to_owned();
+    let write = |file: &str, stations: &[&str]| {
+        let row = |station: &&str| format!("A;{station};1000;400;0;400;0;400;10;390;200;100;50;20;10;10\n");
+        folder.write(file, &format!("{heading}\n{}", stations.iter().map(row).collect::<String>()));
+    };
+    write("official.csv", &["1001", "1002", "1003", "1004", "2000", "15"]);
+    write("typed.csv", &["1,001", "1 002", "1\u{a0}003", "УИК № 1,004", "2,000", "1,5"]);
+    let analysis = folder.analyse(&format!("table official.csv {LAYOUT} --copies typed.csv"));
+    let stations = analysis["stations"].as_array().unwrap().iter();
+    let stations: Vec<Value> = stations.map(|one| json!([one["id"], one["copy"]["status"]])).collect();
+    let matched = ["1001", "1002", "1003", "1004", "2000"].map(|id| json!([id, "usable"]));
+    assert_eq!(stations, [&matched[..], &[json!(["15", null]), json!(["1,5", "usable"])]].concat());
+}
+
+#[test]
 fn untidy_rows_are_reported_and_names_stay_text() {
     let folder = Folder::new();
     let heading = folder.read("protocols.csv").lines().next().unwrap().to_owned();

@@ -7,7 +7,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{same, station_key};
+use tamga_tables::read::{Marks, same, station_key};
 
 /// Separates the names of a station's territories from each other, and from its number, in a station's id.
 pub(crate) const ID_SEPARATOR: &str = " / ";
@@ -254,5 +254,12 @@ pub(crate) fn id_key(id: &str) -> (String, String) {
 /// Returns a key that is equal for all spellings of a station's number.
 pub(crate) fn number_key(number: &str) -> String {
     let is_plain = !number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
-    if is_plain { number.to_owned() } else { station_key(number) }
+    if is_plain {
+        return number.to_owned();
+    }
+    // A spreadsheet may show station 1001 as `1,001`. A point is left alone, because `1.001` can be a compound number.
+    let digits = number.trim_start_matches(|letter: char| !letter.is_ascii_digit());
+    let is_grouped = Marks::with_separators(Some(','), Some('.')).read(digits).is_ok()
+        && digits.split(',').skip(1).all(|group| group.len() == 3);
+    if is_grouped { station_key(&number.replace(',', "")) } else { station_key(number) }
 }
