@@ -281,6 +281,15 @@ fn mutate(seed: &[u8], other: &[u8], rng: &mut SplitMix64) -> Vec<u8> {
     bytes
 }
 
+/// Checks that `read` accepts `valid`, and that it rejects some mutations of it and panics on none.
+#[track_caller]
+pub fn assert_survives_mutations(valid: &[u8], read: impl Fn(&[u8]) -> bool) {
+    assert!(read(valid), "the valid input was rejected");
+    let mut rng = SplitMix64(2_026);
+    let rejected = (0..200).filter(|_| !read(&mutate(valid, valid, &mut rng))).count();
+    assert!(rejected > 0, "every mutation was accepted");
+}
+
 #[test]
 fn mutations_of_seeds_break_no_promise() {
     let number =

@@ -23,6 +23,7 @@ mod evening;
 mod evidence;
 mod exports;
 mod fuzz;
+mod fuzz_files;
 mod governance;
 mod keys;
 mod languages;

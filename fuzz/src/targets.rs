@@ -140,7 +140,10 @@ fn body(bytes: &[u8]) {
         Kind::AdmissionTable => check::<kinds::AdmissionTable>(bytes),
         Kind::RefusalSummary => check::<kinds::RefusalSummary>(bytes),
         Kind::Countersign => check::<kinds::Countersign>(bytes),
-        Kind::SummaryTable => check::<kinds::SummaryTable>(bytes),
+        Kind::SummaryTable => {
+            check::<kinds::SummaryTable>(bytes);
+            check::<kinds::TerritorialTable>(bytes);
+        }
         Kind::Custody => check::<kinds::Custody>(bytes),
         Kind::Holders => check::<kinds::Holders>(bytes),
         Kind::CellProof => check::<kinds::CellProof>(bytes),
