@@ -242,6 +242,39 @@ fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
     for command in ["results copy", "unit copy --station 1", "audit copy"] {
         assert_says(&case.output(command).to_lowercase(), &[], &["constituenc", "seat"]);
     }
+    for subject in ["--station 1", "--constituency 1"] {
+        case.bundle(subject);
+        let text = case.output("verify bundle --ledger copy --lang en --html report.html");
+        let page = std::fs::read_to_string(case.desk.path("report.html")).unwrap();
+        assert_says(&page, &["identified, from other stations"], &[]);
+        assert_says(&(text + &page).to_lowercase(), &[], &["constituency 1", "home constituency", "округ 1"]);
+    }
+}
+
+#[test]
+fn signers_read_no_constituency_in_a_presidential_election() {
+    let case = Case::close();
+    case.save_ledger("copy");
+    case.desk.write("act.txt", "The candidate withdraws.");
+    let drafted = case.output(
+        "record draft act withdraw 3 copy --constituency 1 --number 3 --date 2025-12-05 --issuer central \
+         --document act.txt --out draft",
+    );
+    assert_says(&drafted, &["position 3 in the election"], &["constituency"]);
+
+    let run_offline = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
+        command.args(arguments).current_dir(case.desk.path(""));
+        let output = command.envs(["XDG_CONFIG_HOME", "HOME", "APPDATA"].map(|name| (name, case.desk.path("home"))));
+        let output = output.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    // A draft does not say what kind of election it belongs to, but a pin does.
+    assert_says(&run_offline(&["record", "show", "draft"]), &["position 3 in constituency 1"], &[]);
+    run_offline(&["trust", "add", "president", &case.world.state.election_id().to_string(), "./copy"]);
+    assert_says(&run_offline(&["record", "show", "draft"]), &["position 3 in the election"], &["constituency"]);
+    assert_says(&run_offline(&["record", "show", "draft", "--json"]), &["position 3 in constituency 1"], &[]);
 }
 
 /// Prints a crowded report in Chromium (`tests/browser/court-report.mjs`).

@@ -181,7 +181,9 @@ fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
     let mut election = Election::presidential();
     assert_eq!(status(&election.world.state), None);
     let desk = election.write_copy();
-    assert_prints(&election.tamga(&desk, "paper-audit size", ""), 0, &["Draws: 6.", "of 24", "Smallest margin: 192"]);
+    let size = election.tamga(&desk, "paper-audit size", "");
+    assert_prints(&size, 0, &["Draws: 6.", "of 24", "Smallest margin: 192"]);
+    assert!(!size.out.contains("Constituency"), "{size:?}");
     assert_prints(&election.tamga(&desk, "paper-audit status", ""), 2, &["no paper audit has been planned"]);
     assert_prints(&election.tamga(&desk, "paper-audit size", "--constituency 2"), 2, &["constituency 2"]);
 

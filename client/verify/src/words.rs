@@ -1,6 +1,9 @@
 //! Describes records in Kyrgyz, Russian or English, so that signers can read what they are signing.
 
 mod version_4;
+mod wording;
+
+pub use wording::Wording;
 
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
@@ -29,25 +32,34 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
 /// # Errors
 /// Fails if the body cannot be decoded as the record's kind.
 pub fn record_in_words(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
-    let place = place_in_words(record.scope, language);
-    if let Some(said) = version_4::describe(record, language)? {
+    record_in_wording(record, Wording::new(language))
+}
+
+/// Like [`record_in_words`], but can leave out the constituency in a presidential election.
+///
+/// # Errors
+/// Fails if the body cannot be decoded as the record's kind.
+pub fn record_in_wording(record: &Record, wording: Wording) -> Result<Option<String>, CodecError> {
+    let language = wording.language;
+    let place = wording.describe_place(record.scope);
+    if let Some(said) = version_4::describe(record, wording)? {
         return Ok(Some(format!("{place}: {said}")));
     }
     let body = record.body.as_slice();
     let said = match Kind::from_number(record.kind) {
-        Some(Kind::Key) => keys(&KeyRegistration::from_bytes(body)?, language),
+        Some(Kind::Key) => keys(&KeyRegistration::from_bytes(body)?, wording),
         Some(Kind::RollChunk) => {
             let chunk = RollChunk::from_bytes(body)?;
             let what = language.say("part of the voter roll");
-            format!("{what} {}/{}, {}", chunk.number + 1, chunk.chunks, chunk.total)
+            format!("{what} {}/{}, {}", u64::from(chunk.number) + 1, chunk.chunks, chunk.total)
         }
         Some(Kind::RollAmendment) => amendment(&RollAmendment::from_bytes(body)?, language),
-        Some(Kind::StationPhase) => phase(&StationPhase::from_bytes(body)?, language),
+        Some(Kind::StationPhase) => phase(&StationPhase::from_bytes(body)?, wording),
         Some(Kind::UnitClosure) => closure(&UnitClosure::from_bytes(body)?, language),
         Some(Kind::IdentificationVoid) => void(&IdentificationVoid::from_bytes(body)?, language),
-        Some(Kind::BallotBatch) => batch(&BallotBatch::from_bytes(body)?, language),
-        Some(Kind::TotalOpening) => opening(&TotalOpening::from_bytes(body)?, record.scope, language),
-        Some(Kind::Protocol) => protocol(&Protocol::from_bytes(body)?, record, language),
+        Some(Kind::BallotBatch) => batch(&BallotBatch::from_bytes(body)?, wording),
+        Some(Kind::TotalOpening) => opening(&TotalOpening::from_bytes(body)?, record.scope, wording),
+        Some(Kind::Protocol) => protocol(&Protocol::from_bytes(body)?, record, wording),
         Some(Kind::Countersign) => countersign(&Countersign::from_bytes(body)?, language),
         Some(Kind::SummaryTable) => table(&SummaryTable::from_bytes(body)?, language),
         Some(Kind::Custody) => custody(&Custody::from_bytes(body)?, language),
@@ -141,26 +153,43 @@ pub(crate) fn is_figure(line: &str, language: Language) -> bool {
     names.iter().any(|name| figure.strip_prefix(name).is_some_and(|rest| rest.starts_with(' ')))
 }
 
-fn counters(of: &Counters, language: Language) -> String {
+fn counters(of: &Counters, wording: Wording) -> String {
+    let language = wording.language;
+    let [identified_local, identified_remote, printed_own, printed_other] = if wording.is_single_office {
+        [
+            language.say("identified, from this station's roll"),
+            language.say("identified, from other stations"),
+            language.say("printed, for this station's voters"),
+            language.say("printed, for voters from other stations"),
+        ]
+    } else {
+        [
+            language.say("identified, home constituency"),
+            language.say("identified, other constituency"),
+            language.say("printed, home constituency"),
+            language.say("printed, other constituency"),
+        ]
+    };
     let rows = [
-        (language.say("identified, home constituency"), of.identified_local),
-        (language.say("identified, other constituency"), of.identified_remote),
+        (identified_local, of.identified_local),
+        (identified_remote, of.identified_remote),
         (language.say("slips"), of.slips),
         (language.say("signatures"), of.signatures),
-        (language.say("printed, home constituency"), of.printed_own),
-        (language.say("printed, other constituency"), of.printed_other),
+        (printed_own, of.printed_own),
+        (printed_other, of.printed_other),
         (language.say("spoiled"), of.spoiled),
         (language.say("accepted by the scanner"), of.scanned),
     ];
     rows.iter().map(|(what, figure)| format!("\n  {what}: {figure}")).collect()
 }
 
-fn phase(body: &StationPhase, language: Language) -> String {
+fn phase(body: &StationPhase, wording: Wording) -> String {
+    let language = wording.language;
     let known = Phase::from_number(body.phase);
     let mut text = known.map_or("?", |phase| phase_word(phase, language)).to_owned();
     if matches!(known, Some(Phase::Open | Phase::Balance | Phase::Close)) {
         text += &format!("\n  {}: {}", language.say("on the list"), body.list_total);
-        text += &counters(&body.counters, language);
+        text += &counters(&body.counters, wording);
     }
     push_names(&mut text, language.say("seals"), &body.seals);
     push_names(&mut text, language.say("equipment"), &body.equipment);
@@ -204,14 +233,21 @@ fn void(body: &IdentificationVoid, language: Language) -> String {
 }
 
 /// Lists the number of ballots in each non-empty cell. The votes in a cell are committed to but not shown.
-fn describe_hidden_cells(cells: &[Cell], language: Language) -> String {
-    let hidden = language.say("hidden, constituency");
-    let papers = language.say("ballots");
-    let with = cells.iter().filter(|cell| cell.papers > 0);
-    with.map(|cell| format!("\n  {hidden} {}: {papers} {}", cell.constituency, cell.papers)).collect()
+fn describe_hidden_cells(cells: &[Cell], wording: Wording) -> String {
+    let language = wording.language;
+    let describe = |cell: &Cell| {
+        let label = wording.label_hidden_cell(cell.constituency);
+        if wording.omits(cell.constituency) {
+            format!("\n  {label}: {}", cell.papers)
+        } else {
+            format!("\n  {label}: {} {}", language.say("ballots"), cell.papers)
+        }
+    };
+    cells.iter().filter(|cell| cell.papers > 0).map(describe).collect()
 }
 
-fn batch(body: &BallotBatch, language: Language) -> String {
+fn batch(body: &BallotBatch, wording: Wording) -> String {
+    let language = wording.language;
     let what = language.say("scanner batch");
     let last = match body.last {
         0 => "",
@@ -219,27 +255,34 @@ fn batch(body: &BallotBatch, language: Language) -> String {
     };
     let papers: u64 = body.cells.iter().map(|cell| u64::from(cell.papers)).sum();
     let sum = language.say("total ballots");
-    format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, describe_hidden_cells(&body.cells, language))
+    format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, describe_hidden_cells(&body.cells, wording))
 }
 
-fn opening(body: &TotalOpening, scope: Scope, language: Language) -> String {
+fn opening(body: &TotalOpening, scope: Scope, wording: Wording) -> String {
+    let language = wording.language;
     let basis = match Basis::from_number(body.basis) {
         Some(Basis::Machine) => language.say("the ballot scanners"),
         Some(Basis::Hand) => language.say("the hand count"),
         None => "?",
     };
     let what = match scope {
+        Scope::Unit(_) if wording.is_single_office => language.say("the unit's count is opened"),
         Scope::Unit(_) => language.say("the count for the home constituency is opened"),
         _ => language.say("the nationwide total of ballots that are not shown separately is opened"),
     };
     let papers = language.say("ballots");
-    let place = place_in_words(Scope::Constituency(body.constituency), language);
+    let source = if wording.omits(body.constituency) {
+        basis.to_owned()
+    } else {
+        format!("{}, {basis}", place_in_words(Scope::Constituency(body.constituency), language))
+    };
     // Saturate, because signers also read unvalidated drafts, whose counts can be arbitrarily large.
     let sum = body.counts.iter().fold(0, |sum: u64, count| sum.saturating_add(*count));
-    format!("{what}\n  {place}, {basis}\n  {papers}: {sum}{}", figures(&[], &body.counts, language))
+    format!("{what}\n  {source}\n  {papers}: {sum}{}", figures(&[], &body.counts, language))
 }
 
-fn protocol(body: &Protocol, record: &Record, language: Language) -> String {
+fn protocol(body: &Protocol, record: &Record, wording: Wording) -> String {
+    let language = wording.language;
     let basis = match ProtocolBasis::from_number(body.basis) {
         Some(ProtocolBasis::Machine) => language.say("machine protocol"),
         Some(ProtocolBasis::Hand) => language.say("hand protocol"),
@@ -254,8 +297,7 @@ fn protocol(body: &Protocol, record: &Record, language: Language) -> String {
     }
     text += &figures(&body.lines, &body.counts, language);
     for cell in &body.cells {
-        let hidden = language.say("hidden, constituency");
-        text += &format!("\n  {hidden} {}: {}", cell.constituency, cell.papers);
+        text += &format!("\n  {}: {}", wording.label_hidden_cell(cell.constituency), cell.papers);
     }
     text
 }
@@ -392,13 +434,14 @@ fn seal(body: &VotingSeal, language: Language) -> String {
     text
 }
 
-fn keys(body: &KeyRegistration, language: Language) -> String {
+fn keys(body: &KeyRegistration, wording: Wording) -> String {
+    let language = wording.language;
     let mut text = language.say("keys are registered").to_owned();
     for grant in &body.grants {
         let class = class_word(HolderClass::from_number(grant.class), language);
         let place = match grant.territory() {
             Some(territory) => tamga_words::say!(language, "territory {territory}", territory),
-            None => place_in_words(grant.scope, language),
+            None => wording.describe_place(grant.scope),
         };
         text += &format!("\n  {class}, {place}: {}", grant.key);
     }

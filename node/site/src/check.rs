@@ -253,13 +253,17 @@ pub(super) fn offline_page(scene: Scene) -> Response {
 /// `GET /{lang}/api` renders the OpenAPI document as a page. A mirror also marks the endpoints that need a node.
 pub(super) fn api(scene: Scene) -> Response {
     let first = scene.definition.constituencies().first().map_or(1, |one| one.number);
-    let commands = [
-        (scene.say("Results and counting progress for all constituencies"), "curl", "/api/v1/results".to_owned()),
-        (
+    let [results, candidates] = if scene.is_single_office() {
+        [scene.say("Results and counting progress"), scene.say("Candidates, votes and the winner")]
+    } else {
+        [
+            scene.say("Results and counting progress for all constituencies"),
             scene.say("One constituency: candidates, votes and winners"),
-            "curl",
-            format!("/api/v1/constituencies/{first}"),
-        ),
+        ]
+    };
+    let commands = [
+        (results, "curl", "/api/v1/results".to_owned()),
+        (candidates, "curl", format!("/api/v1/constituencies/{first}")),
         (scene.say("The same data as a table"), "curl -O", scene.link("tables/candidates.csv")),
         (scene.say("Live updates"), "curl -N", "/api/v1/events".to_owned()),
     ];

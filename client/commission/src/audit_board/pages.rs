@@ -7,6 +7,7 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::BallotCondition;
 use tamga_paper_audit::{Decision, Finding, UnitCount, words};
 use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, url};
+use tamga_verify::words::Wording;
 use tamga_words::{Language, say};
 
 fn render_page(view: &AuditView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
@@ -185,6 +186,7 @@ pub(super) fn render_finding(view: &AuditView, task: Task, language: Language) -
             Some((audit.constituency, sampled.count.as_ref()?))
         })
         .collect();
+    let wording = Wording::for_election(view.state.definition(), language);
     let main = html! {
         @if let Some((_, first)) = counts.first() {
             p #recorded {
@@ -194,7 +196,7 @@ pub(super) fn render_finding(view: &AuditView, task: Task, language: Language) -
             ul {
                 @for (constituency, count) in &counts {
                     li data-finding=(count.finding.slug()) {
-                        (language.say("Constituency")) " " (constituency) ": "
+                        @if !wording.omits(*constituency) { (language.say("Constituency")) " " (constituency) ": " }
                         (words::finding(language, Some(count.finding)))
                     }
                 }

@@ -3,11 +3,12 @@
 use super::figures::{describe_location, describe_record};
 use crate::evidence::Language;
 use crate::report::sheet::{clock, details, head, list, local_time, rows, signers_table, verify_command, without_ids};
-use crate::words::{class_word, place_in_words, record_in_words, rotation_word};
+use crate::words::{Wording, class_word, record_in_wording, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
     Body as _, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
@@ -23,13 +24,13 @@ use tamga_words::say;
 /// Renders a verified court bundle as plain text.
 #[must_use]
 pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> String {
-    let mut text = format!("{}\n", subject(&bundle.subject, language));
+    let mut text = format!("{}\n", subject(&bundle.subject, &verified.definition, language));
     for line in facts(bundle, verified, language) {
         let _ = writeln!(text, "  {}: {}", line.0, line.1);
     }
     let _ = writeln!(text, "\n{}", heading(Heading::Entries, language));
     for item in verified.items.iter().filter(|item| item.asked) {
-        let _ = writeln!(text, "  {}", row(item, language).join(" · "));
+        let _ = writeln!(text, "  {}", row(item, Wording::for_election(&verified.definition, language)).join(" · "));
     }
     for (title, beside) in background_sections(verified, iso_utc, language) {
         let _ = writeln!(text, "\n{}", heading(title, language));
@@ -69,8 +70,9 @@ pub(super) fn section(
         language.say_as("court", "Signed by"),
         language.say_as("court", "Verdict"),
     ];
+    let title = subject(&bundle.subject, &verified.definition, language);
     html! {
-        (head(&subject(&bundle.subject, language), &election.title, election.real == 0, language))
+        (head(&title, &election.title, election.real == 0, language))
         @if let Some(place) = describe_location(&bundle.subject, &verified.definition, language) { p { (place) } }
         p.yes { (say!(language, "Verified: the entries below ({asked}) are in the published ledger, unchanged.", asked = asked().count())) }
         @if !bundle.order.is_empty() {
@@ -127,6 +129,7 @@ fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language)
 /// Finds out who owns each signing key, using the key registrations and carried keys in the court bundle.
 struct Signers<'a> {
     trust: &'a Trust,
+    definition: &'a Definition,
     /// The role (as a `HolderClass` number) and the scope that each key was registered with.
     granted: BTreeMap<KeyId, (u8, Scope)>,
 }
@@ -151,7 +154,8 @@ impl<'a> Signers<'a> {
         let holders = holders.flat_map(|named| named.holders);
         let holders =
             holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder as u8, Scope::Election)));
-        Self { trust: &verified.trust, granted: grants.chain(replacements).chain(carried).chain(holders).collect() }
+        let granted = grants.chain(replacements).chain(carried).chain(holders).collect();
+        Self { trust: &verified.trust, definition: &verified.definition, granted }
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
@@ -179,7 +183,9 @@ impl<'a> Signers<'a> {
             return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
         }
         match self.granted.get(key) {
-            Some(&(class, scope)) => describe_role(HolderClass::from_number(class), scope, language),
+            Some(&(class, scope)) => {
+                describe_role(HolderClass::from_number(class), scope, Wording::for_election(self.definition, language))
+            }
             None => format!("{} {key}", language.say("key")),
         }
     }
@@ -187,12 +193,13 @@ impl<'a> Signers<'a> {
 
 /// Describes the role of a key's owner and where they serve. A territorial key's scope holds a territory's number, not
 /// a constituency's.
-fn describe_role(class: Option<HolderClass>, scope: Scope, language: Language) -> String {
+fn describe_role(class: Option<HolderClass>, scope: Scope, wording: Wording) -> String {
+    let language = wording.language;
     let place = match (class, scope) {
         (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
             say!(language, "territory {territory}", territory)
         }
-        _ => place_in_words(scope, language),
+        _ => wording.describe_place(scope),
     };
     format!("{}, {place}", class_word(class, language))
 }
@@ -203,7 +210,8 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
     let what = words.map_or_else(
         || {
-            let place = item.record.as_ref().map(|record| place_in_words(record.scope, language));
+            let wording = Wording::for_election(&verified.definition, language);
+            let place = item.record.as_ref().map(|record| wording.describe_place(record.scope));
             place.map_or_else(
                 || kind_name(kind, language).to_owned(),
                 |place| format!("{place}: {}", kind_name(kind, language)),
@@ -239,8 +247,11 @@ const fn heading(heading: Heading, language: Language) -> &'static str {
     }
 }
 
-pub(super) fn subject(subject: &Subject, language: Language) -> String {
+pub(super) fn subject(subject: &Subject, definition: &Definition, language: Language) -> String {
     match subject {
+        Subject::Constituency(number) if Wording::for_election(definition, language).omits(*number) => {
+            language.say("Court bundle: the whole election").to_owned()
+        }
         Subject::Station(number) => say!(language, "Court bundle: station {number}", number),
         Subject::Constituency(number) => say!(language, "Court bundle: constituency {number}", number),
         Subject::Records(ids) => say!(language, "Court bundle: records {ids}", ids = ids.len()),
@@ -323,20 +334,23 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
-        let words = record_in_words(record, language).ok()??;
+        let words = record_in_wording(record, Wording::for_election(&verified.definition, language)).ok()??;
         Some(vec![format!("№ {}", item.leaf), time(item.entry.time_ms), words.replace("\n  ", "; ")])
     };
     verified.items.iter().filter_map(to_row).collect()
 }
 
 /// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
-fn row(item: &VerifiedItem, language: Language) -> Vec<String> {
+fn row(item: &VerifiedItem, wording: Wording) -> Vec<String> {
+    let language = wording.language;
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let place = match item.record.as_ref().map(|record| record.scope) {
         Some(Scope::Unit(unit)) => format!("{} {}/{}", language.say("station"), unit.station, unit.unit),
         Some(Scope::Station(station)) => format!("{} {station}", language.say("station")),
-        Some(Scope::Constituency(number)) => format!("{} {number}", language.say("constituency")),
-        Some(Scope::Election) => language.say("election").to_owned(),
+        Some(Scope::Constituency(number)) if !wording.omits(number) => {
+            format!("{} {number}", language.say("constituency"))
+        }
+        Some(Scope::Election | Scope::Constituency(_)) => language.say("election").to_owned(),
         None => "–".to_owned(),
     };
     let verdict = verdict_in_words(&item.entry.verdict, language);
@@ -485,7 +499,7 @@ mod tests {
 
     #[test]
     fn a_territorial_signer_is_not_placed_in_the_constituency_of_that_number() {
-        let role = describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), Language::En);
+        let role = describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), Wording::new(Language::En));
         assert_eq!(role, "territorial commission, territory 7");
     }
 }

@@ -41,7 +41,7 @@ pub fn court_report(
     ledger: Option<&LedgerFindings>,
     first: Language,
 ) -> String {
-    let title = subject(&bundle.subject, first);
+    let title = subject(&bundle.subject, &verified.definition, first);
     let summarise =
         |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));
     let Some(summaries) = languages_from(first).into_iter().map(summarise).collect::<Option<Vec<_>>>() else {
@@ -51,7 +51,8 @@ pub fn court_report(
     let sections = html! {
         @for (language, code, summary) in &summaries {
             section.summary id=(code) lang=(code) {
-                (head(&subject(&bundle.subject, *language), &election.title, election.real == 0, *language))
+                @let title = subject(&bundle.subject, &verified.definition, *language);
+                (head(&title, &election.title, election.real == 0, *language))
                 @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) {
                     p { (place) }
                 }

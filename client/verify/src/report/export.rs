@@ -4,7 +4,7 @@
 mod certain;
 mod remote;
 
-use super::labels::{about_word, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
+use super::labels::{describe_act_subject, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
 use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
@@ -435,7 +435,7 @@ impl TableBuilder<'_> {
                 Cell::from(&act.date),
                 code(act.issuer, |issuer| issuer_word(issuer, language)),
                 Cell::Code(act.effect.to_owned(), effect_word(act.effect, language).to_owned()),
-                Cell::Code(act.about.to_string(), about_word(act.about, language)),
+                Cell::Code(act.about.to_string(), describe_act_subject(act.about, self.definition, language)),
                 act.effective_ms.into(),
                 // 0 means that the act took effect when it was recorded.
                 Cell::Time(if act.effective_ms == 0 { act.recorded_ms } else { act.effective_ms }),

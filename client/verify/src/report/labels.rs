@@ -3,6 +3,8 @@
 
 use crate::evidence::Language;
 use crate::verify::ActSubject;
+use crate::words::Wording;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
@@ -38,6 +40,15 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "succeed" => language.say("transfers a seat"),
         "raise-capacity" => language.say("raises the limit on ballots"),
         other => other,
+    }
+}
+
+/// Like [`about_word`], but describes the only constituency of a presidential election as the whole election.
+#[must_use]
+pub fn describe_act_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
+    match about {
+        ActSubject::Place(scope) => Wording::for_election(definition, language).describe_place(scope),
+        ActSubject::Act(_) => about_word(about, language),
     }
 }
 

@@ -34,7 +34,7 @@ pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copi
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
-pub use labels::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};
+pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
 pub(crate) use outcome::winner_lines;

@@ -1,6 +1,6 @@
 //! Describes the kinds of record that rules version 4 adds.
 
-use super::{class_word, figures, place_in_words, rotation_word, table};
+use super::{Wording, class_word, figures, rotation_word, table};
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
@@ -12,11 +12,12 @@ use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// Describes a record of a kind that rules version 4 adds, and returns `None` for any other.
-pub(super) fn describe(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
+pub(super) fn describe(record: &Record, wording: Wording) -> Result<Option<String>, CodecError> {
+    let language = wording.language;
     let body = record.body.as_slice();
     Ok(Some(match Kind::from_number(record.kind) {
         Some(Kind::Holders) => describe_holders(&Holders::from_bytes(body)?, language),
-        Some(Kind::CellProof) => describe_proof(&CellProof::from_bytes(body)?, language),
+        Some(Kind::CellProof) => describe_proof(&CellProof::from_bytes(body)?, wording),
         Some(Kind::UnitSetup) => describe_setup(UnitSetup::from_bytes(body)?, language).to_owned(),
         Some(Kind::ProtocolNotice) => {
             let protocol = ProtocolNotice::from_bytes(body)?.protocol;
@@ -24,17 +25,21 @@ pub(super) fn describe(record: &Record, language: Language) -> Result<Option<Str
         }
         Some(Kind::SummaryTable) if record.kind_version != SummaryTable::VERSION => {
             let TerritorialTable { territory, constituency, table: sums } = TerritorialTable::from_bytes(body)?;
-            let place = say!(language, "territory {territory}, constituency {constituency}", territory, constituency);
+            let place = if wording.omits(constituency) {
+                say!(language, "territory {territory}", territory)
+            } else {
+                say!(language, "territory {territory}, constituency {constituency}", territory, constituency)
+            };
             format!("{place}: {}", table(&sums, language))
         }
-        Some(Kind::AuditPlan) => describe_plan(&AuditPlan::from_bytes(body)?, language),
+        Some(Kind::AuditPlan) => describe_plan(&AuditPlan::from_bytes(body)?, wording),
         Some(Kind::AuditSeed) => {
             let AuditSeed { plan, dice } = AuditSeed::from_bytes(body)?;
             let dice = dice.escape_default().to_string();
             say!(language, "the dice for audit plan {plan} show {dice}", plan, dice)
         }
-        Some(Kind::AuditCount) => describe_audit_count(&AuditCount::from_bytes(body)?, language),
-        Some(Kind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, language),
+        Some(Kind::AuditCount) => describe_audit_count(&AuditCount::from_bytes(body)?, wording),
+        Some(Kind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, wording),
         _ => return Ok(None),
     }))
 }
@@ -52,10 +57,11 @@ fn describe_holders(body: &Holders, language: Language) -> String {
     text
 }
 
-fn describe_proof(body: &CellProof, language: Language) -> String {
+fn describe_proof(body: &CellProof, wording: Wording) -> String {
+    let language = wording.language;
     let mut text = language.say("proof of the hidden counts, with encrypted shares for the holders").to_owned();
     for cell in &body.proof.cells {
-        text += &format!("\n  {} {}: {}", language.say("hidden, constituency"), cell.constituency, cell.ballots);
+        text += &format!("\n  {}: {}", wording.label_hidden_cell(cell.constituency), cell.ballots);
     }
     text
 }
@@ -70,19 +76,31 @@ fn describe_setup(body: UnitSetup, language: Language) -> &'static str {
     }
 }
 
-fn describe_plan(body: &AuditPlan, language: Language) -> String {
+fn describe_plan(body: &AuditPlan, wording: Wording) -> String {
+    let language = wording.language;
     let percent = format!("{}.{:04}", body.risk_limit_ppm / 10_000, body.risk_limit_ppm % 10_000);
+    let percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned();
+    let time = iso_utc(body.roll_ms);
+    if matches!(body.constituencies[..], [only] if wording.omits(only)) {
+        return say!(
+            language,
+            "paper audit with a risk limit of {percent} %; the dice will be rolled at {time}",
+            percent,
+            time
+        );
+    }
     say!(
         language,
         "paper audit of constituencies {constituencies} with a risk limit of {percent} %; the dice will be rolled at \
          {time}",
         constituencies = join_numbers(&body.constituencies),
-        percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        time = iso_utc(body.roll_ms)
+        percent,
+        time
     )
 }
 
-fn describe_audit_count(body: &AuditCount, language: Language) -> String {
+fn describe_audit_count(body: &AuditCount, wording: Wording) -> String {
+    let language = wording.language;
     let condition = match BallotCondition::from_number(body.condition) {
         Some(BallotCondition::Intact) => language.say("the seals were intact and the ballots were counted"),
         Some(BallotCondition::BallotsMissing) => language.say("ballots are missing"),
@@ -94,20 +112,23 @@ fn describe_audit_count(body: &AuditCount, language: Language) -> String {
     if body.line != 0 {
         text += &format!("\n  {}: {}", language.say("value of the line on which the majority is based"), body.line);
     }
-    if !body.mismatches.is_empty() {
+    if matches!(body.mismatches[..], [only] if wording.omits(only)) {
+        text += &format!("\n  {}", language.say("the hidden counts do not match the ballots"));
+    } else if !body.mismatches.is_empty() {
         let label = language.say("constituencies whose hidden counts do not match the ballots");
         text += &format!("\n  {label}: {}", join_numbers(&body.mismatches));
     }
     text
 }
 
-fn describe_replacement(body: &KeyReplacement, language: Language) -> String {
+fn describe_replacement(body: &KeyReplacement, wording: Wording) -> String {
+    let language = wording.language;
     let reason = rotation_word(RotationReason::from_number(body.reason), language);
     let mut text = format!("{} ({reason})", language.say("replacement of keys"));
     for new in &body.keys {
         let class = class_word(HolderClass::from_number(new.class), language);
         let change = say!(language, "key {old} is replaced by key {new}", old = new.old, new = new.key.id());
-        text += &format!("\n  {class}, {}: {change}", place_in_words(new.scope, language));
+        text += &format!("\n  {class}, {}: {change}", wording.describe_place(new.scope));
     }
     text
 }

@@ -185,6 +185,9 @@ fn the_home_page_shows_the_half_line_and_then_the_winner() {
     election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes have been counted"]);
     election.assert_page("results", &["Uncounted ballots cannot change this outcome", "№ 4"], &["Remedy"]);
 
+    let general = ["for all constituencies", "One constituency: candidates, votes and winners"];
+    election.assert_page("api", &["Candidates, votes and the winner", "/api/v1/constituencies/1"], &general);
+
     election.update_mirror();
     let is_for_programs = |file: &str| ["en/api", "en/verify", "en/how"].iter().any(|page| file.starts_with(page));
     let pages = election.mirrored.iter().filter(|(file, _)| file.starts_with("en/") && file.ends_with(".html"));

@@ -16,6 +16,7 @@ use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
 use tamga_client::verify::FailureKind;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
+use tamga_verify::words::Wording;
 use tamga_words::{Language, say};
 
 /// How many times in a row this holder's records may be rejected. Holders work at the same time, so a record can be out
@@ -47,7 +48,7 @@ pub(super) fn run(
     let text = || {
         let mut lines = vec![report.shares.text(language)];
         lines.extend(round.totals.iter().map(|total| describe_total(total, is_single_office, language)));
-        lines.extend(outstanding.map(|concern| describe_concern(concern, language)));
+        lines.extend(outstanding.map(|concern| describe_concern(concern, Wording { language, is_single_office })));
         lines.push(match round.is_complete() {
             true => language.say("Every total that can be opened is open.").to_owned(),
             false => language.say("Not finished. You can safely run this command again.").to_owned(),
@@ -70,10 +71,11 @@ fn run_rounds(
     timeout: Duration,
     output: &Output,
 ) -> Result<Round, Failure> {
-    let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, output);
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
     session.refresh()?;
+    let wording = Wording::for_election(session.state.definition(), output.language());
+    let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, wording, output);
     loop {
         let round = session.holder.next_round(&session.builder, &session.state, SystemClock.now_ms(), &mut confirm);
         let round = round.map_err(library_error)?;
@@ -131,10 +133,10 @@ fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output)
     Ok(rejection)
 }
 
-fn ask_operator(concerns: &[Concern], yes: bool, output: &Output) -> bool {
+fn ask_operator(concerns: &[Concern], yes: bool, wording: Wording, output: &Output) -> bool {
     let language = output.language();
     for concern in concerns {
-        output.print_notice(&describe_concern(concern, language));
+        output.print_notice(&describe_concern(concern, wording));
     }
     let effect = language.say("A total can be released at most twice, and later changes may never be counted");
     confirm(yes, effect, language).is_ok()
@@ -151,7 +153,8 @@ fn join_all<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-fn describe_concern(concern: &Concern, language: Language) -> String {
+fn describe_concern(concern: &Concern, wording: Wording) -> String {
+    let language = wording.language;
     let acts_label = language.say("entries of the annulling acts");
     match concern {
         Concern::Outstanding { protocols, recounts, proofs } => with_lists(
@@ -163,21 +166,36 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
             ],
         ),
         Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts } => with_lists(
-            say!(
-                language,
-                "Constituency {constituency}: annulments remove {annulled_ballots} of {hidden_ballots} hidden ballots.",
-                constituency,
-                annulled_ballots,
-                hidden_ballots
-            ),
+            if wording.omits(*constituency) {
+                say!(
+                    language,
+                    "Annulments remove {annulled_ballots} of {hidden_ballots} hidden ballots.",
+                    annulled_ballots,
+                    hidden_ballots
+                )
+            } else {
+                say!(
+                    language,
+                    "Constituency {constituency}: annulments remove {annulled_ballots} of {hidden_ballots} hidden \
+                     ballots.",
+                    constituency,
+                    annulled_ballots,
+                    hidden_ballots
+                )
+            },
             &[(language.say("units removed"), join_all(units)), (acts_label, join_all(acts))],
         ),
         Concern::SecondRelease { constituency, added, removed, corrected, acts } => with_lists(
-            say!(
-                language,
-                "Constituency {constituency}: this is the second and last release. Anyone can subtract it from the first.",
-                constituency
-            ),
+            if wording.omits(*constituency) {
+                language.say("This is the second and last release. Anyone can subtract it from the first.").to_owned()
+            } else {
+                say!(
+                    language,
+                    "Constituency {constituency}: this is the second and last release. Anyone can subtract it from the \
+                     first.",
+                    constituency
+                )
+            },
             &[
                 (language.say("units added"), join_all(added)),
                 (language.say("units removed"), join_all(removed)),
@@ -186,12 +204,21 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
             ],
         ),
         Concern::Repair { constituency, removed } => with_lists(
-            say!(
-                language,
-                "Constituency {constituency}: the release contains invalid shares and will be replaced. The counts of \
-                 any unit that is removed may become known.",
-                constituency
-            ),
+            if wording.omits(*constituency) {
+                language
+                    .say(
+                        "The release contains invalid shares and will be replaced. The counts of any unit that is \
+                         removed may become known.",
+                    )
+                    .to_owned()
+            } else {
+                say!(
+                    language,
+                    "Constituency {constituency}: the release contains invalid shares and will be replaced. The counts \
+                     of any unit that is removed may become known.",
+                    constituency
+                )
+            },
             &[(language.say("units removed"), join_all(removed))],
         ),
         other => format!("{other:?}"),
@@ -219,5 +246,19 @@ fn describe_total(total: &TotalStatus, is_single_office: bool, language: Languag
     match is_single_office {
         true => format!("{}: {stage}", language.say("Total of hidden ballots")),
         false => format!("{} {}: {stage}", language.say("Constituency"), total.constituency),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_warning_names_the_constituency_unless_the_election_is_presidential() {
+        let concern = Concern::Repair { constituency: 1, removed: Vec::new() };
+        let describe =
+            |is_single_office| describe_concern(&concern, Wording { language: Language::En, is_single_office });
+        assert!(describe(false).starts_with("Constituency 1: the release contains invalid shares"));
+        assert!(describe(true).starts_with("The release contains invalid shares"));
     }
 }

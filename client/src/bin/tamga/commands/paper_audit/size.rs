@@ -10,7 +10,8 @@ use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, Outcome, certain_results};
 use tamga_paper_audit::{Estimate, estimate, forecast, words};
 use tamga_platform::disk::Disk;
-use tamga_words::{Language, say};
+use tamga_verify::words::Wording;
+use tamga_words::say;
 
 #[derive(Serialize)]
 struct SizeOutput<'a> {
@@ -20,19 +21,21 @@ struct SizeOutput<'a> {
 
 pub(super) fn print_forecast(arguments: &ForecastArgs, output: &Output) {
     let limit_ppm = arguments.risk_limit.ppm;
-    print_estimates(&[forecast(arguments.margin, arguments.stations, limit_ppm)], limit_ppm, output);
+    let estimate = forecast(arguments.margin, arguments.stations, limit_ppm);
+    print_estimates(&[estimate], limit_ppm, Wording::new(output.language()), output);
 }
 
 pub(super) fn print_size(arguments: &SizeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, _, state| {
-        print_estimates(&estimate_selected(arguments, state)?, arguments.risk_limit.ppm, output);
+        let wording = Wording::for_election(state.definition(), output.language());
+        print_estimates(&estimate_selected(arguments, state)?, arguments.risk_limit.ppm, wording, output);
         Ok(())
     })
 }
 
-fn print_estimates(estimates: &[Estimate], risk_limit_ppm: u32, output: &Output) {
+fn print_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: Wording, output: &Output) {
     let content = SizeOutput { risk_limit_ppm, constituencies: estimates };
-    output.print(NAME, "estimated", &content, || format_estimates(estimates, risk_limit_ppm, output.language()));
+    output.print(NAME, "estimated", &content, || format_estimates(estimates, risk_limit_ppm, wording));
 }
 
 /// Estimates the work for the constituencies that the user named, or else for all that can be audited and are not yet.
@@ -67,7 +70,8 @@ pub(super) fn estimate_selected(arguments: &SizeArgs, state: &State) -> Result<V
     Ok(estimate(state, &frozen, arguments.risk_limit.ppm))
 }
 
-pub(super) fn format_estimates(estimates: &[Estimate], risk_limit_ppm: u32, language: Language) -> String {
+pub(super) fn format_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: Wording) -> String {
+    let language = wording.language;
     let limit = words::risk(language, risk_limit_ppm);
     let mut lines = vec![say!(language, "With a risk limit of {limit}, and if no discrepancy is found:", limit)];
     for estimate in estimates {
@@ -87,7 +91,10 @@ pub(super) fn format_estimates(estimates: &[Estimate], risk_limit_ppm: u32, lang
         if let Some(margin) = estimate.smallest_margin {
             let ballots = estimate.expected_ballots;
             let figures = say!(language, "Ballots: {ballots}. Smallest margin: {margin}", ballots, margin);
-            line = format!("{} {constituency}. {line}. {figures}", language.say("Constituency"));
+            line = format!("{line}. {figures}");
+            if !wording.omits(constituency) {
+                line = format!("{} {constituency}. {line}", language.say("Constituency"));
+            }
         }
         lines.push(line);
     }

@@ -2,23 +2,26 @@
 
 use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
+use crate::support::pins::Pins;
 use crate::support::preview::DraftOutlook;
 use serde::Serialize;
-use tamga_client::author::{
-    BrokenRelation, Draft, place_in_words, record_in_words, rotation_word, sealed_in_words, time_in_words,
-};
+use tamga_client::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
 use tamga_client::report::issuer_word;
+use tamga_client::verify::{VerifiedSource, definition};
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys, RemovalReason,
     RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
-use tamga_verify::words::{case_category_word, case_state_word};
+use tamga_platform::disk::Disk;
+use tamga_verify::words::{Wording, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
 
 /// Describes an act for its signers to read before they sign.
-fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
-    let place = place_in_words(scope, language);
+fn describe_act(scope: Scope, act: &LegalAct, wording: Wording) -> String {
+    let language = wording.language;
+    let place = wording.describe_place(scope);
     let effect = match &act.effect {
         ActEffect::Annul => {
             format!("{} {place}", language.say("annuls the vote in"))
@@ -53,6 +56,9 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
             place,
             successor
         ),
+        ActEffect::RaiseCapacity { constituency, ballots } if wording.omits(*constituency) => {
+            say!(language, "allows {place} up to {ballots} ballots", place, ballots)
+        }
         ActEffect::RaiseCapacity { constituency, ballots } => say!(
             language,
             "allows {place} up to {ballots} ballots for constituency {constituency}",
@@ -77,13 +83,14 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
 }
 
 /// Describes a case (a complaint or incident) for its signer to read before signing.
-fn describe_case(scope: Scope, case: &Case, language: Language) -> String {
+fn describe_case(scope: Scope, case: &Case, wording: Wording) -> String {
+    let language = wording.language;
     let category = case_category_word(case.category, language);
     let state = case_state_word(case.state, language);
     let earlier = language.say("case");
     let paper = language.say("document");
     let opened = case.opened_by.0.map_or_else(String::new, |id| format!("\n  {earlier} {id}"));
-    format!("{category}, {}: {state}{opened}\n  {paper} {}", place_in_words(scope, language), case.document)
+    format!("{category}, {}: {state}{opened}\n  {paper} {}", wording.describe_place(scope), case.document)
 }
 
 fn describe_node_keys(keys: &NodeKeys) -> String {
@@ -201,20 +208,22 @@ impl<'a> RecordSummary<'a> {
         family: CommandFamily,
         draft: &Draft,
         soft: &'a [BrokenRelation],
-        language: Language,
+        wording: Wording,
     ) -> Result<Self, Failure> {
         let record = draft.record();
-        let description = describe_record(record, language)?;
+        let description = describe_record(record, wording)?;
+        // Programs read the JSON fields, so those always name the constituency.
+        let says = describe_record(record, Wording::new(wording.language))?;
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
         let decision = if family.has_translated_json() {
             None
         } else {
-            Some(tamga_words::source_english(|english| describe_record(record, english))?)
+            Some(tamga_words::source_english(|english| describe_record(record, Wording::new(english)))?)
         };
         Ok(Self {
             record: draft.id().to_string(),
             election: record.election.to_string(),
-            says: family.has_translated_json().then(|| description.clone()),
+            says: family.has_translated_json().then_some(says),
             decision,
             names: signers.clone(),
             signers,
@@ -241,18 +250,39 @@ impl<'a> RecordSummary<'a> {
     }
 }
 
+/// Returns the wording for drafts in the election of `opened`. If its definition cannot be read, constituencies are
+/// named.
+pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], language: Language) -> Wording {
+    let general = Wording::new(language);
+    let presidential = Wording { language, is_single_office: true };
+    let differs = |record| describe_record(record, general).ok() != describe_record(record, presidential).ok();
+    // The definition can be large, so it is only fetched if it affects a description.
+    if !drafts.iter().map(Draft::record).any(differs) {
+        return general;
+    }
+    definition(opened).ok().flatten().map_or(general, |definition| Wording::for_election(&definition, language))
+}
+
+/// Returns the wording for a draft that is read without access to the ledger. Only an election that the user has pinned
+/// can be recognised as presidential.
+pub(super) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> Wording {
+    let pins = Pins::read(disk).unwrap_or_default();
+    Wording { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
+}
+
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
-pub(super) fn describe_record(record: &Record, language: Language) -> Result<String, Failure> {
+pub(super) fn describe_record(record: &Record, wording: Wording) -> Result<String, Failure> {
+    let language = wording.language;
     let unknown =
         |_| usage_error!("cli.unknown_record", "this program does not know what the record says: do not sign it");
     let description = if record.kind == Kind::KeyRevocation as u16 {
         describe_revocation(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
     } else if record.kind == Kind::LegalAct as u16 {
-        describe_act(record.scope, &LegalAct::from_bytes(&record.body).map_err(unknown)?, language)
+        describe_act(record.scope, &LegalAct::from_bytes(&record.body).map_err(unknown)?, wording)
     } else if record.kind == Kind::Case as u16 {
-        describe_case(record.scope, &Case::from_bytes(&record.body).map_err(unknown)?, language)
-    } else if let Some(description) = record_in_words(record, language).map_err(unknown)? {
+        describe_case(record.scope, &Case::from_bytes(&record.body).map_err(unknown)?, wording)
+    } else if let Some(description) = record_in_wording(record, wording).map_err(unknown)? {
         description
     } else {
         describe_decision(&Decision::from_bytes(&record.body).map_err(unknown)?, language)

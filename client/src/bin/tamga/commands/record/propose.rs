@@ -1,6 +1,6 @@
 //! The last step of every `draft` command: it numbers the draft, writes it, and submits it if all keys were given.
 
-use super::describe::RecordSummary;
+use super::describe::{RecordSummary, read_wording};
 use super::family::CommandFamily;
 use super::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use super::signatures::sign_with_keys;
@@ -54,7 +54,8 @@ pub(super) fn propose(
     let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
     let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
     write_file(disk, out, draft.bytes())?;
-    let mut content = RecordSummary::new(family, &draft, soft, language)?;
+    let wording = read_wording(opened, std::slice::from_ref(&draft), language);
+    let mut content = RecordSummary::new(family, &draft, soft, wording)?;
     content.names = signer_names(opened, &draft, labels);
     content.outlook = Some(outlook);
     if !signers.is_empty() {

@@ -1,7 +1,7 @@
 //! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
 //! Signers use the same commands as for a single record, and sign all of them at once.
 
-use super::describe::describe_record;
+use super::describe::{describe_record, pinned_wording, read_wording};
 use super::family::CommandFamily;
 use super::proposal::Proposal;
 use super::signatures::{find_signature_files, signature_path, signed_path};
@@ -35,6 +35,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
+use tamga_verify::words::Wording;
 use tamga_words::{Language, say};
 
 /// The contents of a file with several records.
@@ -67,13 +68,28 @@ struct RecordDescription {
     record: String,
     sequence: u64,
     says: String,
+    /// The description for people. Unlike `says`, it does not name the only constituency of a presidential election.
+    #[serde(skip)]
+    description: String,
 }
 
 impl SetSummary {
-    fn new(set: &DraftSet, language: Language) -> Result<Self, Failure> {
+    /// Describes a set without access to the ledger.
+    fn from_file(set: &DraftSet, disk: &dyn Disk, language: Language) -> Result<Self, Failure> {
+        let wording = set.drafts().first().map(|draft| pinned_wording(&draft.record().election, disk, language));
+        Self::new(set, wording.unwrap_or(Wording::new(language)))
+    }
+
+    fn new(set: &DraftSet, wording: Wording) -> Result<Self, Failure> {
         let describe = |draft: &Draft| {
-            let says = describe_record(draft.record(), language)?;
-            Ok(RecordDescription { record: draft.id().to_string(), sequence: draft.record().sequence, says })
+            let says = describe_record(draft.record(), Wording::new(wording.language))?;
+            let description = describe_record(draft.record(), wording)?;
+            Ok(RecordDescription {
+                record: draft.id().to_string(),
+                sequence: draft.record().sequence,
+                says,
+                description,
+            })
         };
         let first = set.drafts().first();
         Ok(Self {
@@ -87,7 +103,7 @@ impl SetSummary {
     fn text(&self, signers: &[String], done: &str, language: Language) -> String {
         let name = language.say_as("prove", "record");
         let records: String =
-            self.records.iter().map(|one| format!("{}\n  {name} {}\n", one.says, one.record)).collect();
+            self.records.iter().map(|one| format!("{}\n  {name} {}\n", one.description, one.record)).collect();
         let election = format!("{} {}", language.say("election"), self.election);
         format!("{records}{election}\n{} {}\n{done}", language.say("to be signed by"), signers.join(", "))
     }
@@ -126,7 +142,7 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let content = SetSummary::new(&set, language)?;
+    let content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
     let path = out.display();
     if signers.is_empty() {
         let name = family.name();
@@ -139,13 +155,14 @@ pub(super) fn propose_set(
     send_set(family, &signed, opened, &NodeArgs { nodes: Vec::new() }, output)
 }
 
-pub(super) fn show_set(file: &SetFile, output: &Output) -> CliResult {
+pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliResult {
     let language = output.language();
     let (content, done) = match file {
-        SetFile::Drafts(set) => (SetSummary::new(set, language)?, language.say("a draft, not signed yet")),
-        SetFile::Signed(set) => {
-            (SetSummary::new(&set.to_drafts().map_err(library_error)?, language)?, language.say("signed by all"))
-        }
+        SetFile::Drafts(set) => (SetSummary::from_file(set, disk, language)?, language.say("a draft, not signed yet")),
+        SetFile::Signed(set) => (
+            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, disk, language)?,
+            language.say("signed by all"),
+        ),
     };
     output.print(CommandFamily::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
     Ok(())
@@ -159,7 +176,7 @@ pub(super) fn sign_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let content = SetSummary::new(set, language)?;
+    let content = SetSummary::from_file(set, &**disk, language)?;
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
@@ -177,7 +194,7 @@ pub(super) fn merge_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let content = SetSummary::new(&set, language)?;
+    let content = SetSummary::from_file(&set, &**disk, language)?;
     let paths = if arguments.shares.is_empty() {
         find_signature_files(&arguments.draft, disk)?
     } else {

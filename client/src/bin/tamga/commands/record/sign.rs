@@ -1,6 +1,6 @@
 //! `tamga record show`, `sign` and `merge`. They need no network.
 
-use super::describe::RecordSummary;
+use super::describe::{RecordSummary, pinned_wording};
 use super::family::CommandFamily;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -30,7 +30,7 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         signed: bool,
     }
     if let Some(set) = read_set(path, disk)? {
-        return show_set(&set, output);
+        return show_set(&set, &**disk, output);
     }
     let language = output.language();
     let bytes = read_file(disk, path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
@@ -38,7 +38,8 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         Ok(submission) => (to_unsigned_draft(&submission)?, true),
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
-    let content = ShowOutput { content: RecordSummary::new(CommandFamily::Record, &draft, &[], language)?, signed };
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let content = ShowOutput { content: RecordSummary::new(CommandFamily::Record, &draft, &[], wording)?, signed };
     let done = match signed {
         true => language.say("signed by all"),
         false => language.say("a draft, not signed yet"),
@@ -64,7 +65,8 @@ pub(super) fn sign_record(
     }
     let draft = read_draft(disk, &arguments.draft)?;
     let language = output.language();
-    let content = RecordSummary::new(family, &draft, &[], language)?;
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let content = RecordSummary::new(family, &draft, &[], wording)?;
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
@@ -88,7 +90,8 @@ pub(super) fn merge_record(
     // Under the older commands, `merge` outputs a `decision` field, even for `day` records.
     let shape = if family == CommandFamily::Day { CommandFamily::Governance } else { family };
     let language = output.language();
-    let content = RecordSummary::new(shape, &draft, &[], language)?;
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let content = RecordSummary::new(shape, &draft, &[], wording)?;
     let beside = arguments.shares.is_empty();
     let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };
     let mut shares: Vec<Share> = Vec::new();

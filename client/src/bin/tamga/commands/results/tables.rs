@@ -10,7 +10,6 @@ use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::author::place_in_words;
 use tamga_client::report::is_single_office;
 use tamga_client::report::{TableReport, table_reports};
 use tamga_client::verify::VerifiedSource;
@@ -19,6 +18,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::summary::check_territorial_table;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
+use tamga_verify::words::Wording;
 use tamga_words::{Language, say};
 
 /// The result of checking a territory's summary table against the records that it adds up.
@@ -69,6 +69,8 @@ struct TablesOutput {
     tables: Vec<TableReport>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     territorial_tables: Vec<TerritorialReport>,
+    #[serde(skip)]
+    is_single_office: bool,
 }
 
 pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -78,8 +80,12 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
-    let content =
-        TablesOutput { checkpoint, tables: table_reports(&state), territorial_tables: territorial_reports(&state) };
+    let content = TablesOutput {
+        checkpoint,
+        tables: table_reports(&state),
+        territorial_tables: territorial_reports(&state),
+        is_single_office: is_single_office(state.definition()),
+    };
     if let Some(file) = file {
         file.write(&[build_table(&content, language)], disk)?;
     }
@@ -128,8 +134,9 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
 fn format_tables(content: &TablesOutput, language: Language) -> String {
     let mut text = format!("{}\n  {}\n\n", headline(true, language), content.checkpoint.describe(language));
     let give = language.say("the sources add up to");
+    let wording = Wording { language, is_single_office: content.is_single_office };
     let place =
-        |table: &TableReport| place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
+        |table: &TableReport| wording.describe_place(table.constituency.map_or(Scope::Election, Scope::Constituency));
     let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
     for (place, table) in content.tables.iter().map(|table| (place(table), table)).chain(territorial) {
         let holds = match table.holds {

@@ -3,13 +3,15 @@
 use super::args::{TrustAddArgs, TrustCommand};
 use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
 use crate::support::files::config_folder;
+use crate::support::ledger::has_rules_4;
 use crate::support::output::Output;
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins};
 use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tamga_client::verify::{VerifiedSource, VerifyError};
+use tamga_client::report::is_single_office;
+use tamga_client::verify::{VerifiedSource, VerifyError, definition};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -122,7 +124,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
         servers = previous;
     }
     let source = servers.first().map(|server| server.address.clone());
-    let mut pin = Pin { genesis, source, title: None, rehearsal: None, servers: Vec::new() };
+    let mut pin = Pin { genesis, source, title: None, rehearsal: None, single_office: false, servers: Vec::new() };
     let seen = probe_all(&mut servers, &mut pin, disk, output)?;
     if servers.len() > 1 {
         pin.servers = servers;
@@ -186,6 +188,10 @@ fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Resu
     let title = &election.title;
     pin.title = Some(PinnedTitle { ky: title.ky.clone(), ru: title.ru.clone(), en: title.en.clone() });
     pin.rehearsal = Some(election.real == 0);
+    // Signers read drafts offline, so this is the only chance to learn which wording suits the election.
+    if has_rules_4(&opened) && !pin.single_office {
+        pin.single_office = definition(&opened).ok().flatten().as_ref().is_some_and(is_single_office);
+    }
     if let Ok(node) = source.node() {
         server.node = node;
         server.read_only = node.is_none();

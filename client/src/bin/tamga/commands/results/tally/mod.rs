@@ -18,12 +18,12 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::{
-    Stamp, SurvivingCopy, about_word, all_result_tables, effect_word, is_single_office, issuer_word, surviving_copies,
-    withheld_word, withheld_word_v4,
+    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, is_single_office, issuer_word,
+    surviving_copies, withheld_word, withheld_word_v4,
 };
-use tamga_client::verify::{ActSubject, CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Coverage, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
@@ -244,7 +244,7 @@ fn format_legal(
         let leaf = act.leaf;
         let number = &act.number;
         let date = &act.date;
-        let about = describe_subject(act.about, definition, language);
+        let about = describe_act_subject(act.about, definition, language);
         let effect = effect_word(act.effect, language);
         let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
@@ -297,12 +297,6 @@ fn format_units(results: &ResultsView, certain: &CertainView, language: Language
     }
     text.push('\n');
     text
-}
-
-/// Describes what an act is about. If the election fills a single office, its one constituency is the whole election.
-fn describe_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
-    let is_whole_election = matches!(about, ActSubject::Place(Scope::Constituency(_))) && is_single_office(definition);
-    about_word(if is_whole_election { ActSubject::Place(Scope::Election) } else { about }, language)
 }
 
 fn format_differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {

@@ -9,7 +9,7 @@ use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::author::time_in_words;
-use tamga_client::report::{effect_word, issuer_word};
+use tamga_client::report::{describe_act_subject, effect_word, issuer_word};
 use tamga_client::verify::{ActView, VerifiedSource, audit_keeping, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -100,7 +100,7 @@ fn format_changes(changes: &ChangesOutput, definition: &Definition, language: La
     for act in &changes.acts {
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
         let effect = effect_word(act.effect, language);
-        let about = super::describe_subject(act.about, definition, language);
+        let about = describe_act_subject(act.about, definition, language);
         let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {}: {}, {} ({issuer}), {effect}: {about}", act.leaf, act.number, act.date);
     }

@@ -1,0 +1,55 @@
+//! Chooses between the wording for an election with constituencies and the wording for a presidential election.
+
+use super::place_in_words;
+use crate::evidence::Language;
+use crate::report::is_single_office;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::record::Scope;
+
+/// The language in which records are described, and whether the descriptions name constituencies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Wording {
+    /// The language of the descriptions.
+    pub language: Language,
+    /// Whether the whole election fills one office. If so, its only constituency is not named.
+    pub is_single_office: bool,
+}
+
+impl Wording {
+    /// Creates a wording that names every constituency, for use when the election's definition is not available.
+    #[must_use]
+    pub const fn new(language: Language) -> Self {
+        Self { language, is_single_office: false }
+    }
+
+    /// Creates the wording that suits an election.
+    #[must_use]
+    pub fn for_election(definition: &Definition, language: Language) -> Self {
+        Self { language, is_single_office: is_single_office(definition) }
+    }
+
+    /// Returns whether a constituency's number can be left out. A number that the election does not have is always
+    /// shown, so that a signer can see the mistake.
+    #[must_use]
+    pub const fn omits(self, constituency: u32) -> bool {
+        self.is_single_office && constituency == 1
+    }
+
+    /// Describes the place that a record is about. An election's only constituency is described as the election.
+    #[must_use]
+    pub fn describe_place(self, scope: Scope) -> String {
+        match scope {
+            Scope::Constituency(number) if self.omits(number) => place_in_words(Scope::Election, self.language),
+            scope => place_in_words(scope, self.language),
+        }
+    }
+
+    /// Returns the label for the number of ballots in a hidden cell.
+    pub(super) fn label_hidden_cell(self, constituency: u32) -> String {
+        if self.omits(constituency) {
+            self.language.say("hidden ballots").to_owned()
+        } else {
+            format!("{} {constituency}", self.language.say("hidden, constituency"))
+        }
+    }
+}
