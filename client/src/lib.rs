@@ -35,7 +35,7 @@
 pub mod site;
 
 pub use tamga_author::{author, counting, document, drafting, election, holder, protocols, registry, streams};
-/// The `tamga-device` crate and two of its modules.
+/// Re-exports of the `tamga-device` crate and its `pin` and `proto` modules.
 pub use tamga_device::{self as device, pin, proto};
 pub use tamga_station as station;
 /// Modules re-exported from the `tamga-verify` crate.

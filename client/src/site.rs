@@ -29,7 +29,7 @@ use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, SeenNode};
 
 const HOUR_MS: u64 = 3_600_000;
-/// Maximum size of the site's state file. It fits thousands of page digests and 96 snapshots.
+/// Maximum size of the site's state file. This is enough for thousands of page digests and 96 snapshots.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
 const UNKNOWN_ADDRESS: &str = "URL";
@@ -58,11 +58,11 @@ pub struct MirrorSite {
     views: Views,
     /// The time of the last ledger entry read, in Unix milliseconds.
     last_ms: u64,
-    /// Whether a protocol has been read since the last entry that called for a snapshot.
+    /// Whether a protocol has been read since the last entry that triggered a snapshot.
     has_new_protocols: bool,
 }
 
-/// The state saved to disk between updates.
+/// The state of a mirror's web site, which is saved to disk between updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct SavedState {
     written: MirrorFiles,

@@ -43,8 +43,9 @@ pub trait Application: Send + 'static {
     /// `position` afterwards.
     ///
     /// This may take a long time. Meanwhile the replica keeps answering heartbeats, voting and appending to its log;
-    /// only applying waits. At shutdown the future may be dropped at any await point. After that, an error or a crash,
-    /// the state must either be unchanged or let the next call resume the work. A later call may pass a later position.
+    /// only applying waits. At shutdown the future may be dropped at any await point. If the call is dropped, fails or
+    /// crashes, it must either leave the state unchanged or allow the next call to resume the work. A later call may
+    /// pass a later position.
     ///
     /// # Errors
     /// [`InstallError`] says whether a retry can help. The default implementation always fails fatally, so a node that

@@ -21,7 +21,8 @@ use crate::wal::{WalError, begin_log_behind};
 /// The initial state of a restarted cluster. It must be the same on every surviving replica.
 #[derive(Debug, Clone)]
 pub struct NewBeginning {
-    /// The position after which the log starts. Its index and term must exceed any that a replica has ever seen.
+    /// The position just before the first entry of the restarted Raft log. Its index and term must be higher than any
+    /// that a replica has ever seen.
     pub position: LogPosition,
     /// The surviving replicas and their addresses, including learners.
     pub members: Vec<Member>,
@@ -73,7 +74,8 @@ pub fn begin_anew(
     disk.replace(&path, &file).map_err(io)
 }
 
-/// Returns the members listed in the files next to a replica's log, or an empty list if none of them is readable.
+/// Returns the cluster's members according to the metadata files in a replica's Raft log folder. The list is empty if
+/// none of those files can be read.
 #[must_use]
 pub fn members_beside(disk: &dyn Disk, place: &LogPlace) -> Vec<Member> {
     known_members(disk, &place.folder)

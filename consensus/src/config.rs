@@ -54,18 +54,18 @@ pub struct Config {
     /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
     /// catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// The maximum total size, in bytes, of the entries kept from before the snapshot. `log_entries_kept` applies as
-    /// well. Other entries that remain in the oldest segment count towards neither limit.
+    /// The maximum total size, in bytes, of the pre-snapshot entries that compaction keeps. `log_entries_kept` also
+    /// applies. Older entries may remain in the oldest segment, and they count towards neither limit.
     pub log_bytes_kept: u64,
     /// Whether to refuse calls whose connection has no [`PeerIdentity`](crate::PeerIdentity). Only tests disable this.
     pub require_peer_identity: bool,
     /// Whether to refuse to start without a log. Set this for a replica that has had a log before.
     pub log_must_exist: bool,
     /// If set, a replica with a brand-new log ignores its peers until [`take_part`](crate::Consensus::take_part) is
-    /// called. The caller can first check that the replica has not lost an earlier log, along with the votes and
-    /// acknowledgements in it.
+    /// called. This gives the caller time to check that the replica is really new. A replica that has lost its log has
+    /// also forgotten its votes and acknowledgements.
     pub apart_while_new: bool,
-    /// Receives payloads as soon as they are appended.
+    /// An optional observer that receives each payload as soon as it is appended to the Raft log.
     pub observer: Option<Arc<dyn Observer>>,
 }
 

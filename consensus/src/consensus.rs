@@ -103,8 +103,8 @@ impl Consensus {
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Returns whether the log had never been written to when it was opened, which means that this replica had not
-    /// voted, acknowledged or received anything.
+    /// Returns whether the Raft log had never been written to before this replica opened it. If so, the replica had not
+    /// yet voted, or received or acknowledged any entry.
     #[must_use]
     pub fn log_was_new(&self) -> bool {
         self.0.log_was_new

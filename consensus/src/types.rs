@@ -111,7 +111,7 @@ pub struct CommittedEntry {
 pub struct AppliedProposal {
     /// The entry's position in the log.
     pub position: LogPosition,
-    /// The application's response.
+    /// The response that the application returned when it applied the entry.
     pub response: Bytes,
 }
 
@@ -185,8 +185,8 @@ pub struct Status {
 pub struct CompactionOutcome {
     /// The position of the current snapshot.
     pub snapshot: LogPosition,
-    /// The index up to which the log will be purged, or `None` if there is nothing more to purge. The purge waits while
-    /// those entries are being sent to a replica. [`Status::purged`] shows when it has happened.
+    /// The index up to which the log will be purged, or `None` if there is nothing more to purge. The purge is delayed
+    /// while the affected entries are being sent to a replica. [`Status::purged`] shows when it has happened.
     pub purging: Option<u64>,
 }
 

@@ -153,8 +153,8 @@ impl State {
         self.collisions().iter().filter(elsewhere)
     }
 
-    /// Checks whether duplicate identifications fully explain a flag on a unit's reports or ballot batches. Returns
-    /// their leaf indices if so, and an empty list otherwise.
+    /// Checks whether a flag on a unit's reports or ballot batches is fully explained by duplicate identifications. If
+    /// so, returns the leaf indices of those identifications. Otherwise returns an empty list.
     #[must_use]
     pub fn flag_explained_by_collisions(&self, id: UnitId, code: FlagCode) -> Vec<u64> {
         let Some(unit) = self.unit(id) else { return Vec::new() };

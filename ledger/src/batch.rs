@@ -189,7 +189,7 @@ pub enum BatchError {
     /// The encoding is not canonical.
     #[error("the batch is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The batch's version is unknown, its `cut` field is neither 0 nor 1, or it has too many submissions.
+    /// The batch has an unknown version, too many submissions, or a checkpoint flag (`cut`) other than 0 or 1.
     #[error("the batch has an unknown version or too many items")]
     Content,
     /// The batch belongs to another election.

@@ -39,11 +39,13 @@ use std::iter::once;
 pub enum RandomnessSource {
     /// The random values are derived only from the data being verified, so every verifier gets the same values.
     Public,
-    /// The random values are derived from the data being verified and from a secret that only this process knows.
+    /// The randomness for batch verification is derived from the data being verified and from a secret that only this
+    /// process knows.
     Secret([u8; 32]),
 }
 
-/// Omits the secret, which would let an attacker search offline for a forged batch.
+/// The debug output omits the secret. An attacker who knew it could search offline for forged signatures that pass
+/// batch verification.
 impl std::fmt::Debug for RandomnessSource {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -84,7 +86,7 @@ pub(crate) struct BatchVerifier {
     /// Maps each distinct key's encoding to its index in `key_points`.
     keys: HashMap<[u8; 32], usize>,
     key_points: Vec<EdwardsPoint>,
-    /// The key points that are not yet known to have prime order.
+    /// The public keys, as curve points, that are not yet known to have prime order.
     unproven: Vec<EdwardsPoint>,
     /// A running hash of all signatures added so far, from which the verifier's randomness is derived.
     hasher: Hasher,

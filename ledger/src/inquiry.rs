@@ -241,7 +241,7 @@ struct AnswerBytes {
     admitted: Vec<u64>,
 }
 
-/// The reason an answer is invalid.
+/// The reason why a node's answer to an inquiry about a voter is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inquiry_answer")]
 #[non_exhaustive]

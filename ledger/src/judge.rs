@@ -122,8 +122,8 @@ impl State {
     /// duplicate. Does not change the state.
     ///
     /// # Errors
-    /// Returns a [`Rejection`] if these bytes could never become a leaf, or if the record has a confidential body.
-    /// Records with such a body are always drafted by their own signer.
+    /// Returns a [`Rejection`] if these bytes could never become a leaf, or if the record has a confidential body. Such
+    /// records need no review, because their signer always drafts them.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }

@@ -54,7 +54,7 @@ use serde::{Deserialize, Serialize};
 pub struct Coverage {
     /// The number of units or stations that have reported.
     pub n: u32,
-    /// The number of units or stations that should report.
+    /// The number of units or stations that are expected to report.
     pub of: u32,
 }
 
@@ -73,7 +73,7 @@ pub struct BasisResult {
     pub coverage: Coverage,
     /// Whether the nationwide total of the constituency's remote ballots has been opened.
     pub remote_opened: bool,
-    /// The counts so far by ballot position, followed by "against all" and invalid ballots.
+    /// The counts so far, by ballot position: first the candidates, then "against all", then invalid ballots.
     pub counts: Vec<u64>,
     /// The part of `counts` that comes from remote ballots.
     pub remote_counts: Vec<u64>,
@@ -101,9 +101,9 @@ pub struct ConstituencyResult {
     pub machine: BasisResult,
     /// The hand count, which is the legal result.
     pub hand: BasisResult,
-    /// The seats according to the hand count and the acts in force.
+    /// The allocation of seats, based on the hand count and the legal acts in force.
     pub seats: Seats,
-    /// The effect of the legal acts in force on this result.
+    /// How the legal acts in force affect this result.
     #[serde(default)]
     pub standing: LegalStatus,
 }
@@ -116,7 +116,7 @@ impl ConstituencyResult {
         self.valid_of(&self.hand)
     }
 
-    /// Like [`Self::valid`], but for `basis`, which may be this result's machine count or its hand count.
+    /// Like [`Self::valid`], but returns the valid votes of `basis`, which may be the machine count or the hand count.
     #[must_use]
     pub fn valid_of(&self, basis: &BasisResult) -> Vec<u64> {
         let mut counts = without(&basis.counts, &self.standing.struck);
@@ -137,8 +137,8 @@ impl ConstituencyResult {
         shares_of(&self.valid(), self.took_part())
     }
 
-    /// Returns the ballot positions of the elected candidates, in ascending order. Returns `None` unless all seats are
-    /// filled, and so also while a second round is pending.
+    /// Returns the ballot positions of the elected candidates, in ascending order. Returns `None` if any seat is
+    /// unfilled or a second round is pending.
     #[must_use]
     pub fn elected(&self) -> Option<Vec<u32>> {
         self.seats.positions().filter(|_| self.standing.second_round.is_none())
@@ -180,7 +180,7 @@ pub struct Tally {
     /// Units annulled by an act in force. They are excluded from all sums and from coverage.
     #[serde(default)]
     pub annulled: Vec<UnitId>,
-    /// Units with an ordered recount and no hand protocol since that order.
+    /// The units that were ordered to recount and have not filed a hand protocol since then.
     #[serde(default)]
     pub awaiting_recount: Vec<UnitId>,
     /// The leaf indexes of the legal acts in force.
@@ -207,7 +207,7 @@ impl Tally {
     }
 }
 
-/// Returns the digest that a Results seal sequenced at `time_ms` must carry.
+/// Returns the digest of the results that a Results seal must contain if it is recorded at `time_ms`.
 ///
 /// Since rules version 4 it also covers each constituency's [`Bound`], so that the seal states what was left uncounted.
 #[must_use]
@@ -385,8 +385,8 @@ fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
     stations.flat_map(|station| station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit }))
 }
 
-/// Returns a unit's local counts, or `None` if they are outstanding. The slice is empty if the cell is too small to
-/// publish and goes into the nationwide total instead.
+/// Returns a unit's counts for its own constituency, or `None` if they are not available yet. The slice is empty if the
+/// cell is too small to publish. Such a cell goes into the nationwide total instead.
 fn own_counts<'a>(state: &State, unit: &'a UnitState, constituency: u32, basis: Basis) -> Option<&'a [u64]> {
     match basis {
         Basis::Hand => unit.protocol(basis).filter(|protocol| !protocol.blocked).map(|protocol| &protocol.counts[..]),

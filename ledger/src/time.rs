@@ -11,8 +11,8 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The maximum difference at which two timestamps still count as agreeing. It is well above the 60 seconds by which
-/// honest nodes' clocks may differ, and well below ten minutes, the smallest backward step allowed in ledger time.
+/// How far apart two timestamps may be and still count as consistent. This is well above the 60 seconds by which honest
+/// nodes' clocks may differ. It is also well below ten minutes, the smallest backward step allowed in ledger time.
 const TOLERANCE_MS: u64 = 300_000;
 
 /// An entry that is dated before the previous one.
@@ -25,7 +25,7 @@ pub struct StepBack {
     /// The time of the previous entry, in Unix milliseconds.
     #[n(1)]
     pub from_ms: u64,
-    /// The time of this entry, in Unix milliseconds.
+    /// The time to which the ledger's clock stepped back at this entry, in Unix milliseconds.
     #[n(2)]
     pub to_ms: u64,
 }
@@ -51,7 +51,8 @@ impl ConfirmedTime {
         }
     }
 
-    /// Returns whether the entry in `step` was backdated, meaning that it is dated well before the confirmed time.
+    /// Returns whether the entry in `step` was backdated, meaning that it is dated well before the time that the
+    /// cosigners have already confirmed.
     ///
     /// `cosigned_ms` is the cosigning time of the first checkpoint that covers the entry. If that is also well before
     /// the confirmed time, the cosigners' clocks were corrected too, and the result is `false`.

@@ -20,7 +20,7 @@ use tokio::time::sleep;
 #[doc(hidden)]
 pub use crate::compat::aftermath::Examined;
 
-/// The time limit for all nodes to publish the last record.
+/// How long to wait for every node to publish a checkpoint that covers the last record.
 const AGREED_WITHIN: Duration = Duration::from_secs(60);
 
 /// An error that prevents the final checks from running.
@@ -54,7 +54,7 @@ pub enum AftermathError {
 pub struct Agreement {
     /// The first node's checkpoint.
     pub checkpoint: VerifiedCheckpoint,
-    /// Whether every node publishes the same size and roots.
+    /// Whether all nodes have published a checkpoint with the same size and roots.
     pub agree: bool,
     /// One line per node, with its checkpoint or its error. These lines explain a disagreement.
     pub words: Vec<String>,

@@ -76,7 +76,7 @@ pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     all.map(|(station, number)| Station { number, ..reschedule(station, schedule) }).collect()
 }
 
-/// Returns a copy of the station with its opening hours replaced by those of the run.
+/// Returns a copy of the station with its opening and closing times taken from `schedule`.
 pub(crate) fn reschedule(station: &Station, schedule: &Schedule) -> Station {
     let is_abroad = station.station_kind == StationKind::Abroad as u8;
     let closes_ms = if is_abroad { schedule.embargo_ms() } else { schedule.closes_ms() };
@@ -104,7 +104,7 @@ pub const fn constituency_of(size: &Size, number: u32) -> u32 {
     }
 }
 
-/// Returns the form of the precinct protocol.
+/// Returns the results form that stations use for their protocols.
 #[must_use]
 pub fn form() -> Form {
     let found = election().definition.forms.iter().find(|form| form.code == FORM && form.version == FORM_VERSION);

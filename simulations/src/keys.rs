@@ -27,7 +27,7 @@ const CONTEXT: &str = "tamga 2025 simulated author keys v1";
 pub struct AuthorKeys {
     /// The seed of the signing keys, which carry over to a second round.
     signing_seed: [u8; 32],
-    /// The seed of voter tags and blinding factors, which are fresh in each round.
+    /// The seed from which voter tags and blinding factors are derived. It differs in each round of the election.
     round_seed: [u8; 32],
 }
 

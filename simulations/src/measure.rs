@@ -94,7 +94,8 @@ pub struct Measures {
     pub hand_protocols: Counter,
     pub own_openings: Counter,
     pub remote_openings: Counter,
-    /// The number of admitted voters per interval of the day, according to the ledger time in their promises.
+    /// The number of admitted voters in each interval of the day. Voters are assigned to intervals by the ledger time
+    /// in the node's promise.
     pub hours: [Counter; INTERVALS],
     /// The number of admitted voters per interval of the day, by their scheduled arrival time, even if the simulation
     /// ran late.

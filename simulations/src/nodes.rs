@@ -84,7 +84,7 @@ struct NodeClients {
     node: u32,
     /// A client that tries this node first, and then the others.
     client: DeviceClient,
-    /// A client that uses only this node.
+    /// A client that talks only to this node and never fails over.
     alone: DeviceClient,
 }
 

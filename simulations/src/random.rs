@@ -76,7 +76,7 @@ pub struct Permutation {
 }
 
 impl Permutation {
-    /// Derives the permutation for one purpose.
+    /// Derives a pseudorandom permutation of `count` items. Each `purpose` gives a different permutation.
     #[must_use]
     pub fn new(randomness: &Randomness, purpose: &str, count: u64) -> Self {
         let bits = u64::BITS - count.saturating_sub(1).leading_zeros();

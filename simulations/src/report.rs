@@ -109,7 +109,7 @@ pub(crate) struct ConstituencyReport {
     pub(crate) seats: u32,
     pub(crate) elected: Vec<CandidateReport>,
     pub(crate) advancing: Vec<CandidateReport>,
-    /// The upper bound on the ballots that could not be counted.
+    /// An upper bound on the number of uncounted ballots.
     pub(crate) uncounted_ballots: u64,
 }
 
@@ -153,7 +153,7 @@ impl RoundReport {
         self.paper_audit.as_ref().is_none_or(|audit| audit.decision == Decision::Confirmed)
     }
 
-    /// Iterates over this round and the second round, if any.
+    /// Iterates over this round's report and, if there was a second round, that round's report.
     pub(crate) fn rounds(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |round| round.second_round.as_deref())
     }

@@ -39,7 +39,8 @@ const INTERVAL_MS_MIN: u64 = 400;
 /// The factor applied to the expected identification rate when the day's schedule is computed. The margin keeps the
 /// simulation from falling behind schedule.
 const SLACK: f64 = 0.93;
-/// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
+/// The minimum number of organisations under rules version 4. With this many, no single organisation can stop
+/// publication.
 const ORGANISATIONS_MIN: u32 = 4;
 /// The number of voters to sample when comparing voter tags between the election's two rounds.
 const TAGS_COMPARED: u64 = 1_000;
@@ -68,7 +69,7 @@ pub(crate) struct Runoff {
     first_tags: Vec<Tag>,
 }
 
-/// The nodes of one round.
+/// The nodes that run one round of the simulated election.
 pub(crate) struct RoundNodes {
     cluster: Cluster,
     /// The stopped nodes. Keeping their handles reserves their ports, which the running nodes continue to dial.
@@ -113,7 +114,7 @@ struct DayFigures {
     readers: Option<ReaderFigures>,
 }
 
-/// The results of the checks after the day.
+/// The results of the checks that run after the simulated election day.
 struct CheckResults {
     agreement: Agreement,
     examined: AuditedCopy,
@@ -123,7 +124,7 @@ struct CheckResults {
 }
 
 impl RunInputs<'_> {
-    /// Runs a round with its files in `folder`, and prints its tables.
+    /// Simulates one round of the election and prints its results. The round's files are stored in `folder`.
     pub(crate) async fn run_round(&self, folder: &Path, runoff: Option<Runoff>) -> Result<FinishedRound, RunError> {
         let started = Instant::now();
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
@@ -307,7 +308,8 @@ impl RunInputs<'_> {
     }
 }
 
-/// Writes what a person needs to play the audit boards: the election, a node, and every station's paper ballots.
+/// Writes the file that a person needs to act as the audit boards. It holds the genesis digest, a node's address and
+/// every station's paper ballots.
 fn write_ballot_bags(world: &World, nodes: &RoundNodes, file: &Path) -> Result<(), RunError> {
     let content = serde_json::json!({
         "genesis": world.trust.election_id().to_string(),

@@ -23,7 +23,7 @@ pub const ORDINARY_MIN: u32 = CONSTITUENCIES + 6;
 /// The numbers of stations and voters in a simulated election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Size {
-    /// The number of ordinary stations.
+    /// The number of ordinary stations, which excludes stations abroad and those that serve only remote voters.
     pub ordinary: u32,
     /// The number of stations that serve only remote voters.
     pub remote: u32,

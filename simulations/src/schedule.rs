@@ -25,7 +25,8 @@ pub const INTERVALS: usize = CURVE.len();
 /// The number of official hours for turnout reports. Every interval of the day except the last ends at such an hour.
 pub const HOURS: usize = INTERVALS - 1;
 
-/// Returns how many of the `size.voting` voters have arrived by the end of each interval.
+/// Returns the cumulative number of voters who have arrived by the end of each interval of the day, out of a total of
+/// `size.voting`.
 #[must_use]
 pub fn cumulative(size: &Size) -> [u64; INTERVALS] {
     CURVE.map(|(_, by_then)| {
@@ -35,12 +36,13 @@ pub fn cumulative(size: &Size) -> [u64; INTERVALS] {
     })
 }
 
-/// The times at which a run reaches each point of the day, in ms since the Unix epoch.
+/// The timetable of a simulated election day. All times are in ms since the Unix epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Schedule {
     /// The time at which the stations should open.
     pub opens_ms: u64,
-    /// The end of each interval of the day. All but the last end at an official hour for a turnout report.
+    /// The end time of each interval of election day. Every interval except the last ends at an official hour, when
+    /// turnout is announced.
     pub ends_ms: [u64; INTERVALS],
 }
 

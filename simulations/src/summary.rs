@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 use tamga_ledger::tally::Outcome;
 
-/// Formats the time and space that cell proofs, holders, the audit and anonymous readers took in a round.
+/// Formats the time and space that one election round spent on cell proofs, holders, the audit and anonymous readers.
 pub(crate) fn format_costs(round: &RoundReport) -> String {
     let mut rows: Vec<(String, String)> = Vec::new();
     let mut add = |label: &str, value: String| rows.push((label.to_owned(), value));

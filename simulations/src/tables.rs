@@ -25,8 +25,9 @@ pub fn turnout(world: &World, measures: &Measures, state: &State) -> String {
 
 /// Formats the turnout for each simulated hour.
 ///
-/// The ledger's own turnout figures use the wall clock, and can differ on a slow machine because the hours are fixed in
-/// advance. If the ledger counted more than 5% of the voters in a later hour, the table includes a note.
+/// The ledger's own turnout figures use the wall clock. They can lag on a slow machine, because the official hours are
+/// fixed in advance. The table includes a note if the ledger counted more than 5% of the voters later than their
+/// scheduled hour.
 fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS], roll: u64) -> String {
     let mut out = String::from("Turnout by hour of the simulated day\n");
     let _ = writeln!(out, "  {:>7}  {:>10}  {:>11}", "hour", "admitted", "of the roll");
@@ -152,14 +153,14 @@ fn clip(text: &str, most: usize) -> String {
     text.chars().take(most).collect()
 }
 
-/// Formats the latencies, the sizes, the checkpoint with its cosigners, and the results of the checks.
+/// Formats the summary of a simulated day: latencies, sizes, the checkpoint with its cosigners, and check results.
 #[must_use]
 pub fn summary(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
     let seconds = report.wall_seconds;
     format!("{}\n{}The whole day took {seconds:.1} s\n", details(report, disk, checkpoint), checks(&[report]))
 }
 
-/// Formats latencies, sizes, and the checkpoint with its cosigners.
+/// Formats the details of a run: latencies, record counts, disk usage, and the checkpoint with its cosigners.
 pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
     let mut out = String::from("Latency, ms\n");
     let _ = writeln!(out, "  {:>8}  {:>9}  {:>9}  {:>9}", "", "p50", "p99", "max");

@@ -33,8 +33,8 @@ impl Truth {
         (own.iter().sum::<u64>() >= self.cell_papers_min).then_some(own)
     }
 
-    /// Returns a constituency's nationwide total of hidden ballots: remote ballots, plus those of stations too small to
-    /// show their counts.
+    /// Returns a constituency's nationwide total of hidden cells. It covers remote ballots and the ballots of stations
+    /// that are too small to publish their counts.
     fn elsewhere(&self, constituency: u32) -> Vec<u64> {
         let at = constituency as usize - 1;
         let mut sum = self.expected.remote.get(at).cloned().unwrap_or_default();
@@ -184,7 +184,7 @@ fn compare_identifications(world: &World, measures: &Measures, state: &State, fo
     }
 }
 
-/// Returns the number of admitted voters per interval, according to the ledger.
+/// Returns the number of voters admitted in each interval of the voting day, according to the ledger.
 #[must_use]
 pub fn ledger_hours(state: &State) -> [u64; INTERVALS] {
     let mut hours = [0; INTERVALS];

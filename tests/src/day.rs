@@ -14,7 +14,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// A summary of the day, for tests to check against.
+/// A summary of a test election day, for use in assertions.
 #[derive(Debug)]
 pub struct Day {
     /// The identifications, each with its verdict.
@@ -29,8 +29,8 @@ pub struct Day {
     pub hand_protocols: Vec<u64>,
 }
 
-/// Returns each voter with the station that they visit: their own, one in the other constituency, or the remote
-/// station.
+/// Returns each voter with the station that they visit. This is their own station, a station in the other constituency,
+/// or the station for remote voters.
 #[must_use]
 pub fn visits() -> Vec<(u32, Voter)> {
     let voter = |home, number| Voter { home, number };

@@ -31,14 +31,16 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// The time limit for one command.
 const WITHIN: Duration = Duration::from_secs(120);
-/// The script that runs the command `$2`. Variables and the current folder pass between commands through the file `$1`.
+/// A shell script that runs the command in `$2`. It preserves variables and the working directory from one command to
+/// the next by saving them in the file `$1`.
 const SHELL: &str = r#"
 trap 'ended=$?; { export -p; printf "cd %q\n" "$PWD"; } > "$1"; exit $ended' EXIT
 set -a -o pipefail
 . "$1"
 eval "$2"
 "#;
-/// The script that starts a node. The node replaces its shell, so that it can be stopped by its own process id.
+/// The shell script that starts a node. It uses `exec`, so the node keeps the shell's process id and can be stopped
+/// with that id.
 const NODE: &str = r#"set -a; . "$1"; eval "exec $2""#;
 
 /// One command on a page of the manual.
@@ -132,7 +134,7 @@ pub struct Reader {
     folder: TempDir,
     values: Vec<(String, String)>,
     nodes: Vec<Node>,
-    /// Other background processes, which are killed when the reader is dropped.
+    /// The background processes other than nodes. They are killed when this value is dropped.
     services: Vec<Child>,
     ports: Vec<ReservedPort>,
 }
@@ -231,7 +233,7 @@ impl Reader {
         self.values.iter().fold(text.to_owned(), |text, (word, value)| replace_word(&text, word, value))
     }
 
-    /// Substitutes free ports for the given fixed ones, which another test may be using.
+    /// Replaces the given fixed ports with free ones, because another test may be using the fixed ports.
     ///
     /// # Panics
     /// If no port is free.

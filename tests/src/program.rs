@@ -11,8 +11,8 @@ use tokio::time::timeout;
 
 /// The time limit for one command.
 const WITHIN: Duration = Duration::from_secs(60);
-/// The name of this package. Including it when building the binaries enables the same features as
-/// `cargo test --workspace`.
+/// The name of this package. It is passed to cargo when building the binaries, so that cargo enables the same features
+/// as for `cargo test --workspace`.
 const ASKER: &str = env!("CARGO_PKG_NAME");
 
 /// Returns the path of `tamga-node`, which is built once per test process.

@@ -371,7 +371,7 @@ impl Rehearsal {
         self.client(1).receipt_at(&record.signed.id(), judged.leaf, wait::GENEROUS).await.unwrap()
     }
 
-    /// Identifies a voter, requires that they are admitted, and casts their ballot.
+    /// Identifies a voter, asserts that they are admitted, and casts their ballot.
     ///
     /// # Panics
     /// If the identification is rejected.
@@ -439,8 +439,8 @@ impl Rehearsal {
         Ok(trust.verify_checkpoint(&answer.body).unwrap())
     }
 
-    /// Follows a node's history of decisions from the genesis record, and returns the keys and trust policy that result
-    /// from it.
+    /// Fetches the governance decisions from a node and replays them from the genesis record. Returns the resulting
+    /// keys and trust policy.
     ///
     /// # Errors
     /// If the node does not answer.

@@ -83,7 +83,7 @@ impl Desk {
 pub struct ClosingRecords {
     /// The scanner's last batch.
     pub batch: Submission,
-    /// The final report.
+    /// The unit's closing phase report.
     pub report: Submission,
     /// The protocol of the machine count.
     pub machine: Submission,

@@ -33,7 +33,7 @@ use tamga_simulations::cluster::FoundedElection;
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
 
-/// Each station with its constituency, or 0 if it has none.
+/// The test stations, as (station number, constituency number). The constituency is 0 if the station has none.
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
 /// The number of ballot positions: the candidates, "against all" and invalid.
 pub const POSITIONS: usize = 5;
@@ -65,8 +65,8 @@ impl Plan {
         Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: NEW_ELECTIONS_RULES }
     }
 
-    /// Returns a plan in which units close, and voting is sealed, hours before the official closing hour. It uses rules
-    /// version 1, because version 2 flags such closings and rejects the seal.
+    /// Returns a plan in which the units close and the Voting seal is recorded hours before the official closing time.
+    /// It uses rules version 1, because version 2 flags early closings and rejects the seal.
     #[must_use]
     pub const fn closing_early(nodes: u32) -> Self {
         Self { rules: 1, ..Self::with_nodes(nodes) }
@@ -82,7 +82,7 @@ pub struct Voter {
     pub number: u32,
 }
 
-/// The election and all parties outside the cluster.
+/// A test election, together with all of its participants other than the nodes.
 #[derive(Debug)]
 pub struct World {
     /// This rehearsal's settings.

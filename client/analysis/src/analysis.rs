@@ -28,7 +28,7 @@ impl Default for Options<'_> {
     }
 }
 
-/// The results of an analysis, along with its input. Serialising it gives the JSON that the guide describes.
+/// The results of an analysis, along with its input. It serialises to the JSON described in `docs/guides/analyse.md`.
 #[derive(Debug, Clone, Serialize)]
 pub struct Analysis {
     pub(crate) quick_count: Option<QuickCount>,
@@ -46,11 +46,11 @@ pub struct Summary {
     stations: usize,
     /// The number of stations with each status.
     statuses: BTreeMap<Status, usize>,
-    /// The number of stations that each part of the report names. Parts for which there is no data are omitted.
+    /// The number of stations listed in each section of the report. Sections without data are omitted.
     named: BTreeMap<Topic, usize>,
 }
 
-/// One part of the report.
+/// A section of the analysis report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Topic {
@@ -65,7 +65,8 @@ impl Analysis {
     /// Analyses a dataset.
     ///
     /// # Errors
-    /// Fails if no ballot has the requested candidate, or if no copy belongs to the sample.
+    /// Fails if no constituency has the requested candidate, or if none of the observers' copies is from a sampled
+    /// station.
     pub fn new(mut dataset: Dataset, options: &Options<'_>) -> Result<Self, AnalysisError> {
         choose_candidates(&mut dataset, options.candidate)?;
         let turnout = TurnoutAnalysis::new(&dataset);
@@ -87,7 +88,7 @@ impl Analysis {
         Summary { stations: self.dataset.stations.len(), statuses, named: self.named_counts() }
     }
 
-    /// Returns the number of stations that each part of the report names.
+    /// Returns the number of stations listed in each section of the report.
     pub(crate) fn named_counts(&self) -> BTreeMap<Topic, usize> {
         let counts = [
             self.quick_count.as_ref().map(|part| (Topic::QuickCount, part.named.len())),

@@ -52,7 +52,7 @@ pub(crate) enum Source {
 /// The stations that share one ballot.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Constituency {
-    /// `None` if a table has no constituency column.
+    /// The constituency's name, or `None` if the data comes from a table without a constituency column.
     pub(crate) title: Option<Title>,
     pub(crate) candidates: Arc<[Title]>,
     /// The index of the candidate whose share the charts show.
@@ -76,20 +76,21 @@ pub(crate) enum Status {
 /// One station's figures, summed over its units.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Station {
-    /// The station's number. In a table, the territories that make it unique come first.
+    /// The station's number. If the data comes from a table, it is prefixed with the territory names needed to make it
+    /// unique.
     pub(crate) id: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) location: Option<String>,
     /// An index into [`Dataset::constituencies`], or `None` if the station shows no counts.
     pub(crate) constituency: Option<usize>,
-    /// An index into [`Dataset::territories`].
+    /// The station's region, as an index into [`Dataset::territories`].
     pub(crate) region: Option<usize>,
-    /// An index into [`Dataset::territories`].
+    /// The station's district, as an index into [`Dataset::territories`].
     pub(crate) district: Option<usize>,
     pub(crate) status: Status,
     /// The number of voters on the station's roll.
     pub(crate) voters: Option<u64>,
-    /// The number of those voters who voted at this station.
+    /// The number of voters on the station's roll who voted at this station.
     pub(crate) voted: Option<u64>,
     /// The published hand counts. Empty unless the status is [`Status::Counted`].
     pub(crate) counts: Vec<u64>,
@@ -106,7 +107,7 @@ pub(crate) struct Station {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct SecondCount {
     pub(crate) counts: Vec<u64>,
-    /// Empty if the hand counts are not available.
+    /// The official hand counts of the same units. Empty if they are not available.
     pub(crate) official: Vec<u64>,
 }
 
@@ -167,7 +168,7 @@ impl Dataset {
         self.constituencies[station.constituency?].charted
     }
 
-    /// Returns the charted candidate's votes at a station, and the number of ballots, unless that is zero.
+    /// Returns the charted candidate's votes and the number of ballots at a station, or `None` if it has no ballots.
     pub(crate) fn charted_votes(&self, station: &Station) -> Option<(u64, u64)> {
         let votes = *station.counts.get(self.charted_candidate(station)?)?;
         let ballots = station.ballots();
@@ -200,7 +201,7 @@ impl Station {
 }
 
 impl SecondCount {
-    /// Returns the ballot position at which the two counts are furthest apart, or `None` if they agree.
+    /// Returns the ballot position at which this count differs most from the official one, or `None` if they agree.
     pub(crate) fn largest_difference(&self) -> Option<CountDifference> {
         let pairs = self.counts.iter().zip(&self.official).enumerate();
         let differences = pairs.map(|(position, (&other, &official))| CountDifference { position, other, official });
@@ -211,7 +212,7 @@ impl SecondCount {
 /// A ballot position whose official count differs from another count of the same ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct CountDifference {
-    /// The index in the list of counts.
+    /// The zero-based index of the ballot position.
     pub(crate) position: usize,
     /// The machine's count, or the count on the observer's copy.
     pub(crate) other: u64,
@@ -224,7 +225,7 @@ impl CountDifference {
     }
 }
 
-/// A station that is named because two of its counts differ.
+/// A station that the report lists because two counts of its ballots differ.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct DifferingStation {
     pub(crate) station: StationRef,
@@ -245,13 +246,13 @@ pub(crate) fn untranslated(text: &str) -> Title {
     Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
 }
 
-/// Returns keys for the territories and the number in a station's id, which are equal for all spellings of that id.
+/// Splits a station's id into its territories and its number, and normalises both so that spelling variants match.
 pub(crate) fn id_key(id: &str) -> (String, String) {
     let (territories, number) = id.rsplit_once(ID_SEPARATOR).unwrap_or(("", id));
     (same(territories), number_key(number))
 }
 
-/// Returns a key that is equal for all spellings of a station's number.
+/// Normalises a station's number, so that all its spellings compare equal.
 pub(crate) fn number_key(number: &str) -> String {
     let is_plain = !number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
     if is_plain {

@@ -14,35 +14,35 @@ use tamga_ledger::kinds::{Body as _, Identification, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 
-/// The length of a bin.
+/// The length of the time intervals (bins) in which identifications are counted.
 pub(crate) const BIN_MS: u64 = 15 * 60_000;
 
-/// The number of identifications in each bin that has any, by the bin's start time.
+/// The number of identifications in each non-empty time interval, keyed by the interval's start time.
 pub(crate) type Bins = BTreeMap<u64, u32>;
 
 /// The accepted online identifications of every desk.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct DeskActivity(BTreeMap<(UnitId, KeyId), Bins>);
 
-/// The pace of online identifications.
+/// An analysis of how fast desks identified voters online.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct DeskAnalysis {
-    /// The number of voters whom one desk is assumed to be able to identify in one bin.
+    /// The assumed maximum number of voters that one desk can identify in one 15-minute interval.
     pub(crate) limit: u32,
     /// The number of stations that identified voters online.
     pub(crate) stations: usize,
     /// The number of stations with a desk that exceeded the limit.
     pub(crate) above_limit: usize,
-    /// Whether at most half of the stations exceeded the limit. If more did, the limit is wrong for this election, and
-    /// no station is named.
+    /// Whether at most half of the stations exceeded the speed limit for desks. If more did, the limit does not suit
+    /// this election, and no station is reported.
     pub(crate) limit_fits: bool,
-    /// The bins that have identifications, in order of time.
+    /// The time intervals that have at least one identification, in chronological order.
     pub(crate) bins: Vec<PaceBin>,
     /// The stations worth a visit, the fastest first.
     pub(crate) named: Vec<FastStation>,
 }
 
-/// The identifications of all desks in one bin.
+/// The identifications made by all desks in one time interval.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct PaceBin {
     pub(crate) start_ms: u64,
@@ -53,14 +53,14 @@ pub(crate) struct PaceBin {
     pub(crate) busiest: u32,
 }
 
-/// A station with a desk that exceeded the limit.
+/// A station with a desk that identified voters faster than the limit.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct FastStation {
     pub(crate) station: StationRef,
-    /// The most identifications in one bin.
+    /// The highest number of identifications at one desk in one time interval.
     pub(crate) peak: u32,
     pub(crate) peak_start_ms: u64,
-    /// The whole day of the station's fastest desk.
+    /// The number of identifications in each time interval of the day, at the station's fastest desk.
     pub(crate) bins: Bins,
 }
 
@@ -93,7 +93,7 @@ impl DeskActivity {
         by_time.into_iter().map(summarise).collect()
     }
 
-    /// Returns the bins of each station's fastest desk, by the station's number.
+    /// Returns the identifications per time interval at each station's fastest desk, keyed by station number.
     fn fastest_desks(&self) -> BTreeMap<u32, &Bins> {
         let mut fastest: BTreeMap<u32, &Bins> = BTreeMap::new();
         for ((unit, _), bins) in &self.0 {
@@ -115,7 +115,8 @@ fn online_identification(bytes: &[u8]) -> Option<(UnitId, KeyId, u64)> {
 }
 
 impl DeskAnalysis {
-    /// Returns `None` if the dataset has no online identifications.
+    /// Finds the stations that identified voters faster than `limit`. Returns `None` if the dataset has no online
+    /// identifications.
     pub(crate) fn new(dataset: &Dataset, limit: u32) -> Option<Self> {
         let activity = dataset.desks.as_ref().filter(|activity| !activity.0.is_empty())?;
         let indexes: HashMap<&str, usize> = dataset.stations.iter().map(|station| &*station.id).zip(0..).collect();

@@ -25,7 +25,7 @@ pub enum AnalysisError {
     /// A table has too many constituencies.
     #[error("the table has more than {max} constituencies: check the constituency column of the mapping")]
     TooManyConstituencies {
-        /// The limit.
+        /// The maximum number of constituencies.
         max: usize,
     },
     /// No ballot has a candidate at the requested position.
@@ -49,7 +49,7 @@ pub enum AnalysisError {
     /// The sample is not the one that was committed to.
     #[error("the sample does not match the commitment: the file's SHA-256 is {found}")]
     OtherCommitment {
-        /// The commitment of the file.
+        /// The actual SHA-256 of the sample file.
         found: Digest,
     },
     /// The sample and the copies have no station in common.

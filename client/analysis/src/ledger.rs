@@ -24,7 +24,7 @@ pub struct LedgerDataset<'a> {
 }
 
 impl<'a> LedgerDataset<'a> {
-    /// Starts with the ledger's state after its last entry.
+    /// Creates a builder. `state` is the ledger's state after its last entry.
     #[must_use]
     pub fn new(state: &'a State) -> Self {
         Self { state, legal: state.legal(), copies: BTreeMap::new(), desks: None }
@@ -111,7 +111,7 @@ impl<'a> LedgerDataset<'a> {
         station
     }
 
-    /// Returns the status of a station, given those of its units that are not annulled.
+    /// Returns a station's status. `units` lists the station's units that are not annulled.
     fn status(&self, units: &[UnitId]) -> Status {
         let protocol = |id: &UnitId| self.state.unit(*id).and_then(|unit| unit.protocol(Basis::Hand));
         // A mobile box that never opened has no ballots to wait for.

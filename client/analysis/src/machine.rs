@@ -4,8 +4,8 @@ use crate::dataset::{Dataset, DifferingStation};
 use serde::Serialize;
 use std::cmp::Reverse;
 
-/// A station is named if one count differs by at least this many votes, and by at least 1% of its ballots. Smaller
-/// differences are routine: members accept ballots that the scanner could not read.
+/// A station is reported if a hand count and a machine count differ by at least this many votes, and by at least 1% of
+/// its ballots. Smaller differences are routine, because members accept ballots that the scanner could not read.
 pub(crate) const NAMED_VOTES_MIN: u64 = 10;
 /// The ranges of the chart's bars. `None` means unbounded.
 const RANGES: [(Option<i64>, Option<i64>); 8] = [
@@ -19,20 +19,20 @@ const RANGES: [(Option<i64>, Option<i64>); 8] = [
     (None, Some(-50)),
 ];
 
-/// Machine counts against hand counts.
+/// A comparison of the stations' machine counts with their hand counts.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct MachineAnalysis {
-    /// The number of stations that have both counts.
+    /// The number of stations that have both a machine count and a hand count.
     pub(crate) compared: usize,
-    /// The number of stations where the two counts agree at every ballot position.
+    /// The number of stations whose machine and hand counts agree at every ballot position.
     pub(crate) identical: usize,
     /// How many votes the charted candidate gained or lost in the hand count.
     pub(crate) changes: Vec<ChangeBin>,
-    /// The stations worth a visit, the largest difference first.
+    /// The stations recommended for a visit, starting with the largest difference between machine and hand counts.
     pub(crate) named: Vec<DifferingStation>,
 }
 
-/// The number of stations where the hand count minus the machine count is within an inclusive range.
+/// A histogram bin: the number of stations whose hand count minus machine count is in `from..=to`.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct ChangeBin {
     pub(crate) from: Option<i64>,
@@ -41,7 +41,7 @@ pub(crate) struct ChangeBin {
 }
 
 impl MachineAnalysis {
-    /// Returns `None` if no station has both counts.
+    /// Compares machine counts with hand counts. Returns `None` if no station has both.
     pub(crate) fn new(dataset: &Dataset) -> Option<Self> {
         let changes = RANGES.into_iter().map(|(from, to)| ChangeBin { from, to, stations: 0 }).collect();
         let mut analysis = Self { compared: 0, identical: 0, changes, named: Vec::new() };

@@ -11,10 +11,10 @@ use std::collections::HashSet;
 
 /// The upper ends of the chart's ranges, in percent.
 const RANGE_ENDS: [u64; 6] = [5, 10, 25, 50, 75, 100];
-/// The offline share from which a station's turnout is examined.
+/// A station's turnout is examined only if at least this fraction of its identifications were offline.
 const EXAMINED_SHARE_MIN: f64 = 0.25;
 
-/// The share of offline identifications.
+/// An analysis of how many of each station's identifications were made offline.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct OfflineAnalysis {
     pub(crate) identifications: u64,
@@ -22,11 +22,12 @@ pub(crate) struct OfflineAnalysis {
     /// The number of stations that identified voters, and never did so offline.
     pub(crate) always_online: usize,
     pub(crate) shares: Vec<ShareBin>,
-    /// The stations worth a visit, those with the most offline identifications first.
+    /// The stations recommended for a visit, in descending order of offline identifications.
     pub(crate) named: Vec<OfflineStation>,
 }
 
-/// The number of stations whose offline share is more than `above_percent` and at most `to_percent`.
+/// A histogram bin: the number of stations whose percentage of offline identifications is above `above_percent` and at
+/// most `to_percent`.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct ShareBin {
     pub(crate) above_percent: u64,
@@ -34,7 +35,8 @@ pub(crate) struct ShareBin {
     pub(crate) stations: usize,
 }
 
-/// A station that exceeded the offline allowance, or that combines much offline work with an unusually high turnout.
+/// A station that exceeded the offline allowance, or that has both many offline identifications and an unusually high
+/// turnout.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct OfflineStation {
     pub(crate) station: StationRef,
@@ -44,7 +46,7 @@ pub(crate) struct OfflineStation {
 }
 
 impl OfflineAnalysis {
-    /// Returns `None` if the dataset has no identifications.
+    /// Analyses the offline identifications. Returns `None` if the dataset has no identifications at all.
     pub(crate) fn new(dataset: &Dataset, comparisons: &[Comparison]) -> Option<Self> {
         let starts = std::iter::once(0).chain(RANGE_ENDS);
         let bin = |(above_percent, to_percent)| ShareBin { above_percent, to_percent, stations: 0 };
@@ -78,7 +80,8 @@ impl ShareBin {
     }
 }
 
-/// Returns the indexes of the stations with much offline work whose turnout is higher than chance explains.
+/// Returns the indexes of the stations that identified many voters offline and whose turnout is too high to be
+/// explained by chance.
 fn high_turnouts(dataset: &Dataset, comparisons: &[Comparison]) -> HashSet<usize> {
     let is_examined = |one: &&Comparison| {
         let identifications = dataset.stations[one.station].identifications;

@@ -15,7 +15,8 @@ use tamga_ledger::ids::Digest;
 
 /// The half-width of a 95% confidence interval, in standard errors.
 const Z_95: f64 = 1.96;
-/// With fewer stations than this, the normal approximation makes the margin too narrow.
+/// The minimum number of stations for a reliable estimate. With fewer, the normal approximation understates the margin
+/// of error.
 pub(crate) const RELIABLE_STATIONS_MIN: usize = 30;
 
 /// The quick count, and the copies that differ from the official protocols.
@@ -32,7 +33,7 @@ pub(crate) struct QuickCount {
     pub(crate) named: Vec<DifferingStation>,
 }
 
-/// How well the copies cover the sample.
+/// How well the observers' copies of protocols cover the quick count's sample.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct SampleUse {
     pub(crate) commitment: Digest,
@@ -40,7 +41,7 @@ pub(crate) struct SampleUse {
     pub(crate) population: usize,
     /// The drawn stations that have no usable copy.
     pub(crate) missing: Vec<String>,
-    /// The stations that have a copy but were not drawn. They are not part of the estimates.
+    /// The stations that have an observer's copy but are not in the sample. They are excluded from the estimates.
     pub(crate) outside: Vec<String>,
 }
 
@@ -50,7 +51,7 @@ pub(crate) struct ConstituencyEstimate {
     /// The number of stations in the estimate.
     pub(crate) stations: usize,
     pub(crate) ballots: u64,
-    /// The number of stations that the official shares cover.
+    /// The number of stations that are included in the official vote shares.
     pub(crate) official_stations: usize,
     /// The estimates in ballot order. Positions that have no votes anywhere are omitted.
     pub(crate) shares: Vec<ShareEstimate>,
@@ -58,7 +59,7 @@ pub(crate) struct ConstituencyEstimate {
 
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct ShareEstimate {
-    /// The index in the list of counts.
+    /// The zero-based index of the ballot position.
     pub(crate) position: usize,
     pub(crate) votes: u64,
     pub(crate) share: f64,
@@ -77,7 +78,7 @@ struct Stations<'a> {
 }
 
 impl QuickCount {
-    /// Returns `None` if the dataset has no copies.
+    /// Computes the quick count. Returns `None` if the dataset has no observers' copies of protocols.
     pub(crate) fn new(dataset: &Dataset, sample: Option<&Sample>) -> Result<Option<Self>, AnalysisError> {
         let mut is_used: Vec<bool> = dataset.stations.iter().map(|station| station.usable_copy().is_some()).collect();
         let sample = sample.map(|sample| restrict_to_sample(dataset, sample, &mut is_used)).transpose()?;

@@ -12,7 +12,8 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 
 /// The maximum size of a sample's file.
 pub const SAMPLE_BYTES_MAX: u64 = 128 << 20;
-/// The context of the tickets' hashes. It also identifies the file's format.
+/// The domain separator for the hashes that decide which stations are drawn. It also identifies the sample file's
+/// format.
 const CONTEXT: &str = "tamga 2025 quick count sample v1";
 
 /// A simple random sample of stations, together with the file that records it.

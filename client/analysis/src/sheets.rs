@@ -97,7 +97,8 @@ impl Analysis {
         table.write_streaming(Form::Workbook, dataset.stations.iter().map(row))
     }
 
-    /// Returns the headings of the counts. If the ballots differ, candidates are identified by their positions.
+    /// Returns the column headings for the counts. If constituencies have different candidates, the headings give
+    /// ballot positions instead of names.
     fn count_labels(&self, language: Language) -> Vec<String> {
         let constituencies = &self.dataset.constituencies;
         let longest = constituencies.iter().map(|one| one.candidates.len()).max().unwrap_or(0);
@@ -210,7 +211,7 @@ fn share(fraction: f64) -> Cell {
     Cell::Share((fraction * 10_000.0).round() as u32)
 }
 
-/// Appends one cell for each of `candidates` columns, followed by "against all" and invalid ballots.
+/// Appends the candidates' counts, padded to `candidates` cells, followed by "against all" and invalid ballots.
 fn push_counts(cells: &mut Vec<Cell>, counts: &[u64], candidates: usize) {
     let end = cells.len() + candidates;
     let (votes, last) = counts.split_at(counts.len().saturating_sub(2));

@@ -2,8 +2,8 @@
 
 use std::f64::consts::TAU;
 
-/// The largest acceptable share of stations that are named by chance. If every station is ordinary, this is also the
-/// probability that any is named.
+/// The largest acceptable fraction of false positives among the reported stations. If no station is anomalous, it is
+/// also the probability of reporting any station at all.
 const FALSE_DISCOVERY_RATE: f64 = 0.05;
 /// The standard deviation of a normal distribution, as a multiple of its median absolute deviation.
 const DEVIATIONS_PER_MAD: f64 = 1.4826;
@@ -29,7 +29,7 @@ pub(crate) fn robust_deviation(deviations: impl IntoIterator<Item = f64>) -> f64
     DEVIATIONS_PER_MAD * median(deviations.into_iter().map(f64::abs))
 }
 
-/// Returns the log-odds of `part` out of `whole`. They are finite even if the part is nothing, everything or more.
+/// Returns the log-odds of `part` out of `whole`. The result is finite even if `part` is 0 or is at least `whole`.
 pub(crate) fn log_odds(part: u64, whole: u64) -> f64 {
     ((part.min(whole) as f64 + 0.5) / (whole.saturating_sub(part) as f64 + 0.5)).ln()
 }
@@ -46,9 +46,9 @@ fn upper_tail(z: f64) -> f64 {
     (-z * z / 2.0).exp() / TAU.sqrt() / denominator
 }
 
-/// Returns the items that lie further above the mean than chance explains, the furthest first.
+/// Returns the items that are too far above the mean to be explained by chance, furthest first.
 ///
-/// Each item comes with its distance in standard deviations. `tested` is the number of all items that were examined,
+/// Each item is paired with its distance in standard deviations. `tested` is the total number of items examined,
 /// including those that are not passed in. This is the Benjamini–Hochberg procedure.
 pub(crate) fn beyond_chance<T>(mut items: Vec<(T, f64)>, tested: usize) -> Vec<T> {
     items.retain(|(_, z)| *z >= 1.0);

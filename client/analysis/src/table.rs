@@ -18,7 +18,8 @@ const KNOWN_LINES: &str = include_str!("../../data/known-lines.txt");
 /// The codes of the form lines from which turnout is computed. Lines that are not given are recognised by their titles.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TurnoutLines<'a> {
-    /// The line that counts the voters on the station's roll. If no title is recognised, it is the first line.
+    /// The form line with the number of voters on the station's roll. If it is neither given nor recognised by its
+    /// title, the first line is used.
     pub voters: Option<&'a str>,
     /// The line that counts the voters who came from other stations.
     pub visitors: Option<&'a str>,
@@ -30,19 +31,19 @@ pub struct TableDataset {
     dataset: Dataset,
     layout: Layout,
     candidates: Arc<[Title]>,
-    /// The stations' indexes, by the index of their territories in `prefixes` and the key of their number.
+    /// Maps a station's territories (as their number in `prefixes`) and its normalised number to the station's index.
     stations: HashMap<(usize, String), usize>,
-    /// The keys of the territories that are part of the stations' ids, each with a distinct number.
+    /// Maps each normalised station id prefix (the names of the station's territories) to a unique number.
     prefixes: HashMap<String, usize>,
-    /// The constituencies' indexes, by the keys of their region and their name.
+    /// Maps normalised `(region, constituency)` names to the constituency's index.
     constituencies: HashMap<(String, String), usize>,
-    /// The territories' indexes, by the keys of their region and their district. The latter is empty for a region.
+    /// Maps normalised `(region, district)` names to the territory's index. For a region, the district name is empty.
     territories: HashMap<(String, String), usize>,
     unnamed_rows: u64,
     broken_protocols: u64,
 }
 
-/// The indexes of the quantities in a row's figures.
+/// The position of each quantity, such as the number of voters, among a table row's figures.
 #[derive(Debug)]
 struct Layout {
     lines: usize,
@@ -53,9 +54,9 @@ struct Layout {
     invalid: Option<usize>,
 }
 
-/// The territories and the constituency that all stations of one area of a table share.
+/// The territories and constituency shared by a group of stations in a table.
 struct Area {
-    /// The territories that are part of the stations' ids, each followed by a separator.
+    /// The prefix of these stations' ids: the names of their territories, each followed by a separator.
     prefix: String,
     prefix_number: usize,
     constituency: usize,
@@ -117,7 +118,8 @@ impl TableDataset {
     /// Adds the official hand protocols. Call this before adding machine protocols or copies.
     ///
     /// # Errors
-    /// Fails if the table has no votes, other candidates than the first table, or too many constituencies.
+    /// Fails if the table has no votes, has too many constituencies, or lists different candidates from the first
+    /// table.
     pub fn add_official(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
         self.broken_protocols += table.report.broken_hard;
         self.add_figures(table, |station, rows, layout| match rows {
@@ -198,7 +200,8 @@ impl TableDataset {
         Ok(())
     }
 
-    /// Adds the stations that are new, and returns what the table says about each station of the dataset.
+    /// Adds the table's new stations to the dataset. Returns the table's figures, if any, for every station in the
+    /// dataset.
     fn read_stations<'t>(&mut self, table: &'t ProtocolTable) -> Result<Vec<StationRows<'t>>, AnalysisError> {
         let areas = table.areas.iter().map(|names| self.add_area(names, table.is_identifying));
         let areas = areas.collect::<Result<Vec<_>, _>>()?;
@@ -241,7 +244,8 @@ impl TableDataset {
         })
     }
 
-    /// Returns a constituency's index. Its region is part of its identity, because numbering may restart in each.
+    /// Returns a constituency's index, adding it if it is new. Constituencies are identified by region and name,
+    /// because their numbering may restart in each region.
     fn add_constituency(&mut self, region: &str, name: &str) -> Result<usize, AnalysisError> {
         let region = if name.is_empty() { "" } else { region };
         let constituencies = &mut self.dataset.constituencies;
@@ -270,7 +274,7 @@ impl TableDataset {
 }
 
 impl<'a> StationRows<'a> {
-    /// Combines what is known about a station with one more of its rows.
+    /// Merges another table row for the same station into the figures read so far.
     fn merge(self, row: &'a ProtocolRow) -> Self {
         match (self, &row.figures) {
             (Self::Blank | Self::Malformed, Ok(figures)) => Self::Figures(figures),

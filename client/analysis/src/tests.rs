@@ -79,7 +79,7 @@ fn honest_day(seed: u64, stations: usize) -> Dataset {
     }
 }
 
-/// Adds ballots for the leader, amounting to this part of the roll.
+/// Stuffs the box with ballots for the leading candidate. `part` is their number as a fraction of the roll.
 fn stuff(station: &mut Station, part: f64) {
     let ballots = (station.voters.unwrap() as f64 * part) as u64;
     station.counts[0] += ballots;

@@ -12,7 +12,7 @@ use tamga_ledger::kinds::Title;
 use tamga_platform::calendar::BishkekTime;
 use tamga_words::{Language, say};
 
-/// A station worth a visit, and the figures that explain why.
+/// A station that the report recommends visiting, and the figures that explain why.
 pub(crate) struct NamedStation<'a> {
     pub(crate) station: &'a Station,
     pub(crate) reason: String,
@@ -144,7 +144,7 @@ impl Analysis {
         lines.join("\n")
     }
 
-    /// Returns the first `max` stations that one part of the report names.
+    /// Returns the first `max` stations that the report recommends visiting under `topic`.
     pub(crate) fn named_stations(&self, topic: Topic, max: usize, language: Language) -> Vec<NamedStation<'_>> {
         let named =
             |station: &StationRef, reason| NamedStation { station: &self.dataset.stations[station.index], reason };

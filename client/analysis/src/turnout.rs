@@ -10,25 +10,27 @@ use serde::Serialize;
 use std::collections::{BTreeMap, HashSet};
 use std::f64::consts::SQRT_2;
 
-/// Smaller stations are not compared. They are often hospitals or barracks, where almost everybody votes.
+/// Stations with fewer voters than this are left out of the turnout comparison. They are often in hospitals or
+/// barracks, where almost everybody votes.
 const VOTERS_MIN: u64 = 100;
-/// The minimum number of stations in a territory whose stations are compared with each other.
+/// The minimum number of stations that a territory needs for its stations to be compared with each other.
 const TERRITORY_STATIONS_MIN: usize = 8;
 /// The minimum number of compared stations. With fewer, their spread is too uncertain.
 const STATIONS_MIN: usize = 30;
-/// How many standard deviations above the median the turnout and the share of a named station must each be.
+/// A station is reported only if both its turnout and its vote share are at least this many standard deviations above
+/// the median.
 const EACH_DEVIATIONS_MIN: f64 = 2.0;
 
-/// Share against turnout.
+/// An analysis of the charted candidate's vote share against turnout, by station.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct TurnoutAnalysis {
     /// The number of stations that have both a turnout and a share.
     pub(crate) plotted: usize,
-    /// The number of stations that were compared with their territory.
+    /// The number of stations that were compared with the other stations in their territory.
     pub(crate) compared: usize,
     /// The areas that have a chart of their own.
     pub(crate) panels: Vec<Panel>,
-    /// The stations worth a visit, the furthest from their territory first.
+    /// The stations recommended for a visit, starting with the one that deviates most from the rest of its territory.
     pub(crate) named: Vec<HighStation>,
     #[serde(skip)]
     pub(crate) comparisons: Vec<Comparison>,
@@ -65,7 +67,7 @@ pub(crate) struct HighStation {
     pub(crate) typical_share: f64,
 }
 
-/// A station's figures in relation to its territory.
+/// A station's turnout and vote share, compared with the medians of its territory.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Comparison {
     pub(crate) station: usize,
@@ -82,7 +84,7 @@ pub(crate) struct Deviation {
     pub(crate) z: f64,
 }
 
-/// A station that has a turnout and a share, each as a part and a whole.
+/// A station's turnout and vote share, each as `(numerator, denominator)`.
 struct Observation {
     station: usize,
     constituency: usize,
@@ -98,7 +100,7 @@ const REGION: Level = |station| station.region;
 const CONSTITUENCY: Level = |_| None;
 
 impl TurnoutAnalysis {
-    /// Returns `None` if no station has both a turnout and a share.
+    /// Analyses vote share against turnout. Returns `None` if no station has both figures.
     pub(crate) fn new(dataset: &Dataset) -> Option<Self> {
         let observe = |(index, station): (usize, &Station)| {
             let share = dataset.charted_votes(station)?;
@@ -139,9 +141,11 @@ fn group<'a>(
     groups
 }
 
-/// Compares stations within the smallest kind of territory that is large enough for two thirds of them.
+/// Compares each station with the others in its district, region or constituency. It uses the lowest level at which two
+/// thirds of the stations are in large enough territories.
 ///
-/// A station in a territory that is too small is not compared with a larger one, where a stronghold would stand out.
+/// Stations in territories that are too small are skipped. Comparing them at a higher level would make a candidate's
+/// stronghold look anomalous.
 fn compare(dataset: &Dataset, observations: &[Observation]) -> Vec<Comparison> {
     let large: Vec<&Observation> = observations.iter().filter(|one| one.turnout.1 >= VOTERS_MIN).collect();
     let territories = [DISTRICT, REGION, CONSTITUENCY].into_iter().find_map(|level| {

@@ -86,7 +86,7 @@ pub(super) enum AnswerClass {
     Unsigned { what: String },
     /// Retry, on this node or another.
     Retry { what: String, after: Duration },
-    /// Try another node: this one reports that it is not accepting submissions for now.
+    /// The node is temporarily not accepting submissions. Try another node.
     Elsewhere { what: String },
 }
 

@@ -38,7 +38,7 @@ pub enum Transport {
 pub struct NodeEndpoint {
     /// The node's id.
     pub node: u32,
-    /// `host:port`.
+    /// The node's address, as `host:port`.
     pub address: String,
     /// The transport for this address.
     pub transport: Transport,

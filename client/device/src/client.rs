@@ -63,8 +63,8 @@ pub struct DeviceClient {
 pub(super) struct ClientState {
     /// The trusted keys and policy that the caller supplied.
     pub(super) trust: Arc<Trust>,
-    /// The latest trusted keys and policy, including the changes that nodes have proven since the client was created,
-    /// and the history of those changes.
+    /// The latest trusted keys and policy, together with their governance history. They include any changes that the
+    /// client has received from nodes and verified since it was created.
     learned: RwLock<(Arc<Trust>, Arc<History>)>,
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
@@ -176,13 +176,14 @@ impl DeviceClient {
         self.submit_accepting(submission, Accept::Promise).await
     }
 
-    /// Like [`submit`](Self::submit), but never returns a pending promise. Use it when a voter waits for permission.
+    /// Like [`submit`](Self::submit), but never returns a pending promise. Use it when a voter is waiting to be
+    /// admitted.
     ///
-    /// With the default options, the verdict arrives within 10 s if the device can reach one node of a healthy
-    /// majority.
+    /// With the default options, the verdict arrives within 10 s if a majority of the nodes is healthy and the device
+    /// can reach one of them.
     ///
     /// # Errors
-    /// [`DeviceError::Deadline`], also when the record is promised but not judged in time.
+    /// [`DeviceError::Deadline`] if no verdict arrives in time, even if a node has promised the record.
     pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
         self.submit_accepting(submission, Accept::Verdict).await
     }

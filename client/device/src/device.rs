@@ -150,9 +150,9 @@ impl DeliveredRecord {
 /// The highest sequence number and identification counter that an author has used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UsedNumbers {
-    /// The highest record sequence number.
+    /// The highest sequence number that the author has used for a record.
     pub sequence: u64,
-    /// The highest [`Identification::device_counter`].
+    /// The highest [`Identification::device_counter`] value that the device has used.
     pub identifications: u64,
 }
 

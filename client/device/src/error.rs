@@ -27,7 +27,7 @@ pub enum DeviceError {
     /// No nodes were configured.
     #[error("no node is configured")]
     NoNodes,
-    /// A node that is not known, or was removed.
+    /// The node is unknown or has been removed.
     #[error("node {0} is not one of the election's")]
     UnknownNode(u32),
     /// TLS cannot be set up.

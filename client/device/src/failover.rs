@@ -150,13 +150,14 @@ impl<'a, F: Future> Failover<'a, F> {
         self.back_off(index, after);
     }
 
-    /// Records that a node works but has no result yet. The next node is asked after `pause`.
+    /// Records that a node responded but has no result yet. The next node is tried after `pause`.
     pub(super) fn postpone(&mut self, index: usize, what: String, pause: Duration) {
         self.record_failure(index, what, pause);
         self.back_off(index, Duration::ZERO);
     }
 
-    /// Records a permanent failure. The next node is asked immediately.
+    /// Records that a node has failed in a way that a retry cannot fix. The client moves on to the next node
+    /// immediately.
     pub(super) fn give_up(&mut self, index: usize, what: String) {
         self.record_failure(index, what, Duration::ZERO);
     }

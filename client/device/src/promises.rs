@@ -33,7 +33,7 @@ pub struct Broken {
     pub record: RecordId,
     /// The node that made the promise.
     pub node: u32,
-    /// The evidence file that proves the breach.
+    /// The evidence file that proves that the node broke its promise.
     pub file: PathBuf,
     /// The verified evidence, or `None` if verifying it needs a copy of the ledger.
     pub evidence: Option<VerifiedEvidence>,
@@ -66,7 +66,7 @@ pub enum PromiseBookError {
 }
 
 impl PromiseBook {
-    /// Opens the promises in `folder`, creating it if necessary.
+    /// Opens the store of promises in `folder`, and creates the folder if necessary.
     ///
     /// # Errors
     /// [`PromiseBookError::Disk`] if the folder cannot be created or listed.

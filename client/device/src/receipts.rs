@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 /// The maximum number of records per [`DeviceClient::receipts`] call. Nodes return no more than this at once.
 pub const RECEIPTS_MAX: usize = 256;
-/// How long one node may wait for a checkpoint that covers the record before the client tries the next node.
+/// How long the client lets one node wait for a checkpoint that covers the record. After that, it tries the next node.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// A verified receipt, with its canonical bytes for storage.
@@ -83,9 +83,9 @@ impl DeviceClient {
 /// Identifies the receipt to fetch.
 #[derive(Clone, Copy)]
 enum ReceiptQuery<'a> {
-    /// Looks up the receipt by record id. Also holds the leaf index that a node promised, if known.
+    /// Looks up the receipt by record id. The second field is the leaf index from a node's promise, if there is one.
     Record(&'a RecordId, Option<LeafIndex>),
-    /// By leaf index.
+    /// Looks up the receipt by leaf index.
     Leaf(LeafIndex),
 }
 

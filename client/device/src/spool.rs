@@ -106,7 +106,7 @@ pub struct Spool {
     election: ElectionId,
     file: Box<dyn DiskFile>,
     end: u64,
-    /// The locations of waiting submissions, in order of arrival.
+    /// The record id and file location of each undelivered submission, in order of arrival.
     waiting: BTreeMap<u64, (RecordId, FrameLocation)>,
     /// The total size of the waiting submissions, in bytes.
     waiting_bytes: u64,
@@ -194,7 +194,8 @@ impl Spool {
         self.forget(receipts.into_iter().map(VerifiedReceipt::record_id))
     }
 
-    /// Removes a record that the ledger will not accept, on an operator's decision. Returns whether it was waiting.
+    /// Removes a record that the ledger will not accept, and returns whether it was in the spool. Only call this when
+    /// an operator asks.
     ///
     /// # Errors
     /// [`SpoolError`] if the spool cannot be written.
@@ -237,7 +238,7 @@ impl Spool {
         self.orders.get(record).copied()
     }
 
-    /// Returns the waiting records at positions `from..to`.
+    /// Returns the ids of the undelivered records at queue positions `from..to`.
     pub(crate) fn waiting_between(&self, from: u64, to: u64) -> Vec<RecordId> {
         self.waiting.range(from..to.max(from)).map(|(_, (id, _))| *id).collect()
     }

@@ -103,8 +103,8 @@ enum StreamEnd {
     Failed(String),
     /// The node did not answer in time.
     Silent,
-    /// The stream left a node that returned pending promises instead of verdicts. All in-flight requests were answered
-    /// first.
+    /// The client closed the stream because the node kept returning pending promises instead of verdicts. It first
+    /// waited for the answers to all in-flight requests.
     Drained,
 }
 

@@ -18,7 +18,8 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 
-/// The content of the journal's annex.
+/// The state that is stored alongside the station journal: scanner counts, filed cases and the hand-over of hidden
+/// counts.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct Annex {
@@ -50,7 +51,7 @@ impl Annex {
     }
 }
 
-/// A signed record, and what has become of it.
+/// A signed record, and whether the ledger has accepted or rejected it.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct TrackedRecord {
@@ -104,7 +105,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Queues the annex's records that are due and not queued yet, and gives up those that the nodes turn away.
+    /// Queues each tracked record that is due but not queued yet, and withdraws any that the nodes have refused.
     pub(crate) async fn send_tracked_records(&self) -> Result<(), DeskError> {
         let annex = self.annex().content().clone();
         let held_back = annex.scanner.opening.as_ref().filter(|_| !self.may_open_scanner_count()).map(|held| held.id);

@@ -32,7 +32,8 @@ pub enum DeskAnswer {
     /// The voter was admitted earlier in this unit, on the machine that this one replaced. Only the paper list shows
     /// whether the voter received the ballot.
     SeePaperList {
-        /// The constituency whose ballot the voter gets if they have not signed the paper list.
+        /// The constituency whose ballot the voter should receive, unless they have already signed the paper voter
+        /// list.
         constituency: u32,
     },
     /// The voter is on the roll of another station in this constituency.
@@ -99,7 +100,8 @@ impl DeskAnswer {
         }
     }
 
-    /// Returns the constituency whose ballot to hand out, either now or after checking the paper list.
+    /// Returns the constituency whose ballot the clerk should give the voter, either now or after checking the paper
+    /// voter list.
     #[must_use]
     pub const fn constituency(&self) -> Option<u32> {
         match self {

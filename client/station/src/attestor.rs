@@ -57,7 +57,7 @@ pub trait Attestor: Send + Sync {
 
 /// An in-process registry, for rehearsals and tests.
 pub struct LocalRegistry<A> {
-    /// The source of roll entries.
+    /// The roll in which voters are looked up.
     pub voters: A,
     /// The service that signs attestations.
     pub registry: Registry,

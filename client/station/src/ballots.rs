@@ -78,8 +78,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Whether [`keep_ballot`](Self::keep_ballot) would apply: the desk has told the clerk to hand out a ballot, and no
-    /// other voter has come since.
+    /// Returns whether [`keep_ballot`](Self::keep_ballot) can be used now. It can if the desk has told the clerk to
+    /// hand out a ballot and no other voter has come since.
     #[must_use]
     pub fn can_keep_ballot(&self) -> bool {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
@@ -107,14 +107,14 @@ impl Desk {
         Ok(true)
     }
 
-    /// Marks the most recently admitted voter's ballot as handed out once enough time has passed, even if no other
-    /// voter has come.
+    /// Marks the last admitted voter's ballot as handed out after a timeout, without waiting for the next voter.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
         self.update_last_visit(late, VisitState::Due, VisitState::Given)
     }
 
-    /// Changes the state of the most recently admitted voter's visit to `to`, if it is currently `from`.
+    /// Moves the visit of the most recently admitted voter from state `from` to state `to`. A visit in any other state
+    /// is left unchanged.
     pub(crate) fn update_last_visit(
         &self,
         last: Option<AnnouncedBallot>,

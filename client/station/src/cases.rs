@@ -65,7 +65,7 @@ pub(crate) struct CaseStatement {
     /// The voter whose admission is disputed.
     #[n(4)]
     pub(crate) voter: Option<RollLeaf>,
-    /// The document's salt. It is chosen when the form is shown, so it also reveals a form that is sent twice.
+    /// The salt for the case's document. It is chosen when the form is shown, so it also detects a resubmitted form.
     #[n(5)]
     pub(crate) salt: [u8; 16],
 }

@@ -61,7 +61,7 @@ struct UnitSummary {
 /// A node's summary of this unit's ballot batches.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RecordedBatches {
-    /// Whether the unit owes no further batch.
+    /// Whether the ledger expects no more ballot batches from the unit.
     pub(crate) is_complete: bool,
     /// The number of ballots in the batches.
     pub(crate) ballots: u64,

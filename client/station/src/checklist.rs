@@ -4,7 +4,7 @@ use crate::{Count, Day, Desk, DeskError, ProofStatus};
 use std::sync::atomic::Ordering;
 use tamga_ledger::ids::RecordId;
 
-/// A step of the evening.
+/// A task on the station's end-of-day checklist.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum EveningTask {
     /// Get the scanner's counts into the ledger, or report that the scanner has failed.

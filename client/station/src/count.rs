@@ -154,7 +154,7 @@ impl Count {
         signers.into_iter().map(|id| (id, signed(&id))).collect()
     }
 
-    /// Whether a member has entered figures.
+    /// Whether any member has started entering the protocol's figures.
     #[must_use]
     pub const fn has_begun(&self) -> bool {
         !self.typed.is_empty()
@@ -173,7 +173,8 @@ impl Count {
         self.leaf.is_some() && self.refusal == 0
     }
 
-    /// Whether this is a correction that can be abandoned, because it is not fully signed or the ledger rejected it.
+    /// Whether this is a correction that the members can still abandon. They can do so if it is not fully signed, or if
+    /// the ledger rejected it.
     #[must_use]
     pub fn can_be_given_up(&self) -> bool {
         self.corrects.is_some() && (!self.is_signed() || self.refusal > 0)

@@ -109,8 +109,8 @@ pub struct Desk {
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
-    /// The voter for whom the clerk was last told to hand out a ballot. Holding this lock also keeps identifications
-    /// from overlapping.
+    /// The voter whose ballot the desk most recently told the clerk to hand out. This lock also ensures that only one
+    /// identification runs at a time.
     pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
     /// How far this machine's clock is ahead of the nodes', judging by their answers.
     clock_ahead_ms: AtomicU64,
@@ -250,7 +250,7 @@ impl Desk {
         self.voter_list.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Returns the name of a voter who has been here, if the offline voter list has it.
+    /// Returns the name of the voter in `visit`, if the offline voter list has it.
     pub(crate) fn name_of(&self, visit: &Visit) -> Option<String> {
         self.voter_list()?.name_by_hash(visit.listed.as_ref()?).map(str::to_owned)
     }
@@ -291,8 +291,8 @@ impl Desk {
         self.clock.now_ms()
     }
 
-    /// Estimates the current time on the nodes' clocks, using the clock offset measured from their responses.
-    /// Otherwise, a machine whose clock is a day behind would send its protocol a day late.
+    /// Estimates the current time on the nodes' clocks, using the clock offset measured from their responses. Without
+    /// this correction, a machine whose clock is a day behind would send its protocol a day late.
     pub(crate) fn node_time_ms(&self) -> u64 {
         self.now_ms().saturating_sub(self.clock_ahead_ms.load(Ordering::Relaxed)).max(self.node_time_lower_bound_ms())
     }
@@ -303,8 +303,8 @@ impl Desk {
         Some(self.node_time_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
     }
 
-    /// Returns a lower bound on the nodes' time: the last time learned plus the time elapsed since, or 0 if none is
-    /// known.
+    /// Returns a lower bound on the current time at the nodes: the last node time observed plus the time elapsed since.
+    /// Returns 0 if no node time has been observed.
     fn node_time_lower_bound_ms(&self) -> u64 {
         let last_node_time = *self.last_node_time.lock().unwrap_or_else(PoisonError::into_inner);
         let passed_ms = |at: Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);

@@ -61,7 +61,7 @@ impl VoterDirectory {
         self.lists.values().map(|list| list.voters() as u64).sum()
     }
 
-    /// Returns whether any voter has a name.
+    /// Returns whether the directory holds the name of at least one voter.
     #[must_use]
     pub const fn has_names(&self) -> bool {
         self.has_names

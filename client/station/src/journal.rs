@@ -14,7 +14,7 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Record;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// A voter whom this station has asked about or identified.
+/// The station journal's record of a voter whom this station has looked up or identified.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Visit {
@@ -78,7 +78,7 @@ impl Visit {
         self.progress == Self::ELSEWHERE
     }
 
-    /// Whether the voter was already admitted here, by the machine that this one replaced.
+    /// Whether the voter was already admitted at this unit, on a machine that has since failed and been replaced.
     #[must_use]
     pub const fn was_on_failed_machine(&self) -> bool {
         self.progress == Self::ON_FAILED_MACHINE
@@ -96,7 +96,8 @@ pub struct Conflict {
     /// The leaf index of this station's identification of the voter.
     #[n(1)]
     pub leaf: u64,
-    /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger rejected the identification.
+    /// The leaf index of the voter's earlier admission elsewhere, or `None` if the ledger rejected this station's
+    /// identification.
     #[n(2)]
     pub first: Option<u64>,
     /// The ledger's rejection code for the identification, or 0 if it was not rejected.
@@ -127,7 +128,8 @@ pub struct MemberReport {
     /// Whether the report was signed elsewhere: on the command line or on another machine.
     #[n(5)]
     pub elsewhere: Option<bool>,
-    /// The identification of the voter who left without a ballot, or `None` if the report is about the unit.
+    /// If the report says that a voter left without a ballot, the record id of that voter's identification. `None` if
+    /// the report is about the unit.
     #[n(6)]
     pub about: Option<RecordId>,
     /// The equipment serial numbers or the seal numbers that the report lists.
@@ -135,14 +137,14 @@ pub struct MemberReport {
     pub named: Option<Vec<String>>,
 }
 
-/// Returns the numbers that a phase report lists, for [`MemberReport::named`]: equipment serial numbers for an opening
-/// or replacement, and seal numbers otherwise.
+/// Returns the value of [`MemberReport::named`] for a phase report. It is the equipment's serial numbers if the report
+/// is about opening the unit or replacing equipment, and the physical seal numbers otherwise.
 pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
     let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
 }
 
-/// The voters whom this unit admitted on other machines, as a node counts them in the ledger.
+/// The number of voters admitted on this unit's other machines, as reported by a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Elsewhere {
@@ -217,7 +219,7 @@ impl Day {
         }
     }
 
-    /// Whether no report has been signed on this machine yet.
+    /// Returns `true` if no report has been signed on this machine yet.
     #[must_use]
     pub fn is_new_here(&self) -> bool {
         self.reports.iter().all(|report| report.elsewhere == Some(true))
@@ -258,7 +260,8 @@ impl Day {
         self.last_phase_among(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
-    /// Returns the previously reported numbers that the ledger will compare with a new report of `phase`.
+    /// Returns the seal or serial numbers from earlier reports that the ledger will compare with a new report of
+    /// `phase`.
     ///
     /// If a mobile box returns or voting resumes, these are the numbers of the seals applied earlier. If equipment is
     /// replaced, they are the serial numbers currently in use. Returns `None` for other phases, or if this machine does
@@ -308,8 +311,9 @@ impl Day {
         }
     }
 
-    /// Stores how many voters were admitted before this machine took over. The argument is the members' total for the
-    /// unit so far, as `[own constituency, other constituencies]`. This machine's admissions are subtracted from it.
+    /// Stores how many voters were admitted before this machine took over. The argument is the unit's total so far
+    /// according to its members, as `[own constituency, other constituencies]`. The voters admitted on this machine are
+    /// subtracted from it.
     pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
         let [own_here, other_here] = self.admitted_here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
@@ -387,7 +391,7 @@ impl Day {
     }
 
     /// Returns the number of voters admitted in this unit. The count for the unit's other machines comes from the
-    /// ledger, not from what the members entered. Returns `None` if it has not been read yet.
+    /// ledger, not from what the members entered. Returns `None` if that count has not been read yet.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))

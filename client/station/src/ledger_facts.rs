@@ -146,8 +146,8 @@ impl Desk {
         Some(extensions.max().unwrap_or(0))
     }
 
-    /// Returns whether voting is still meant to continue here. It first looks for new acts, because one may have
-    /// changed the closing time a moment ago.
+    /// Returns whether the unit's closing time is still in the future. It first checks for new legal acts, because one
+    /// may have just changed that time.
     pub(crate) async fn is_before_closing_time(&self) -> bool {
         self.refresh_facts().await;
         self.node_time_ms() < self.closes_ms()

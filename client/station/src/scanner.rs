@@ -67,7 +67,7 @@ pub(crate) enum ScannerError {
     /// The unit has no working scanner, has not opened, or has its scanner's counts already.
     #[error("the scanner's counts cannot be entered now")]
     NotExpected,
-    /// The counts do not fit the election's ballots.
+    /// The counts are not valid for the election's ballots.
     #[error(transparent)]
     Counts(#[from] CountingError),
     /// The counts could not be stored.
@@ -106,7 +106,8 @@ impl Desk {
         Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
     }
 
-    /// Builds the unit's only batch, and the opening of its own constituency if that may be shown.
+    /// Builds the unit's only ballot batch. Also builds the opening for the station's shown constituency, if it has
+    /// enough ballots to be published.
     fn commit_scanner_counts(
         &self,
         counts: &CountsByConstituency,
@@ -119,8 +120,8 @@ impl Desk {
         Ok((batch, shown.map(|opening| opening.body())))
     }
 
-    /// Signs whichever of the batch and its opening is missing or was rejected, and sends the batch. `shown` is the
-    /// count that the members have checked; nothing is signed if it has changed since.
+    /// Signs the ballot batch and its opening, skipping either if it is already signed and not rejected. Then sends the
+    /// batch. `shown` is the count that the members checked; nothing is signed if the count has changed since.
     pub(crate) async fn sign_scanner_counts(
         &self,
         members: &[&dyn Signer],
@@ -146,7 +147,8 @@ impl Desk {
         }
     }
 
-    /// Whether the opening may be sent. Like a protocol, it reveals counts and so waits for the end of the embargo.
+    /// Whether the opening of the scanner's counts may be sent. Like a protocol, it reveals counts, so it must wait
+    /// until the embargo ends.
     pub(crate) fn may_open_scanner_count(&self) -> bool {
         self.scanner_count().is_recorded() && self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms()
     }

@@ -18,7 +18,8 @@ use tamga_ledger::ids::KeyId;
 
 /// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// A machine's lowest sequence number rises every hour after the station opens. It stops rising after this many hours.
+/// The lowest sequence number that a station's machine may use increases every hour after opening, for at most this
+/// many hours.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -31,13 +32,13 @@ pub(crate) struct SequenceLane {
     /// Whether this machine replaced one that failed.
     pub(crate) takes_over: bool,
     pub(crate) device: KeyId,
-    /// When the station opens, in Unix milliseconds. It is the same for all its machines.
+    /// The station's opening time, in Unix milliseconds. All of the station's machines have the same value.
     pub(crate) opens_ms: u64,
 }
 
 impl SequenceLane {
-    /// Returns the author's next sequence number on this machine. `used` is the highest known number, locally or in the
-    /// ledger.
+    /// Returns the author's next sequence number on this machine. `used` is the highest number that the author is known
+    /// to have used, either on this machine or in the ledger.
     pub(crate) fn next(&self, used: u64, now_ms: u64) -> u64 {
         let unit = u64::from(self.unit.is_multiple_of(2));
         let device = u64::from(self.device.0[0] % 2);

@@ -112,8 +112,8 @@ impl<'a> Sheet<'a> {
 
     /// Divides the votes into those that the protocol shows and those that it hides.
     ///
-    /// Other constituencies' counts are always hidden. The unit's own are hidden if there are so few ballots that they
-    /// would reveal votes.
+    /// Other constituencies' counts are always hidden. The counts of the unit's own constituency are hidden if there
+    /// are so few ballots that the counts would reveal how people voted.
     pub(crate) fn divide_votes(&self, figures: &Figures, ballots_min: u32) -> DividedVotes {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let counts = |one: &Constituency| fields_of(one.number, one.positions()).map(figure).collect::<Vec<u64>>();

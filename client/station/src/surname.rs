@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use tamga_author::registry::RegistryError;
 
-/// How many letters are compared.
+/// The number of letters at the start of a surname that are compared.
 const LETTERS: usize = 3;
 
 /// The registry's answer to a guess of a voter's surname.
@@ -12,11 +12,11 @@ const LETTERS: usize = 3;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum SurnameCheck {
-    /// The surname begins with these letters.
+    /// The surname begins with the submitted letters.
     Match,
-    /// The surname begins with other letters.
+    /// The surname does not begin with the submitted letters.
     NoMatch,
-    /// The registry has no name for this number.
+    /// The registry has no name for this personal number.
     Unknown,
     /// The device has guessed wrongly too often, so the letters were not compared.
     TooManyGuesses,
@@ -56,7 +56,8 @@ impl SurnameStart {
     }
 }
 
-/// Replaces a letter with the one that people type for it on a Russian keyboard, or that other documents use.
+/// Normalises a letter to its usual substitute on a Russian keyboard or in other documents, so that spelling variants
+/// match.
 const fn fold(letter: char) -> char {
     match letter {
         '\u{451}' => '\u{435}',             // ё → е

@@ -67,7 +67,7 @@ pub enum VoterListError {
 /// A station's offline voter list, which its device uses to look up tags.
 pub struct OfflineVoterList {
     key: Zeroizing<[u8; 32]>,
-    /// Each voter's lookup hash and masked tag, sorted by hash.
+    /// One pair per voter: the hash by which the voter is looked up, and their encrypted (masked) tag. Sorted by hash.
     voters: Vec<([u8; LOOKUP_HASH_BYTES], [u8; 32])>,
     /// The voters' names, in the order of `voters`. Empty if the list has no names.
     names: Vec<String>,

@@ -18,7 +18,7 @@ use tamga_ledger::sign::{Signer, SignerError};
 const HEADER: &[u8] = b"tamga signed station pack v1\n";
 const DOMAIN: &[u8] = b"tamga/station-pack/v1\n";
 
-/// The contents of an offline voter list's file, signed or not.
+/// The contents of a file that holds an offline voter list. The file may be signed or unsigned.
 #[derive(Debug, Clone, Copy)]
 pub struct VoterListFile<'a> {
     signer: Option<PublicKey>,

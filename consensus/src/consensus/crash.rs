@@ -33,7 +33,8 @@ const CLUSTER: ClusterId = ClusterId([5; 32]);
 const ME: NodeId = NodeId(1);
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// An application that saves its state to a file before answering: the position, then one line per payload.
+/// A test application that saves its state to a file before it responds. The file holds the applied log position,
+/// followed by one line per payload.
 struct Durable {
     disk: SimDisk,
     applied: Option<LogPosition>,
@@ -140,8 +141,8 @@ fn member(id: u64) -> Member {
     Member { id: NodeId(id), address: format!("host-{id}:1") }
 }
 
-/// The expected state after one step of a crash test. `asked` and `told` count disk operations. The state may survive a
-/// crash at or after `asked`, and must survive a crash at or after `told`.
+/// The expected state after one step of a crash test. `asked` and `told` are points in time, measured in disk
+/// operations. The state may survive a crash from `asked` onwards, and must survive one from `told` onwards.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,
@@ -151,7 +152,7 @@ struct ExpectedState {
     snapshot: Option<u64>,
 }
 
-/// A scenario with a single voter: learners join and leave, the log is compacted, and the process restarts.
+/// A scenario with a single Raft voter: learners join and leave, the log is compacted, and the process restarts.
 struct Alone {
     disk: SimDisk,
     told: Vec<ExpectedState>,
@@ -350,7 +351,7 @@ async fn append(consensus: &Consensus, indexes: std::ops::RangeInclusive<u64>) -
     wait(consensus, "applied entries", |status| status.applied >= Some(last)).await.map(drop)
 }
 
-/// Delivers entries as the leader of `term` would.
+/// Sends `entries` to the replica in an append request that appears to come from the leader of `term`.
 async fn append_in(
     consensus: &Consensus,
     term: u64,

@@ -11,8 +11,8 @@ use crate::error::ProposeError;
 use crate::network::wires::{Wires, cluster, leader, propose};
 use crate::types::Role;
 
-/// The time allowed for replacing a hung leader. It is shorter than the leader's lease of three seconds, which
-/// followers would otherwise wait for.
+/// The time allowed for replacing a hung leader. It is shorter than the leader's three-second lease, so the test fails
+/// if followers wait for the lease to expire.
 const REPLACED_WITHIN: Duration = Duration::from_secs(2);
 
 /// Starts three replicas and makes the leader's disk hang. Returns the replicas and the leader's index.
@@ -27,7 +27,7 @@ async fn start_with_hung_leader(wires: &Arc<Wires>) -> (Vec<Consensus>, usize) {
     (running, hung)
 }
 
-/// Marks the hung leader as unfit and checks the whole failover, up to the recovery of its disk.
+/// Bars the leader with the hung disk from leading, and checks each step of the failover until that disk recovers.
 async fn assert_fails_over(wires: &Wires, running: &[Consensus], hung: usize) {
     let old = &running[hung];
     let old_id = old.status().id;
@@ -73,7 +73,8 @@ async fn a_leader_whose_writes_and_applies_hang_is_replaced_once_it_is_marked_un
     assert_fails_over(&wires, &running, hung).await;
 }
 
-/// openraft's main task waits for a purge to reach the disk, so it cannot start a leadership transfer.
+/// Tests failover when the leader's disk hangs during a log purge. openraft's main task is then blocked on the purge,
+/// so it cannot start a leadership transfer.
 #[tokio::test(start_paused = true)]
 async fn a_leader_that_hangs_in_a_purge_is_replaced_once_it_is_marked_unfit() {
     let wires = Arc::new(Wires::default());

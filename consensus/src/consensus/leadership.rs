@@ -21,7 +21,8 @@ const LOW_DISK_HANDOVER_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a leader that is marked unfit to lead looks for a successor. The interval is shorter than for low disk
 /// space, because an unfit leader may be unable to propose anything.
 const UNFIT_HANDOVER_INTERVAL: Duration = Duration::from_secs(1);
-/// The maximum number of log entries by which the next leader may lag behind. It receives them before it takes over.
+/// The maximum number of log entries by which a replica may lag and still be chosen as the next leader. It receives the
+/// missing entries before it takes over.
 const SUCCESSOR_LAG_MAX: u64 = 1_000;
 
 impl Consensus {
@@ -96,7 +97,8 @@ impl Consensus {
         self.eligible_successors(status, wanted).await.into_iter().next()
     }
 
-    /// Returns the other voters that respond, have disk space and have nearly the whole log, longest log first.
+    /// Returns the Raft voters that could take over as leader, most up-to-date first. A voter qualifies if it responds,
+    /// has free disk space and has nearly the whole log.
     async fn eligible_successors(&self, status: &Status, wanted: Option<NodeId>) -> Vec<Member> {
         let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
         let last = next(status.last_log_index);

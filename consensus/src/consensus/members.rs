@@ -195,7 +195,8 @@ impl Consensus {
         self.wait_until_committed().await
     }
 
-    /// Checks that this node is the leader, completes any unfinished change, and returns the status.
+    /// Checks that this node is the leader, completes any unfinished membership change, and returns the node's Raft
+    /// status.
     async fn finish_pending_change(&self) -> Result<Status, MembershipError> {
         let status = self.require_leader()?;
         if !status.joint {

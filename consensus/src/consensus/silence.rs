@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use crate::network::wires::{Wires, cluster, leader, propose};
 
-    /// Measures how long it takes the replica `asked` to report a leader other than the replica at index `lost`.
+    /// Measures how long the replica `asked` takes to report a new leader. `lost` is the index of the old leader.
     async fn replaced(asked: &Consensus, lost: usize) -> Duration {
         let since = Instant::now();
         let mut status = asked.watch_status();
@@ -95,8 +95,8 @@ mod tests {
         since.elapsed()
     }
 
-    /// Checks that a follower's health check of the leader speeds up failover. Without it, failover would take the
-    /// three-second lease plus an election timeout of at least 1.5 seconds.
+    /// Checks that failover is faster when followers probe the leader's health. Without the probe, failover would take
+    /// the three-second lease plus an election timeout of at least 1.5 seconds.
     #[tokio::test(start_paused = true)]
     async fn a_leader_without_power_is_replaced_before_its_lease_has_ended() {
         let wires = Arc::new(Wires::default());

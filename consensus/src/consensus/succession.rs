@@ -63,8 +63,8 @@ impl Consensus {
         None
     }
 
-    /// Ends a lost leader's lease on this replica, and starts an election when it is this replica's turn. `lost` is the
-    /// status at the time the loss was detected.
+    /// Replaces a leader that is presumed dead. It ends that leader's lease on this replica, then starts an election
+    /// when this replica's turn comes. `lost` is the Raft status at the time the failure was detected.
     pub(super) async fn replace(&self, lost: &Status, leader: &Member) -> Result<(), Fatal> {
         self.end_lease(leader.id).await?;
         let others = lost.members.iter().filter(|known| known.voter && known.member.id != leader.id);

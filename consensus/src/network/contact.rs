@@ -34,7 +34,8 @@ impl Contact {
         news
     }
 
-    /// Records a successful call to `node`. Returns `true` if it has now recovered.
+    /// Records a successful call to `node`. Returns `true` if the node was considered unreachable and now counts as
+    /// recovered.
     pub(super) fn answered(&self, node: NodeId) -> bool {
         let mut silent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let news = silent.get(&node).is_some_and(|failed| failed.elapsed() >= RECOVERED_AFTER);

@@ -65,8 +65,9 @@ impl MetadataFiles {
 
     /// Returns the newest stored snapshot that is not ahead of the application.
     ///
-    /// If that snapshot comes from the offer file, it is also saved as the current snapshot. Otherwise the leader's
-    /// next offer would overwrite it, and its membership would be lost.
+    /// If it comes from the file that stores the leader's last offered snapshot, it is also saved as the current
+    /// snapshot. Without that copy, the leader's next offer would overwrite it, and the cluster membership in it would
+    /// be lost.
     pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
@@ -122,7 +123,8 @@ impl MetadataFiles {
     }
 }
 
-/// Encodes a `snapshot` file whose membership takes effect at the snapshot's own position.
+/// Encodes the contents of a `snapshot` file. The cluster membership in it is recorded as taking effect at the
+/// snapshot's log position.
 pub(crate) fn snapshot_file(
     position: LogPosition,
     members: Membership,

@@ -52,7 +52,7 @@ pub(crate) type RaftMembership = openraft::Membership<u64, openraft::BasicNode>;
 /// The outcome of a committed proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ProposalOutcome {
-    /// The application's response.
+    /// The proposal was applied. Holds the application's response.
     Applied(Bytes),
     /// This replica installed a snapshot instead of applying the entry, so the application's response is unknown.
     Superseded,

@@ -44,7 +44,7 @@ pub(crate) struct Signals {
     pub(crate) failed: watch::Sender<Option<Fatal>>,
     /// The position of the snapshot that is being installed.
     pub(crate) installing: watch::Sender<Option<LogPosition>>,
-    /// Set to abort a snapshot installation.
+    /// Setting this to `true` aborts a snapshot installation.
     pub(crate) stop: watch::Sender<bool>,
     /// Set once openraft has stopped. Entries that are still unapplied are replayed at the next start.
     pub(crate) over: watch::Sender<bool>,
@@ -78,8 +78,9 @@ pub(crate) struct StateMachine {
     applied: Option<LogPosition>,
     /// The last applied log position that openraft has been told about.
     known: Option<LogPosition>,
-    /// The position that every snapshot must reach, because the log cannot supply the entries up to it. It is set at
-    /// startup to the last purged position, or to the application's position if that is past the end of the log.
+    /// The lowest position that a snapshot may have, because the log cannot supply the entries up to that point. At
+    /// startup it is set to the last purged position, or to the application's position if that is past the end of the
+    /// log.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,
@@ -264,7 +265,8 @@ impl StateMachine {
         Builder { snapshot, current, files, _writes: self.writes.clone() }
     }
 
-    /// Installs a snapshot from the leader in the application. This happens before the snapshot is passed to openraft.
+    /// Has the application install a snapshot that the leader sent. This happens before the snapshot is passed to
+    /// openraft.
     pub(crate) async fn prepare(&mut self, offered: &Snapshot) -> Result<(), InstallError> {
         let Some(position) = offered.meta.last_log_id.map(position_from_raft) else { return Ok(()) };
         if self.applied.is_some_and(|applied| applied.index >= position.index) {

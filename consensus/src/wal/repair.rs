@@ -98,8 +98,8 @@ impl fmt::Display for LogDamage {
      anew under a new node id, so that it copies everything from the others"
 )]
 pub struct NewIdentity {
-    /// Why repair is unsafe. It names the vote or acknowledgement that this node may have sent but no longer has on
-    /// disk.
+    /// The reason why a repair is unsafe. The text names the Raft vote or acknowledgement that this node may have sent
+    /// and then lost from its disk.
     pub why: String,
 }
 

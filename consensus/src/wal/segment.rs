@@ -65,7 +65,8 @@ impl SegmentHeader {
         [FOLLOWED.as_slice(), &sum.to_le_bytes()].concat()
     }
 
-    /// Returns whether a segment is marked as having a successor. `bytes` is the contents of the segment file.
+    /// Returns whether a segment carries the marker that says that a later segment exists. `bytes` holds the contents
+    /// of the segment file.
     pub(crate) fn is_followed(&self, bytes: &[u8]) -> bool {
         bytes.get(FOLLOWED_AT..).is_some_and(|rest| rest.starts_with(&self.followed()))
     }
@@ -166,7 +167,8 @@ pub(crate) struct Spare {
 }
 
 impl From<WalSegment> for Spare {
-    /// Converts a purged segment into a spare file. The file must still be zeroed.
+    /// Converts a purged segment into a spare file. This does not zero the file, which must be done before it is
+    /// reused.
     fn from(WalSegment { path, file, capacity, .. }: WalSegment) -> Self {
         Self { path, file, capacity }
     }
@@ -266,7 +268,7 @@ pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Res
     Ok(found)
 }
 
-/// Turns the preallocated file `spare` into a segment with the header `label`.
+/// Turns the preallocated file `spare` into a segment, by writing `label` as its header and renaming it.
 pub(crate) fn activate(
     disk: &dyn Disk,
     folder: &Path,

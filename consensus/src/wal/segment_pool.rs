@@ -55,8 +55,8 @@ pub(super) enum PoolRequest {
     Retire(Vec<WalSegment>),
     /// Reply once all earlier requests are done.
     Finish(oneshot::Sender<()>),
-    /// Reply once all earlier requests are done and, if disk space allows, the next segment's file and the reserve file
-    /// are prepared.
+    /// Reply once all earlier requests are done. If disk space allows, also wait until the next segment's file and the
+    /// reserve file are ready.
     #[cfg(test)]
     WaitIdle(oneshot::Sender<()>),
 }

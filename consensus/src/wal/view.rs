@@ -224,7 +224,7 @@ impl View {
         }
     }
 
-    /// Updates the entries' disk locations for a record that has become durable.
+    /// Updates the index of where each entry is on disk, once an append, truncation or purge has become durable.
     pub(crate) fn place(&mut self, placed: LocationChange) {
         match placed {
             LocationChange::Entry { index, location } => {

@@ -24,8 +24,8 @@ use crate::types::LogPosition;
 
 /// How long the writer waits for another log operation before it writes a pending commit position on its own.
 const IDLE: Duration = Duration::from_millis(200);
-/// The number of bytes reserved at the start of a segment for the `Head` record, which repeats the vote and the commit
-/// and purge positions.
+/// The number of bytes reserved for the `Head` record at the start of a segment. That record restates the Raft vote,
+/// the commit position and the purge position.
 const HEAD_BYTES_MAX: usize = 128;
 
 /// The durable vote, commit position and purge position, which are repeated at the start of each segment.

@@ -31,7 +31,7 @@ pub enum CardError {
     /// A field has an invalid value.
     #[error("{0}")]
     Content(&'static str),
-    /// A proof of possession does not verify, so the card's author does not have this key.
+    /// A key's proof of possession is invalid. Either the card's author does not have the key, or the card was altered.
     #[error(
         "the {key} key of {holder} did not sign this card: whoever made it does not have the key, or the card was altered"
     )]

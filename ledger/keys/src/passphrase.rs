@@ -110,7 +110,7 @@ impl Passphrases {
         Self { source, known: Arc::default() }
     }
 
-    /// Creates a source with no passphrase, with which only unencrypted keys can be read.
+    /// Creates a passphrase source that never supplies a passphrase. Use it when all keys are unencrypted.
     #[must_use]
     pub fn nowhere() -> Self {
         Self::from_source(PassphraseSource::Nowhere)

@@ -76,7 +76,7 @@ pub(crate) fn encrypt_seed(
     encrypt_secret(ED25519, &*inner, passphrase, entropy)
 }
 
-/// Encrypts a device's PIN as a PEM block.
+/// Encrypts the PIN of a hardware token, and returns the result as a PEM block.
 pub(crate) fn encrypt_pin(
     pin: &Passphrase,
     passphrase: &Passphrase,

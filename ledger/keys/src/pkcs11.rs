@@ -32,7 +32,7 @@ pub struct DeviceKey {
     uri: TokenUri,
     pin: Passphrase,
     public: PublicKey,
-    /// The session with the device, or `None` after a failure. The next signature then reopens the session.
+    /// The session with the hardware token. It is `None` after a failure, and is reopened for the next signing request.
     session: Mutex<Option<KeySession>>,
 }
 
@@ -240,7 +240,8 @@ fn read_public_key(session: &Session, public: ObjectHandle) -> Result<PublicKey,
 mod tests {
     use super::*;
 
-    /// Covers each error code that devices return for an unsupported curve encoding.
+    /// Tests the fallback to the other curve encoding, for each error code with which a device may reject the first
+    /// one.
     #[test]
     fn a_device_that_wants_the_curve_as_an_identifier_gets_it() {
         let refusals = [RvError::CurveNotSupported, RvError::AttributeValueInvalid, RvError::DomainParamsInvalid];

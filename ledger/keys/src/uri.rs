@@ -17,7 +17,7 @@ const URI_BYTES_MAX: usize = 1_024;
 )]
 pub struct UriError(&'static str);
 
-/// The location of a key on a device.
+/// A PKCS #11 URI, which identifies a key on a hardware token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenUri {
     /// The label of the PKCS #11 token that holds the key.

@@ -6,7 +6,8 @@ use tamga_ledger::kinds::Candidate;
 use tamga_ledger::state::FrozenContest;
 use tamga_ledger::tally::Outcome;
 
-/// One statement about the ballots on which the outcome depends. Candidates are given by their ballot positions.
+/// A claim about the ballots that must hold for the outcome to be correct. Candidates are identified by ballot
+/// position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "claim", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "each field is the ballot position of a candidate")]
@@ -17,9 +18,9 @@ pub enum Claim {
     HasVotes { candidate: u32 },
     /// The candidate has no votes, which is why a seat stays vacant.
     HasNoVotes { candidate: u32 },
-    /// The candidate has more than half of the majority's base.
+    /// The candidate has more than half of the total against which a majority is measured.
     Majority { candidate: u32 },
-    /// The candidate has at most half of the majority's base.
+    /// The candidate has at most half of the total against which a majority is measured.
     NoMajority { candidate: u32 },
     /// The candidate has at least as many votes as "against all".
     NotBehindAgainstAll { candidate: u32 },
@@ -34,9 +35,9 @@ pub enum Claim {
 /// A claim written as an inequality: a weighted sum of the election's totals is above zero.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Inequality {
-    /// The coefficient of each ballot position, followed by those of "against all" and invalid ballots.
+    /// The coefficient of each count: the candidates in ballot order, then "against all", then invalid ballots.
     pub(crate) votes: Vec<i128>,
-    /// The coefficient of the form line that is the base of the majority.
+    /// The coefficient of the form line against which a majority is measured.
     pub(crate) line: i128,
     /// The coefficient of the ballots of annulled units.
     pub(crate) annulled: i128,
@@ -44,12 +45,12 @@ pub(crate) struct Inequality {
 }
 
 impl Inequality {
-    /// Returns the most that one ballot can add to the sum.
+    /// Returns the maximum that one ballot can add to the inequality's sum.
     pub(crate) fn gain_max(&self) -> i128 {
         self.votes.iter().copied().fold(0, i128::max)
     }
 
-    /// Returns the most that one ballot can take from the sum.
+    /// Returns the maximum that one ballot can subtract from the inequality's sum.
     pub(crate) fn loss_max(&self) -> i128 {
         -self.votes.iter().copied().fold(0, i128::min)
     }
@@ -74,7 +75,7 @@ impl Inequality {
 pub(crate) struct Assertion {
     pub(crate) claim: Claim,
     pub(crate) inequality: Inequality,
-    /// The least value of the sum, however the uncounted ballots were marked.
+    /// The minimum of the inequality's sum over all ways in which the uncounted ballots could be marked.
     pub(crate) margin: i128,
 }
 
@@ -87,22 +88,22 @@ pub(crate) struct Contest<'a> {
     pub(crate) named: &'a [u32],
     /// The number of seats, or of places in the second round.
     pub(crate) places: u32,
-    /// The most winners of one sex, or 0 if there is no limit.
+    /// The maximum number of winners of the same sex, or 0 if there is no limit.
     pub(crate) same_sex_max: u32,
     pub(crate) struck: &'a [u32],
     pub(crate) without_seat: &'a [u32],
     /// The order that breaks ties, or `None` if they are decided by lot.
     pub(crate) tie_order: Option<&'a [u32]>,
-    /// The base of the majority, if the winner needs one.
+    /// The total against which a majority is measured, if the winner needs a majority.
     pub(crate) majority: Option<&'a Base>,
     pub(crate) against_all_fails: bool,
     pub(crate) cancelled_limit: Option<CancelledLimit>,
     pub(crate) counts: &'a [u64],
     pub(crate) missing: u64,
     pub(crate) excess: u64,
-    /// The least and the greatest value of the majority's base.
+    /// The lower and upper bounds on the total against which a majority is measured.
     pub(crate) base: [u64; 2],
-    /// The least and the greatest number of ballots of annulled units.
+    /// The lower and upper bounds on the number of ballots in annulled units.
     pub(crate) annulled: [u64; 2],
 }
 
@@ -153,7 +154,7 @@ impl<'a> Contest<'a> {
         assertions
     }
 
-    /// Returns the claims of an outcome that elects candidates or sends them to a second round.
+    /// Returns the claims to audit for an outcome that elects candidates or sends them to a second round.
     fn claims_of_named(&self) -> Vec<Claim> {
         let named = || self.named.iter().copied();
         let mut claims = Vec::new();
@@ -260,8 +261,8 @@ impl<'a> Contest<'a> {
             + least(inequality.annulled, self.annulled)
     }
 
-    /// Returns whether `winner` keeps the seat with as many votes as `loser`. Where lots decide, that is so only if the
-    /// two are tied in the reported counts, because then the lot has been drawn.
+    /// Returns whether `winner` keeps the seat in a tie with `loser`. If ties are decided by lot, this is true only if
+    /// the reported counts are already tied, because only then has a lot been drawn.
     fn wins_tie(&self, winner: u32, loser: u32) -> bool {
         match self.tie_order {
             Some(order) => order.iter().find(|position| [winner, loser].contains(position)) == Some(&winner),

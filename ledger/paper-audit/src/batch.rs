@@ -11,21 +11,22 @@ pub(crate) struct Batch<'a> {
     pub(crate) unit: UnitId,
     /// The published counts, or `None` for a hidden cell.
     pub(crate) counts: Option<&'a [u64]>,
-    /// The reported ballots that are part of the result.
+    /// The number of reported ballots that are included in the result.
     pub(crate) ballots: u64,
-    /// The most ballots that the batch can really have. A protocol that omits ballots must still be likely to be drawn,
-    /// so this is at least the number of voters whom the unit admitted.
+    /// An upper bound on the true number of ballots in the batch. It is at least the number of voters whom the unit
+    /// admitted, so that a unit cannot avoid being drawn by omitting ballots from its protocol.
     pub(crate) ballots_max: u64,
     /// The reported value of the form line that is the base of the majority.
     pub(crate) line: u64,
-    /// The highest value that the line can really have.
+    /// An upper bound on the true value of `line`.
     pub(crate) line_max: u64,
 }
 
 /// The result of an audit board's count of a batch.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Observation<'a> {
-    /// The board's counts, which are empty for a hidden cell that matched, and its value for the form line.
+    /// The audit board's counts, and its figure for the form line against which a majority is measured. `counts` is
+    /// empty for a hidden cell that matched its commitment.
     Counted { counts: &'a [u64], line: u64 },
     /// The ballots are missing, their seals are broken, or they do not match the hidden cell.
     Unverifiable,
@@ -66,19 +67,19 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Returns the batch's reported part of the sum. For a hidden cell, this is an upper bound.
+    /// Returns the batch's reported contribution to the inequality's sum. For a hidden cell, this is an upper bound.
     pub(crate) fn reported(&self, inequality: &Inequality) -> i128 {
         let hidden = || inequality.gain_max() * i128::from(self.ballots);
         self.counts.map_or_else(hidden, |counts| inequality.weigh(counts)) + inequality.line * i128::from(self.line)
     }
 
-    /// Returns the most by which the batch's protocol can overstate the sum.
+    /// Returns the maximum amount by which the batch's protocol can overstate the inequality's sum.
     pub(crate) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
         self.reported(inequality) + inequality.loss_max() * i128::from(self.ballots_max)
             - inequality.line.min(0) * i128::from(self.line_max)
     }
 
-    /// Returns by how much the batch's protocol overstates the sum, which is negative if it understates it.
+    /// Returns the amount by which the batch's protocol overstates the inequality's sum. An understatement is negative.
     pub(crate) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
         match observation {
             Observation::Unverifiable => self.overstatement_max(inequality),

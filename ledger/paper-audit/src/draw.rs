@@ -5,8 +5,8 @@ use tamga_ledger::ids::RecordId;
 
 const CONTEXT: &[u8] = b"tamga 2025 paper audit draw v1";
 
-/// Returns an endless sequence of tickets, each uniformly distributed below `total`. The sequence is empty unless
-/// `total` is between 1 and 2⁶⁴.
+/// Returns an endless sequence of pseudorandom numbers (tickets), uniformly distributed in `0..total`. The sequence is
+/// empty unless `total` is between 1 and 2⁶⁴.
 pub(crate) fn tickets(plan: &RecordId, constituency: u32, dice: &str, total: u128) -> impl Iterator<Item = u128> {
     const RANGE: u128 = 1 << 64;
     // Values from the incomplete last multiple of `total` would favour low tickets, so they are skipped.

@@ -19,9 +19,9 @@ pub struct Estimate {
     pub units: u32,
     /// The number of draws, or `None` if it is necessary or simpler to count everything.
     pub draws: Option<u32>,
-    /// The average number of different units that have to be counted.
+    /// The expected number of distinct units that have to be counted.
     pub expected_units: u32,
-    /// The average number of ballots in those units. It is 0 in a [`forecast`].
+    /// The expected number of ballots in the units that have to be counted. It is 0 in a [`forecast`].
     pub expected_ballots: u64,
 }
 

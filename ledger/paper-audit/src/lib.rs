@@ -49,5 +49,5 @@ pub use status::{majority_line, remaining_units, status};
 /// The fixed-point representation of 1. Weights, errors and risks have twelve decimal places.
 const ONE: u128 = 1_000_000_000_000;
 
-/// The number of parts per million in a whole.
+/// 100%, in parts per million.
 const MILLION: u32 = 1_000_000;

@@ -46,7 +46,8 @@ impl<'a> Population<'a> {
         self.batches.iter().map(add).collect()
     }
 
-    /// Returns the largest share of an assertion's margin that an overstatement makes up, rounded up.
+    /// Expresses the overstatement as a fraction of each assertion's margin, and returns the largest fraction, rounded
+    /// up.
     fn largest_share(&self, overstatement: impl Fn(&Inequality) -> i128) -> u128 {
         let share = |assertion: &Assertion| {
             let overstatement = overstatement(&assertion.inequality).max(0).unsigned_abs();

@@ -18,7 +18,7 @@ pub enum Decision {
     Counting,
     /// The plan is recorded, but the dice roll is not.
     AwaitingSeed,
-    /// Discrepancies have made the sample grow, and the added units have not all been counted.
+    /// The sample was enlarged because of discrepancies, and some of the added units have not been counted yet.
     DrawMore,
     /// A sample cannot confirm the outcome, or would include most of the ballots anyway.
     CountEverything,
@@ -56,7 +56,7 @@ impl Decision {
 pub enum Finding {
     /// The board found exactly the protocol's figures.
     Matches,
-    /// The board found other figures than those that the protocol publishes.
+    /// The audit board's figures differ from those published in the protocol.
     Differs,
     /// The board's count does not match the commitment of a hidden cell.
     HiddenMismatch,
@@ -137,22 +137,22 @@ pub struct ConstituencyAudit {
     pub seed_leaf: Option<u64>,
     /// The outcome under audit.
     pub outcome: Outcome,
-    /// The ballot positions of the candidates whom that outcome elects or sends to the second round.
+    /// The ballot positions of the candidates who, in the audited outcome, are elected or advance to the second round.
     pub named: Vec<u32>,
-    /// The highest chance of confirming a wrong outcome that the plan accepts, in parts per million.
+    /// The plan's risk limit: the maximum probability of confirming a wrong outcome, in parts per million.
     pub risk_limit_ppm: u32,
-    /// The risk that the counts have reached, in parts per million. Draws take effect in order, so it stays at a
-    /// million until the first one is counted. It is 0 if the uncounted units could no longer change the outcome.
+    /// The measured risk so far, in parts per million. Draws are applied in order, so it stays at one million until the
+    /// first drawn unit is counted. It is 0 if the uncounted units can no longer change the outcome.
     pub risk_ppm: u32,
     /// The claims on which the outcome depends, smallest margin first.
     pub assertions: Vec<AssertionStatus>,
     /// The number of units that have ballots for this constituency.
     pub units: u32,
-    /// How many of those units have been counted.
+    /// The number of this constituency's units that audit boards have counted.
     pub units_counted: u32,
-    /// The number of draws needed if no discrepancy is found, or `None` if no sample is enough.
+    /// The number of draws needed if no discrepancy is found, or `None` if no sample can confirm the outcome.
     pub initial_draws: Option<u32>,
-    /// The number of draws in the sample. A unit that is drawn several times is counted only once.
+    /// The number of draws in the sample. A unit can be drawn several times, but its ballots are counted only once.
     pub draws: u32,
     /// The drawn units in the order of their first draw, followed by those that were counted without being drawn.
     pub sample: Vec<SampledUnit>,
@@ -182,11 +182,11 @@ pub struct AssertionStatus {
 pub struct SampledUnit {
     /// The unit.
     pub unit: UnitId,
-    /// How many times it was drawn.
+    /// The number of times that the unit was drawn.
     pub draws: u32,
-    /// The number of its ballots that are part of this constituency's result.
+    /// The number of the unit's ballots that are included in this constituency's result.
     pub ballots: u64,
-    /// Whether its counts for this constituency are in a hidden cell.
+    /// Whether the unit's counts for this constituency are in a hidden cell.
     pub is_hidden: bool,
     /// The board's count, or `None` if it has not been recorded yet.
     pub count: Option<UnitCount>,
@@ -202,10 +202,10 @@ pub struct UnitCount {
     pub board: Vec<String>,
     /// How the count compares with the protocol.
     pub finding: Finding,
-    /// The board's counts minus the protocol's, by ballot position, followed by "against all" and invalid ballots.
-    /// Empty unless published counts differ.
+    /// The audit board's count minus the protocol's, for each candidate, then "against all", then invalid ballots.
+    /// Empty if the counts are hidden or do not differ.
     pub differences: Vec<i64>,
-    /// The board's figure minus the protocol's, for the form line that is the base of the majority.
+    /// The audit board's figure minus the protocol's, for the form line against which a majority is measured.
     pub line_difference: i64,
     /// The error found, in parts per million of the largest error that the unit could have.
     pub taint_ppm: u32,

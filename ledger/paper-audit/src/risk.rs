@@ -10,15 +10,15 @@ use crate::{MILLION, ONE};
 
 /// The most draws that a sample may have. Beyond that, it is simpler to count everything.
 const DRAWS_MAX: u32 = 10_000;
-/// The product above which the audit gives up on sampling, because the errors found point to a wrong outcome.
+/// The measured risk above which the audit stops sampling, because the errors found suggest that the outcome is wrong.
 const RISK_MAX: u128 = 1_000 * ONE;
 
-/// The running product of the test, rounded up at each step.
+/// The paper audit's measured risk: a running product with one factor per draw, rounded up at each step.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Risk {
     value: u128,
     total_weight: u128,
-    /// The least total error that makes the outcome wrong.
+    /// The smallest total error that would make the outcome wrong.
     threshold: u128,
 }
 
@@ -47,7 +47,7 @@ impl Risk {
     }
 }
 
-/// Returns the number of draws that reach the risk limit if no error is found, or `None` if no sample does.
+/// Returns the number of draws needed to meet the risk limit if no error is found, or `None` if no sample can meet it.
 pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
     if total_weight == 0 {
         return None;
@@ -62,17 +62,17 @@ pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
 /// The draws that an audit needs, given the batches that have been counted so far.
 #[derive(Debug, Clone)]
 pub(crate) struct Sample {
-    /// The index of the batch of each draw.
+    /// For each draw, the index of the batch that was drawn.
     pub(crate) draws: Vec<usize>,
-    /// The risk, based on the draws before the first one that has not been counted yet.
+    /// The measured risk, in parts per million. It is based only on the draws that precede the first uncounted one.
     pub(crate) risk_ppm: u32,
     /// Whether these draws reach the risk limit, provided that the uncounted ones show no error.
     pub(crate) is_sufficient: bool,
 }
 
 impl Sample {
-    /// Takes draws until the risk limit is reached, assuming that batches without an observation are correct. New
-    /// observations can therefore only make the sample longer.
+    /// Draws batches until the risk limit is reached, assuming that uncounted batches are correct. New counts can
+    /// therefore only enlarge the sample.
     pub(crate) fn new(
         population: &Population<'_>,
         tickets: impl Iterator<Item = u128>,

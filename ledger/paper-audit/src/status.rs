@@ -59,8 +59,8 @@ pub fn remaining_units(state: &State, report: &ConstituencyAudit) -> Vec<UnitId>
     units
 }
 
-/// Returns the code of the form line against which a majority is measured, if there is one. Boards count it as well as
-/// the ballots, because a false figure on that line can change the outcome.
+/// Returns the code of the form line against which a majority is measured, if there is one. Audit boards check this
+/// line as well as the ballots, because a false figure on it can change the outcome.
 #[must_use]
 pub fn majority_line(definition: &Definition) -> Option<&str> {
     match &definition.choices().majority_base {
@@ -136,7 +136,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Returns an assertion's margin, reduced by whatever annulments since the plan may have taken from it.
+    /// Returns an assertion's margin, minus the most that annulments made or lifted since the audit plan could have
+    /// cost it.
     fn current_margin(&self, assertion: &Assertion) -> i128 {
         let inequality = &assertion.inequality;
         let annulled = self.population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit));
@@ -146,7 +147,8 @@ impl<'a> Evaluation<'a> {
         assertion.margin - annulled.map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
     }
 
-    /// Returns the least total error, on the scale of the weights, that would use up one of the current `margins`.
+    /// Returns the smallest total error that would eliminate one of the current `margins`. It uses the same scale as
+    /// the batches' weights.
     fn threshold(&self, margins: &[i128]) -> u128 {
         let share = |(assertion, margin): (&Assertion, &i128)| {
             margin.max(&0).unsigned_abs().saturating_mul(ONE) / assertion.margin.max(1).unsigned_abs()

@@ -79,7 +79,8 @@ fn assert_size(population: &Population<'_>, [numerator, denominator]: [u128; 2],
     assert_eq!(clean_draws(population.total_weight(), limit_ppm), Some(draws));
 }
 
-/// Applies draws, given as (batch, times, recount, expected risk in ppm afterwards).
+/// Applies the draws and checks the risk after each. A draw is
+/// `(batch index, repetitions, recounted votes, expected risk in ppm)`.
 fn assert_risks(population: &Population<'_>, draws: &[(usize, u32, &[u64], u32)]) {
     let mut risk = Risk::new(population.total_weight(), ONE);
     for (index, times, recount, expected_ppm) in draws {

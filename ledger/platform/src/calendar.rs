@@ -13,7 +13,8 @@ pub const BISHKEK_OFFSET_MS: u64 = BISHKEK_OFFSET_MINUTES as u64 * 60_000;
 /// After the year 9999, the date is a plain number of milliseconds, as in [`iso_utc`], and the time of day is empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BishkekTime {
-    /// The local time as [`iso_utc`] formats it. The trailing `Z` would wrongly mean UTC, so no method returns it.
+    /// The local time, in the format of [`iso_utc`]. The string is never returned as is, because its trailing `Z` would
+    /// wrongly suggest UTC.
     iso: String,
 }
 
@@ -24,7 +25,7 @@ impl BishkekTime {
         Self { iso: iso_utc(unix_ms.saturating_add(BISHKEK_OFFSET_MS)) }
     }
 
-    /// Returns whether the year is at most 9999, so that the timestamp has a date and a time of day.
+    /// Returns whether the year is at most 9999. Later timestamps cannot be formatted as a date and a time of day.
     #[must_use]
     pub fn is_in_range(&self) -> bool {
         self.iso.contains('T')

@@ -143,7 +143,7 @@ pub enum EntryError {
     /// The verdict number, code and flags do not form a valid verdict.
     #[error("the verdict, its code and its flags do not fit together, or a code is not known here")]
     Verdict,
-    /// The payload type (full record or stub) is unknown, or is not allowed with the entry's verdict.
+    /// The entry's payload is neither a full record nor a stub, or its type is not allowed with the entry's verdict.
     #[error("form {0} does not exist or is not allowed with this verdict (a stub is always refused)")]
     Form(u8),
 }

@@ -79,7 +79,8 @@ impl Body for Election {
 }
 
 impl Election {
-    /// Looks up an organisation's record key by id. The genesis record is signed with keys that it introduces itself.
+    /// Looks up an organisation's record key by id. This is used for the genesis record's signatures, which are made
+    /// with keys listed in that same record.
     #[must_use]
     pub fn record_key(&self, id: &KeyId) -> Option<VerificationKey> {
         let mut keys = self.organisations.iter().map(|organisation| organisation.record_key);
@@ -211,7 +212,8 @@ pub enum GenesisError {
     /// A parameter is invalid: for example, the official hours are out of order or the checkpoint interval is zero.
     #[error("{0}")]
     Parameter(&'static str),
-    /// The record's signers are not exactly the organisations, or its election id or scope is wrong.
+    /// The genesis record is not signed by all of the organisations and nobody else, or its election id or scope is
+    /// wrong.
     #[error("the genesis record is signed by every organisation's record key and by no other")]
     Signers,
 }

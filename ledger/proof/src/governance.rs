@@ -105,7 +105,7 @@ pub enum Governance {
     /// that checkpoint, or disagree about them.
     ///
     /// This record's leaf index must equal the checkpoint's size, so a recovery can neither roll back published entries
-    /// nor skip any. Nodes that the record does not list are removed permanently. Such a node has either lost its disk
+    /// nor skip any. Nodes that the record does not list are removed permanently. Such a node either has lost its disk
     /// or might keep extending the abandoned history on its own.
     #[n(18)]
     #[cbor(array)]

@@ -138,7 +138,7 @@ impl History {
         self.steps.is_empty()
     }
 
-    /// Encodes each receipt separately, as an evidence file stores them.
+    /// Returns the history's receipts, each encoded separately. This is how evidence files store them.
     #[must_use]
     pub fn receipts(&self) -> Vec<Vec<u8>> {
         self.steps.iter().map(Receipt::to_bytes).collect()

@@ -107,7 +107,8 @@ byte_id!(
     /// A public key's id: the first 16 bytes of the BLAKE3 hash of the 32-byte key (context `tamga 2025 key id v1`).
     KeyId, 16);
 byte_id!(
-    /// An Ed25519 public key in RFC 8032 encoding. It may not be a valid point; [`crate::sign`] checks that.
+    /// An Ed25519 public key in RFC 8032 encoding. The bytes might not encode a valid curve point; [`crate::sign`]
+    /// checks that.
     PublicKey, 32);
 byte_id!(
     /// An Ed25519 signature, R ‖ S.

@@ -82,8 +82,8 @@ impl NodeEntry {
         std::iter::once(&self.keys).chain(self.retired.iter().rev().map(|retired| &retired.keys))
     }
 
-    /// Returns the digests of the node's accepted TLS keys: the current one, plus the previous one if the last key
-    /// rotation was routine.
+    /// Returns the digests of the TLS keys that are accepted for this node. The current key is always accepted. The
+    /// previous key is also accepted if the last key rotation was routine.
     pub fn pins(&self) -> impl Iterator<Item = Digest> {
         let last = self.retired.last().filter(|last| last.reason == RotationReason::Routine as u8);
         let before = last.map(|last| last.keys.tls_spki_sha256).filter(|pin| *pin != self.keys.tls_spki_sha256);

@@ -250,7 +250,7 @@ pub enum ReceiptError {
     /// The encoding is not canonical.
     #[error("the receipt is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The version, the leaf index or a proof's length is invalid.
+    /// The receipt has an unknown version, an impossible leaf index or a proof that is too long.
     #[error("the receipt has an unknown version, an impossible leaf index or a proof that is too long")]
     Content,
     /// The checkpoint does not satisfy the trust policy.

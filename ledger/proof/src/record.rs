@@ -243,7 +243,7 @@ impl Record {
     }
 }
 
-/// The keys given are not exactly the record's signers.
+/// The keys supplied for signing do not match the signers that the record lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("sign")]
 #[error("the keys given are not exactly the signers the record names")]
@@ -348,7 +348,7 @@ pub enum RecordError {
     /// The signers are out of order or contain a duplicate.
     #[error("the signers are not in ascending order, each once")]
     SignerOrder,
-    /// The author index is out of range.
+    /// The index that identifies the record's author is outside the list of signers.
     #[error("the author is not one of the signers")]
     Author,
     /// The number of signatures differs from the number of signers.

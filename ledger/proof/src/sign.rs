@@ -209,7 +209,7 @@ impl VerificationKey {
         self.has_prime_order
     }
 
-    /// Verifies strictly, exactly as [`verify`] does.
+    /// Verifies a signature with the same strict rules as [`verify`].
     #[must_use]
     pub fn verify(&self, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let Some(key) = &self.point else { return false };
@@ -219,8 +219,8 @@ impl VerificationKey {
     }
 }
 
-/// Returns a signature's scalar S and its challenge k, the hash of R, A and the signed bytes. Returns `None` if S is
-/// not less than the group order.
+/// Returns an Ed25519 signature's scalar S and its challenge k. The challenge is the hash of the signature's point R,
+/// the public key and the signed bytes. Returns `None` if S is not less than the group order.
 #[must_use]
 pub fn equation(
     key: &VerifyingKey,

@@ -44,7 +44,7 @@ pub enum TrustError {
     /// The record is malformed or not authentic.
     #[error("genesis record: {0}")]
     Rejected(#[from] Rejection),
-    /// The record is authentic but fails validation.
+    /// The genesis record is correctly signed, but its contents are invalid.
     #[error("genesis record: {0}")]
     Invalid(#[from] GenesisError),
     /// The entry is not an accepted `Election` record.
@@ -200,8 +200,8 @@ impl Trust {
         (first..=last).map(|epoch| self.policy_of(epoch))
     }
 
-    /// Verifies a checkpoint as the direct successor of a published checkpoint of size `before`. The first checkpoint
-    /// that covers a policy change must satisfy both the old and the new policy.
+    /// Verifies a checkpoint that directly follows the published checkpoint of size `before`. The first checkpoint that
+    /// covers a policy change must satisfy both the old and the new policy.
     ///
     /// # Errors
     /// A [`CheckpointVerifyError`] if the note is malformed or fails any of these policies.

@@ -158,7 +158,7 @@ codes! {
 }
 
 codes! {
-    /// A rule that an accepted record breaks.
+    /// The code of a flag. It identifies the irregularity that was found in an accepted record.
     FlagCode {
         ListTotalDiffers = 1, "list-total-differs", "The station's list total differs from the roll in the ledger.";
         CountersNotZero = 2, "counters-not-zero", "The zero report has a counter above zero.";

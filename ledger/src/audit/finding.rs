@@ -136,7 +136,7 @@ pub struct Finding {
     pub check: Check,
     /// The check's number ([`Check::number`]).
     pub number: u16,
-    /// The guarantee that is violated.
+    /// The kind of guarantee that the failed check protects.
     pub class: Class,
     /// The index of the affected leaf, if any.
     pub leaf: Option<u64>,
@@ -188,8 +188,8 @@ pub enum NotProven {
     /// The audited copy has no checkpoint archive, so the audit cannot prove that earlier checkpoints were properly
     /// published.
     Archive,
-    /// This audit resumed from an earlier run and did not reread the entries before that point, so it cannot prove that
-    /// they are unchanged in the audited copy.
+    /// This audit resumed where an earlier run stopped. It did not reread the entries that the earlier run checked, so
+    /// it cannot prove that they are still unchanged in the audited copy.
     EarlierRun,
     /// The audit proves nothing about the entries after the last published checkpoint.
     Unpublished,

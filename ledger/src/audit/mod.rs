@@ -536,8 +536,8 @@ impl Auditor {
         }
     }
 
-    /// Checks whether the latest entry is backdated. This only applies if its time is earlier than the previous
-    /// entry's. Its time is then compared with the times at which the surrounding checkpoints were cosigned.
+    /// Checks whether the latest entry is backdated, by comparing its time with the cosigning times of the checkpoints
+    /// before and after it. Does nothing unless the entry is dated before the previous entry.
     fn check_step_back(&mut self, bytes: &[u8]) {
         let size = self.state.size().get();
         let Some(step) = self.state.steps_back().last().copied().filter(|step| step.leaf + 1 == size) else { return };

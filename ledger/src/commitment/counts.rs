@@ -2,7 +2,7 @@
 
 /// Maximum number of positions on a constituency's ballot, including "against all".
 pub const POSITIONS_MAX: usize = 64;
-/// Maximum value of a count. It is far more than any electorate.
+/// The maximum value of a vote count. It is far larger than any electorate.
 pub const COUNT_MAX: u64 = 1 << 32;
 
 /// An error from creating or adding counts.

@@ -23,9 +23,9 @@ const FORMAT: &str = "tamga/court/v1";
 pub enum Subject {
     /// A station with its units.
     Station(u32),
-    /// A constituency with its stations.
+    /// The court bundle covers one constituency and its stations.
     Constituency(u32),
-    /// Individual records, in ascending order of id.
+    /// The court bundle covers the records with these ids, which are in ascending order.
     Records(Vec<RecordId>),
 }
 

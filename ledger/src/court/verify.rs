@@ -109,8 +109,8 @@ pub enum CourtError {
     /// An entry is wrongly marked as concerning, or not concerning, the bundle's subject.
     #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
     OtherSubject(u64),
-    /// An entry that is unrelated to the bundle's subject is not valid as context. Either its kind is not allowed, or
-    /// its confidential body is included.
+    /// An entry is unrelated to the bundle's subject and may not be included as supporting context. Either its record
+    /// kind is not allowed there, or it comes with its confidential body.
     #[error(
         "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
     )]

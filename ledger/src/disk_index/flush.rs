@@ -15,8 +15,9 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// A multiplier for the flush threshold, which is measured in entries. The product is both the number of voters whose
-/// rolls may stay in memory and the size of the Bloom filter in 64-bit words.
+/// The factor that derives two sizes from the flush threshold, which is a number of entries. The threshold times this
+/// factor is the number of voters whose rolls may stay in memory. It is also the size of the Bloom filter, in 64-bit
+/// words.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
@@ -30,20 +31,21 @@ pub struct PendingFlush {
     units: Vec<[u8; 12]>,
     /// The index rows that record which voters were admitted, for the rolls that are still in memory.
     marks: Vec<[u8; 24]>,
-    /// The newly admitted voters of rolls that are already on disk. Only their positions are known, so their roll
-    /// leaves must be read from disk.
+    /// The newly admitted voters whose rolls are already on disk. Only each voter's position on the roll is known, so
+    /// the roll leaves must be read from disk.
     marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
 }
 
-/// A station's number, its on-disk roll, and its newly admitted voters as (position on the roll, leaf index of the
-/// admission plus 1).
+/// A station's number, its on-disk roll and its newly admitted voters. Each voter is given as a position on the roll,
+/// paired with the admission's leaf index plus 1.
 type MarksByPlace = (u32, DiskRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
 struct FlushedRoll<Leaves> {
     station: u32,
-    /// The roll's amendment count when it was copied. If the count changes, this copy is stale.
+    /// The number of times the roll had been amended when this copy was made. Any further amendment makes the copy
+    /// stale.
     amendments: u32,
     leaves: Leaves,
 }
@@ -66,8 +68,8 @@ fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
 impl State {
     /// Copies the data to be flushed to the on-disk index, without reading any files.
     ///
-    /// Returns `None` if no flush is due. A flush is due once memory holds `entries` entries, or rolls with
-    /// `4 * entries` voters. Rolls beyond that voter limit are left for the next flush.
+    /// Returns `None` if no flush is due. A flush is due once memory holds `entries` ledger entries, or once the rolls
+    /// in memory have `4 * entries` voters in total. Rolls beyond that voter limit are left for the next flush.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
         let first = self.ids.first();

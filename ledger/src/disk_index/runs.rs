@@ -9,7 +9,7 @@ use itertools::Itertools as _;
 use std::io;
 use std::sync::Arc;
 
-/// The sorted runs, oldest and largest first.
+/// The sorted runs of the on-disk index, ordered from the oldest (and largest) to the newest.
 #[derive(Debug, Clone, Default)]
 pub(super) struct SortedRuns<const WIDTH: usize>(Vec<Arc<IndexTable<WIDTH>>>);
 
@@ -40,7 +40,8 @@ impl<const WIDTH: usize> SortedRuns<WIDTH> {
         merge_tables(&self.0)
     }
 
-    /// Plans the insertion of `new` rows. Returns how many runs stay unchanged, and the number of rows in the new run.
+    /// Plans the insertion of `new` rows into the sorted runs. Returns the number of runs that stay unchanged, and the
+    /// number of rows in the new, merged run.
     fn plan(&self, new: usize) -> (usize, u64) {
         let mut kept = self.0.as_slice();
         let mut rows = new as u64;

@@ -169,7 +169,7 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         self.places.start
     }
 
-    /// Reads the row at `place`, which must be in the remaining range.
+    /// Reads the row at index `place`. Returns `None` if that index is not among the rows still to be read.
     pub(super) fn at(&mut self, place: u64) -> Option<[u8; WIDTH]> {
         if !self.places.contains(&place) {
             return None;

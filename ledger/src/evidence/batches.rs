@@ -98,10 +98,10 @@ pub(super) fn verify_item(
     Ok(VerifiedEvidence::new(EvidenceKind::UnauthenticItem, statements, consequence, true))
 }
 
-/// Returns the reason why an invalid submission in a batch is no proof that the leader misbehaved.
+/// Explains why an invalid submission in a batch does not prove that the leader misbehaved.
 ///
-/// It is no proof if its validity depends on the registered keys, its position in the ledger or the software version.
-/// Returns `None` if the submission's bytes alone make it invalid.
+/// It proves nothing if its validity depends on the registered keys, its position in the ledger or the software
+/// version. Returns `None` if the submission's bytes alone make it invalid.
 fn why_undecidable(rejection: &Rejection) -> Option<String> {
     match rejection {
         Rejection::Record(RecordError::UnknownKey(key)) => {

@@ -18,8 +18,8 @@ pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
 /// Maximum total size of the entries embedded in an evidence file, in bytes. If the ledger is larger, the verifier must
 /// supply their own copy of it.
 pub const INLINE_BYTES_MAX: usize = 8 << 20;
-/// Maximum number of public keys in a claim that a batch contains an inauthentic record. A record has at most 32
-/// signers.
+/// Maximum number of public keys in evidence that accuses a batch of containing an inauthentic record. It equals the
+/// limit of 32 signers per record.
 const KEYS_MAX: usize = crate::record::SIGNERS_MAX;
 /// Maximum size, in bytes, of the signed message in a claim that a key was misused.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
@@ -34,7 +34,8 @@ pub enum Claim {
     Notes {
         /// The signed note of the smaller checkpoint, or of either one if the sizes are equal.
         first: String,
-        /// The signed note of the larger checkpoint, or of the second one if the sizes are equal.
+        /// The signed note of the larger checkpoint. If the sizes are equal, this is whichever checkpoint is not in
+        /// `first`.
         second: String,
         /// If the two checkpoints have different sizes, a proof that the larger tree does not start with the smaller
         /// one.
@@ -112,16 +113,17 @@ pub struct Link {
     pub tree: WhichTree,
     /// The root of the larger checkpoint's tree when it is truncated to the smaller checkpoint's size.
     pub root: Hash,
-    /// Proof from `root` to the larger checkpoint's root (RFC 9162 §2.1.4.1).
+    /// The Merkle consistency proof between `root` and the larger checkpoint's root (RFC 9162 §2.1.4.1).
     pub path: Vec<Hash>,
 }
 
 /// Where the verifier gets the ledger's entries from, to check a claim that a node broke its promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entries {
-    /// The entries are embedded in the file, and total at most [`INLINE_BYTES_MAX`].
+    /// The ledger's entries are embedded in the evidence file. Their total size is at most [`INLINE_BYTES_MAX`].
     Here(Vec<Vec<u8>>),
-    /// The verifier supplies a copy of the ledger, which is checked against the checkpoint.
+    /// The entries are not in the evidence file. The verifier supplies their own copy of the ledger, which is checked
+    /// against the checkpoint.
     Copy,
 }
 

@@ -43,7 +43,7 @@ pub enum KeyUse {
     Member,
     /// The key signs an observer's records.
     Observer,
-    /// The key signs the records of a person who is responsible for equipment.
+    /// The key belongs to a custodian, a person who is responsible for equipment.
     Custodian,
     /// The evidence file does not identify the key's holder.
     Unknown,
@@ -63,7 +63,7 @@ pub struct KeyHolder {
     pub organisation: Option<String>,
     /// The node that the key belongs to, if any.
     pub node: Option<u32>,
-    /// A human-readable description of where the key may sign, if that is less than the whole election.
+    /// A human-readable description of the key's scope, if that scope is narrower than the whole election.
     pub place: String,
 }
 
@@ -146,7 +146,7 @@ impl KeyHolders {
         Ok(())
     }
 
-    /// Records the owner of a key that a record registered, unless the key already has an owner.
+    /// Stores the owner of a newly registered key, unless the key already has an owner.
     fn add_granted(&mut self, key: PublicKey, class: u8, scope: Scope, organisation: Option<String>) {
         let class = HolderClass::from_number(class);
         let key_use = match class {

@@ -94,8 +94,8 @@ impl Evidence {
         Self { election, genesis, receipts: Vec::new(), claim }
     }
 
-    /// Builds the trust anchor from the trusted genesis digest `pinned`, using the evidence file's genesis record and
-    /// receipts.
+    /// Derives the election's keys and trust policy from the evidence file's genesis record and receipts. `pinned` is
+    /// the trusted genesis digest.
     ///
     /// # Errors
     /// [`EvidenceError::Trust`] if the genesis record is invalid or not the pinned one, or [`EvidenceError::Receipt`]
@@ -263,7 +263,7 @@ pub enum EvidenceError {
     /// The signed message does not start with a prefix that identifies its purpose.
     #[error("the message begins with no known purpose")]
     UnknownPurpose,
-    /// The key was used for its intended purpose.
+    /// The evidence alleges that a key was misused, but the key was used for its intended purpose.
     #[error("the key was used for what it is for")]
     RightfulUse,
 }

@@ -36,7 +36,7 @@ pub struct Statement {
     pub signers: Vec<VerifiedSigner>,
 }
 
-/// The signer of a statement, whose signature has been verified.
+/// A signer whose signature on a statement has been verified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct VerifiedSigner {
     /// The holder of the signing key.
@@ -46,7 +46,7 @@ pub struct VerifiedSigner {
     pub time_s: Option<u64>,
 }
 
-/// The content of a statement. Times are in Unix milliseconds.
+/// The content of a statement in verified evidence. Times are in Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "is", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named as in FORMAT.md")]
@@ -55,7 +55,7 @@ pub enum StatementContent {
     Checkpoint { size: u64, sha256: String, blake3: String, published: bool },
     /// A proposed batch. `blake3` is the hash of its signed bytes.
     Batch { epoch: u32, term: u64, number: u64, time_ms: u64, items: u64, blake3: String },
-    /// The fact that a submission in a proposed batch is not authentic.
+    /// A submission in a proposed batch that failed authentication.
     Item { number: u64, code: String, why: String },
     /// A promise that the record is, or will be, in the ledger.
     Promise { record: RecordId, deadline_ms: u64, leaf: Option<u64>, verdict: Option<String> },
@@ -73,10 +73,10 @@ pub enum StatementContent {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "follows", rename_all = "kebab-case")]
 pub enum Consequence {
-    /// Each of these keys has, on its own, signed something that no honest holder would sign.
+    /// Each of these keys has signed something that no honest signer would, regardless of what the other keys did.
     Convicts {
-        /// The keys that are proven to have misbehaved. The list is empty if an honest signer could have signed the
-        /// same thing.
+        /// The keys that are proven to have misbehaved. The list is empty if the signed statements could also have come
+        /// from an honest signer.
         keys: Vec<KeyHolder>,
         /// The organisations at fault. Each one either owns a misbehaving key, or signed both conflicting statements
         /// using different keys.
@@ -97,7 +97,7 @@ pub enum Consequence {
         first: Vec<KeyHolder>,
         /// The keys that signed the second of the two conflicting statements.
         second: Vec<KeyHolder>,
-        /// The organisations that signed both conflicting statements, with different keys.
+        /// The organisations that signed both conflicting statements, using a different key for each.
         organisations: Vec<String>,
     },
 }

@@ -44,8 +44,8 @@ pub struct ParsedRelation {
 }
 
 impl ParsedRelation {
-    /// Converts this to a form's control relation. Breaking a `hard` relation blocks a protocol, while breaking a soft
-    /// one only flags it.
+    /// Converts this expression to a control relation. A protocol that breaks a `hard` relation is blocked, while one
+    /// that breaks a soft relation is only flagged.
     #[must_use]
     pub fn into_relation(self, hard: bool) -> Relation {
         Relation { left: self.left, comparator: self.comparator as u8, right: self.right, hard: u8::from(hard) }
@@ -144,7 +144,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Consumes one side of a relation if that side is just `0`, and returns whether it was.
+    /// Consumes the next token if it is a `0` that forms a whole side of the relation. Returns whether it did so.
     fn zero(&mut self) -> bool {
         if self.peek() != Some('0') {
             return false;

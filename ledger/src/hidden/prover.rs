@@ -51,7 +51,7 @@ impl fmt::Debug for CellOpening {
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProvenRecord {
-    /// The cells and their proofs.
+    /// The record's public body: the hidden cells and their proofs.
     pub proof: ProvenCells,
     /// Every holder's ciphertext, concatenated.
     pub ciphertexts: Vec<u8>,
@@ -118,8 +118,8 @@ pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellO
 /// Everything that the prover knows about one cell.
 pub(super) struct CellWitness<'a> {
     pub(super) opening: &'a CellOpening,
-    /// The values in the per-count commitments. They equal the cell's counts, unless the counts do not add up to the
-    /// cell's number of ballots.
+    /// The values that the commitments to the individual counts hide. They differ from the cell's counts only if those
+    /// counts do not add up to the cell's number of ballots.
     pub(super) values: Zeroizing<Vec<i64>>,
     /// The blinding factors of the per-count commitments. They add up to zero, because the last commitment is derived
     /// from the others.
@@ -166,8 +166,8 @@ pub(super) struct Prover<'a> {
 }
 
 impl<'a> Prover<'a> {
-    /// Creates a prover and derives its random values. They depend on every argument, so no two records share an
-    /// encryption key.
+    /// Creates a prover. Its random values are derived from all the arguments, so no two records share an encryption
+    /// key.
     pub(super) fn new(
         holders: &'a HolderSet,
         unit: UnitId,

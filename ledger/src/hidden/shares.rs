@@ -63,8 +63,8 @@ impl Share {
         Ok(())
     }
 
-    /// Encodes the share for publication. Only reveal a sum over a released set of cells, because other holders can
-    /// combine a revealed share with their own to recover the counts.
+    /// Encodes the share for publication. Call this only on the sum of the shares in a released set of cells. Other
+    /// holders can combine any revealed share with their own to recover the counts behind it.
     #[must_use]
     pub fn reveal(&self) -> SummedShare {
         let mut bytes = Vec::with_capacity((self.counts.len() + 1) * ELEMENT_BYTES);
@@ -116,7 +116,7 @@ impl fmt::Debug for SummedShare {
     }
 }
 
-/// The secret-sharing polynomials of one cell, as their coefficients by ascending degree.
+/// The secret-sharing polynomials of one cell, stored as their coefficients in order of ascending degree.
 pub(super) struct Polynomials(Vec<Share>);
 
 impl Polynomials {

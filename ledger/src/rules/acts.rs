@@ -239,8 +239,8 @@ pub struct Legal {
     pub annulled_units: BTreeMap<UnitId, Vec<u64>>,
     /// Disqualified candidates, whose votes do not count, by constituency.
     pub struck: BTreeMap<u32, BTreeSet<u32>>,
-    /// Withdrawn candidates by constituency, each with the leaf of the first withdrawal. Their votes count, but they
-    /// take no seat.
+    /// The withdrawn candidates of each constituency. Each maps to the leaf index of the first act that recorded the
+    /// withdrawal. Their votes count, but they cannot win a seat.
     pub withdrawn: BTreeMap<u32, BTreeMap<u32, u64>>,
     /// The results of drawing lots between tied candidates, by constituency, in the order they were recorded.
     pub lots: BTreeMap<u32, Vec<Vec<u32>>>,
@@ -504,7 +504,8 @@ fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Den
     require((1..=EXTENSION_MAX_MS).contains(&longer_ms), "until_ms")
 }
 
-/// Flags an act that contradicts the computed result or sets aside an act of a higher-ranking issuer.
+/// Returns the flags for a legal act that contradicts the computed result, or that overrides an act from a higher
+/// authority.
 fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, time_ms: u64) -> Vec<Flag> {
     let mut flags = Vec::new();
     if let Some(earlier) = act.effect.about().and_then(|id| state.act(id))

@@ -127,21 +127,22 @@ impl CellSum {
     }
 }
 
-/// The opened nationwide total of a constituency's hidden cells, whose counts are not published for each unit.
+/// The nationwide total of a constituency's hidden cells, once it has been opened. The counts of the individual cells
+/// are not published.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteOpening {
     /// The leaf index of the record that opened the total.
     #[n(0)]
     pub leaf: u64,
-    /// The total's vote counts, by ballot position.
+    /// The vote counts in the opened total, by ballot position.
     #[n(1)]
     pub counts: Vec<u64>,
     /// The units that were annulled when the total was opened, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// The number of ballots that each of the constituency's own units added to the total. A unit adds its ballots if
-    /// its hand protocol hides their counts. Only used for the hand count, since rules version 3.
+    /// The number of ballots that each unit located in the constituency added to the total. A unit adds its ballots if
+    /// its hand protocol hides their counts. This applies only to the hand count, and only from rules version 3.
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
@@ -188,8 +189,8 @@ impl State {
         Ok(covered)
     }
 
-    /// Counts the non-empty cells that belong to units annulled or reinstated since a total was opened, and the ballots
-    /// in those cells.
+    /// Counts the non-empty cells that belong to units annulled or reinstated since a total was opened. Also counts the
+    /// ballots in those cells.
     #[must_use]
     pub fn remote_changes(
         &self,
@@ -271,8 +272,8 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// Returns the number of hidden ballots in each of the constituency's own units. These ballots go into the
-    /// constituency's nationwide total for the hand count.
+    /// Returns the number of ballots in this constituency's hidden cell, for each unit located in the constituency.
+    /// These ballots are included in the constituency's nationwide total for the hand count.
     fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -312,8 +313,9 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     accept(flags, move |state, _| add_batch(state, unit_id, number, last, cells))
 }
 
-/// Checks that a batch is signed by the scanner or, since rules version 4, by a quorum of members who copied the report
-/// of a scanner that has no key. Members never sign in place of a scanner that can, because it is a check on them.
+/// Checks that a ballot batch is signed by the scanner. Since rules version 4, if the scanner has no key, a quorum of
+/// members may instead sign a copy of its report. They may not sign for a scanner that has a key, because the scanner
+/// is an independent check on them.
 fn check_batch_signers(state: &State, record: &Record, unit: UnitId) -> Result<(), Refusal> {
     if state.check_single(record, HolderClass::Scanner).is_ok() {
         return Ok(());
@@ -365,7 +367,7 @@ pub(super) fn decide_opening(
 }
 
 /// Judges a record that opens a unit's machine count for its own constituency. The hand count needs no opening, because
-/// the protocol lists it in the clear.
+/// its figures appear directly in the protocol.
 fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, unit_id: UnitId) -> Decision {
     state.check_member_quorum(record)?;
     let home = state.definition.shown_constituency(unit_id.station);
@@ -437,7 +439,7 @@ pub const REMOTE_OPENINGS_MAX: usize = 8;
 /// How much an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
-    /// The number of non-empty cells that have been added to or removed from the total since the total was opened.
+    /// The number of non-empty cells that were added to or removed from an opened total after it was opened.
     pub cells: u64,
     /// The number of ballots in the cells that were added to or removed from the total.
     pub papers: u64,

@@ -37,7 +37,8 @@ pub enum BlockReason {
 pub struct Reconciliation {
     /// The constituency's number.
     pub constituency: u32,
-    /// The number of the constituency's ballots in the unit's hand protocol, if there is one.
+    /// The number of ballots that the unit's hand protocol reports for the constituency. `None` if the unit has no hand
+    /// protocol.
     pub protocol: Option<u64>,
     /// The number of the constituency's ballots that the unit's scanner recorded, if the unit has a scanner.
     pub scanner: Option<u64>,
@@ -135,8 +136,8 @@ impl State {
         flags
     }
 
-    /// Returns the flags that the Voting seal gets for hand protocols with too many ballots. Such protocols were
-    /// accepted before the units' admission counts and capacities were known.
+    /// Returns the flags to put on the Voting seal if any hand protocols report too many ballots. Such protocols could
+    /// be accepted earlier because the units' admission counts and capacities were not known yet.
     pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
         let mut above_admitted = 0;
         let mut above_capacity = 0;
@@ -183,7 +184,8 @@ impl State {
         self.update_blocked(unit);
     }
 
-    /// Returns the unit's capacity, even before the Voting seal. It can change until the admission table is complete.
+    /// Computes the unit's capacity without waiting for the Voting seal. The result can still change until the
+    /// admission table is complete.
     fn final_capacity(&self, unit: UnitId, constituency: u32) -> u64 {
         let raised = self.details(unit).and_then(|details| details.raised_capacity.get(&constituency).copied());
         let computed = self.published_voters(unit, constituency) + self.allowance(unit, constituency);
@@ -205,8 +207,9 @@ impl State {
         if closed_by_members { offline } else { offline.max(self.voters_not_seen_at(unit.station)) }
     }
 
-    /// Returns how many voters on a station's roll were not admitted by any of that station's units. Voters who voted
-    /// at another station are included: their home station is confidential, so they cannot be subtracted.
+    /// Returns how many voters on a station's roll were not admitted by any of that station's units. The count includes
+    /// voters who voted at another station. They cannot be subtracted, because a visitor's home station is
+    /// confidential.
     fn voters_not_seen_at(&self, station: u32) -> u64 {
         let roll = self.rolls.get(&station).map_or(0, |roll| u64::from(roll.total));
         let units = self.units.range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });

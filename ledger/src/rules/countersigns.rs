@@ -42,7 +42,7 @@ pub struct Countersign {
     /// May be empty.
     #[n(3)]
     pub counts: Vec<u64>,
-    /// The BLAKE3 digest of the author's photograph, if the report has one.
+    /// The BLAKE3 digest of a photograph that supports the report, if there is one.
     #[n(4)]
     pub photo: Maybe<Digest>,
 }
@@ -72,8 +72,8 @@ pub struct RecordedCountersign {
     /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// The leaf index of the protocol that the report concerns, if that protocol was in force when the report was
-    /// recorded.
+    /// The leaf index of the protocol that this countersignature refers to. It is `None` unless that protocol was in
+    /// force when the countersignature was recorded.
     #[n(1)]
     pub protocol: Option<u64>,
     /// The role of the report's author, such as observer or member.

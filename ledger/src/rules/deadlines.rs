@@ -14,8 +14,8 @@ impl State {
         flag_if_late(FlagCode::ComplaintLate, self.definition.filing_deadline_ms(), time_ms)
     }
 
-    /// Returns when a complaint that is filed or appealed at `time_ms` must be decided, if the definition sets a
-    /// deadline.
+    /// Returns the deadline for deciding a complaint that is filed or appealed at `time_ms`. Returns `None` if the
+    /// election's definition sets no such deadline.
     pub(super) fn decision_deadline_ms(&self, time_ms: u64) -> Option<u64> {
         let period_ms = self.definition.choices().deadlines.complaint_decision_ms;
         (period_ms != 0).then(|| time_ms.saturating_add(period_ms))

@@ -216,7 +216,7 @@ pub struct MajorityRule {
 }
 
 impl MajorityRule {
-    /// Requires more than half of the votes of all voters who took part.
+    /// The rule under which the winner needs the votes of more than half of all voters who took part.
     pub const OF_ALL_WHO_TOOK_PART: Self = Self { rule: 1 };
 }
 
@@ -455,14 +455,14 @@ impl Definition {
         self.station(unit.station).is_some_and(|station| station.units.contains(&unit.unit))
     }
 
-    /// All units, ascending.
+    /// Iterates over all units, in ascending order.
     pub fn units(&self) -> impl Iterator<Item = UnitId> + '_ {
         self.stations
             .values()
             .flat_map(|station| station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit }))
     }
 
-    /// A form by code and version.
+    /// Returns the protocol form with this code and version.
     #[must_use]
     pub fn form(&self, code: &str, version: u32) -> Option<&Form> {
         self.forms.get(&(code.to_owned(), version))

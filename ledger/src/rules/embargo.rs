@@ -67,8 +67,8 @@ impl State {
         self.definition.last_closing_ms().max(self.extended_until_ms(None, time_ms))
     }
 
-    /// Returns the latest closing time to which an act has extended voting at `station` (at any station, if it is
-    /// `None`), or 0 if there is no extension.
+    /// Returns the latest closing time to which an act has extended voting at `station`, or 0 if there is no extension.
+    /// If `station` is `None`, all stations are considered.
     ///
     /// Extensions no longer count after the Voting seal. Nobody can vote then, so they would only delay the result.
     fn extended_until_ms(&self, station: Option<u32>, time_ms: u64) -> u64 {

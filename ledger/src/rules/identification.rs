@@ -45,7 +45,7 @@ body!(Identification, Identification);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct IdentificationVoid {
-    /// The record id of the identification.
+    /// The record id of the identification whose voter received no ballot.
     #[n(0)]
     pub target: RecordId,
     /// The state of the ballot that the voter did not receive: a [`VoidedBallot`], as a number.
@@ -56,7 +56,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// The state of a ballot that an admitted voter did not receive.
+    /// What happened to the ballot of a voter who was admitted but did not receive one.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {

@@ -49,7 +49,8 @@ pub const GRANTS_MAX: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
-    /// 1 to 64 registered keys, ascending. Organisations' record keys are replaced by a Governance record instead.
+    /// The ids of the 1 to 64 registered keys to revoke, in ascending order. An organisation's record key cannot be
+    /// revoked this way: a Governance record must replace it.
     #[n(0)]
     pub keys: Vec<KeyId>,
     /// Why the keys are revoked: a [`crate::kinds::RotationReason`], as a number.
@@ -132,8 +133,8 @@ pub struct KeyGrant {
 }
 
 impl KeyGrant {
-    /// Returns the message that the holder signs to prove possession of the key. It covers the election, key, class and
-    /// scope.
+    /// Returns the message that a key's owner signs to prove possession of the key. The message contains the election
+    /// id, the key, its class and its scope.
     #[must_use]
     pub fn possession_message(election: &crate::ids::ElectionId, key: &PublicKey, class: u8, scope: Scope) -> Vec<u8> {
         codec::encode(&(election, key, class, scope))

@@ -118,7 +118,7 @@ enum Level {
 enum SignerRole {
     /// The election commission, which is the first organisation listed in the genesis record.
     Commission,
-    /// Any organisation.
+    /// Any organisation may sign the record.
     Organisation,
     /// Any organisation, but only under rules version 4 or later.
     Second,
@@ -127,7 +127,7 @@ enum SignerRole {
     MemberSince4,
 }
 
-/// A special rule that applies only to some record kinds.
+/// A special rule that applies only to some record kinds, such as being allowed to correct an earlier record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
     /// The record may be submitted before all parts of the election's definition have been recorded.
@@ -183,8 +183,8 @@ const ROLL_LATE: [Option<Stage>; 2] = [Some(Stage::Roll), Some(Stage::Voting)];
 const VOTING: [Option<Stage>; 2] = [Some(Stage::Voting); 2];
 const RESULTS: [Option<Stage>; 2] = [Some(Stage::Results); 2];
 const ARCHIVE: [Option<Stage>; 2] = [Some(Stage::Archive); 2];
-/// The submission cut-off for records about nodes and keys. Rules version 1 rejects them after the Archive seal. Later
-/// versions have no cut-off.
+/// The stage seal after which records about nodes and keys are rejected. Under rules version 1, this is the Archive
+/// seal. Later versions have no such cut-off.
 const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 
 /// Generates [`Content`], [`read`], [`decide`] and [`row`] from the table of kinds.
@@ -337,7 +337,7 @@ pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }
 
-/// Returns whether a record of this kind about a constituency also applies to each of its stations.
+/// Returns whether records of this kind apply to every station in a constituency when their scope is that constituency.
 pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }

@@ -32,7 +32,7 @@ tamga_proof::numbered! {
         Balance = 6,
         /// Voting at the unit has ended. This is the unit's final report.
         Close = 7,
-        /// The mobile box leaves the station with the physical seals listed in the report.
+        /// The mobile box leaves the station. The report lists the physical seals on the box.
         BoxOut = 8,
         /// The mobile box has returned to the station. The report lists its physical seals.
         BoxIn = 9,

@@ -61,8 +61,8 @@ pub struct Protocol {
     /// The BLAKE3 digest of the scanned paper protocol, if there is one.
     #[n(10)]
     pub scan: Maybe<Digest>,
-    /// The salt for this protocol's closing digest, which the unit's final report contains. Only machine protocols have
-    /// one.
+    /// The salt for this protocol's closing digest, a hash of the protocol that appears in the unit's final report.
+    /// Only machine protocols have a salt.
     #[n(11)]
     pub closing_salt: Maybe<Nonce>,
 }
@@ -129,7 +129,7 @@ pub struct LineValue {
     pub value: u64,
 }
 
-/// A protocol that is in force until another replaces it.
+/// A unit's current protocol. It stays in force until another protocol replaces it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ProtocolInForce {
@@ -192,8 +192,8 @@ pub const CELL_BALLOTS_MAX: u32 = 65_535;
 /// allows one more.
 pub const HAND_PROTOCOLS_MAX: usize = 8;
 
-/// The rank of an ordinary protocol, which is lower than that of an ordered recount. A protocol cannot replace one of a
-/// higher rank.
+/// The rank of an ordinary protocol. Protocols from ordered recounts rank higher, and a protocol cannot replace one
+/// that outranks it.
 const RANK_PLAIN: u8 = 1;
 
 const RANK_RECOUNT: u8 = 2;
@@ -443,9 +443,9 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// Checks that a new protocol may replace the protocol `in_force`. It must name that protocol's id and have at least
-/// the same rank, though a rank of `rank_max` is always enough. Returns the leaf index of the replaced protocol, if
-/// any.
+/// Checks that a new protocol may replace the protocol `in_force`, and returns the leaf index of the replaced protocol,
+/// if any. The new protocol must name the old one's id. Its rank must be at least the old one's rank or `rank_max`,
+/// whichever is lower.
 fn check_supersedes(
     record: &Record,
     in_force: Option<&ProtocolInForce>,

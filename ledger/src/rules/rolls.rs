@@ -59,7 +59,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum AmendmentBasis: u8 {
-        /// Voters moved from one station to another.
+        /// The roll is amended because voters have moved from one station to another.
         Moved = 1,
         /// Voters were omitted from the roll, or have reached voting age.
         LeftOut = 2,
@@ -73,15 +73,16 @@ tamga_proof::numbered! {
 }
 
 impl AmendmentBasis {
-    /// Returns whether this reason allows adding voters after the Roll seal (since rules version 2).
+    /// Returns whether this reason for an amendment allows voters to be added after the Roll seal. Such additions
+    /// require rules version 2 or later.
     #[must_use]
     pub const fn adds_to_a_sealed_roll(self) -> bool {
         matches!(self, Self::LeftOut | Self::Court)
     }
 }
 
-/// Removes voters from and adds voters to a station's complete roll. Scope: the station. After the Roll seal, voters
-/// can only be added, and only since rules version 2.
+/// A record that amends a station's complete roll by adding or removing voters. Scope: the station. After the Roll
+/// seal, voters cannot be removed, and adding them requires rules version 2 or later.
 ///
 /// A voter who moves is removed from the old roll before being added to the new one, so they are never on both.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -180,7 +181,7 @@ impl StationRoll {
         self.amendments += 1;
     }
 
-    /// The leaf index of this voter's admission.
+    /// Returns the leaf index of the entry that admitted the voter with this roll leaf, if any.
     #[must_use]
     pub fn admission(&self, leaf: &RollLeaf) -> Option<u64> {
         self.voters.admission(self.voters.find(leaf)?, leaf)
@@ -244,7 +245,8 @@ impl State {
         }
     }
 
-    /// Copies the admission of the voter at this position on the station's roll to every other roll that lists them.
+    /// If the voter at `position` on this station's roll has been admitted, marks them as admitted on every other roll
+    /// that lists them.
     pub(crate) fn mark_other_rolls(&mut self, station: u32, position: usize) {
         let Some(roll) = self.rolls.get(&station).filter(|_| !self.on_several.is_empty()) else { return };
         let Some(mark) = roll.voters.mark(position) else { return };

@@ -200,8 +200,8 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
     next.iter().chain(state.checkpoint_candidates.iter().rev()).find(named).map(drop).ok_or(Refusal::SealHeadUnknown)
 }
 
-/// Checks that every roll is complete, as the Roll seal requires. Returns the voters who are on several rolls; no more
-/// such voters can be added later.
+/// Checks that every roll is complete, as the Roll seal requires. Returns the voters who are on several rolls. After
+/// the seal, no further voter can be put on a second roll.
 ///
 /// Under rules version 1, a single such voter causes the seal to be rejected. Since version 2, each of them may be
 /// admitted once, on any of their rolls.

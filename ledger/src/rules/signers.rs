@@ -20,8 +20,8 @@ impl State {
         self.keys.get(key)?.territory()
     }
 
-    /// Checks that the record is signed by at least two organisations and by nobody else, and that the signers include
-    /// the commission or form a quorum.
+    /// Checks that at least two organisations signed the record, and that there are no other signers. The signers must
+    /// also either include the commission or form a quorum.
     pub(super) fn check_two_organisations(&self, record: &Record) -> Result<(), Refusal> {
         if self.signer_class(record)? != HolderClass::Organisation {
             return Err(Refusal::KeyNotAuthorised);
@@ -34,8 +34,8 @@ impl State {
 
     /// Checks that the record's only signer is the commission or a territorial commission.
     ///
-    /// Only use this for records about a station or a unit. The general authority checks confine a territorial
-    /// commission to its own stations only for those two scopes.
+    /// Only use this for records about a station or a unit. For any other scope, the general authority checks do not
+    /// restrict a territorial commission to its own stations.
     pub(super) fn check_commission_or_territory(&self, record: &Record) -> Result<(), Refusal> {
         self.check_commission(record).or_else(|_| self.check_single(record, HolderClass::Territorial).map(drop))
     }

@@ -27,11 +27,12 @@ tamga_proof::numbered! {
     pub enum Setup: u8 {
         /// The unit has a scanner. The central or a territorial commission signs this before the unit opens.
         Scanner = 1,
-        /// The unit only counts by hand. The central or a territorial commission signs this before the unit opens.
+        /// The unit has no scanner and counts its ballots by hand. The central commission or a territorial commission
+        /// signs this declaration before the unit opens.
         NoScanner = 2,
         /// The scanner failed and sends no more batches. The member quorum signs this.
         ScannerFailed = 3,
-        /// The mobile box never opened and has no ballots. The member quorum signs this.
+        /// The mobile box was never used and holds no ballots. The member quorum signs this statement.
         Unused = 4,
     }
 }

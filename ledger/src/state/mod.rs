@@ -78,8 +78,8 @@ pub struct State {
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
-    /// The on-disk index. It holds the record ids and voter admissions of the oldest entries, which are then no longer
-    /// kept in `ids`, `rolls` and `units`.
+    /// The on-disk index, which holds the record ids and voter admissions of the oldest entries. Data that has been
+    /// moved there is dropped from `ids`, `rolls` and `units`.
     #[cbor(skip)]
     pub(crate) disk_index: Option<Arc<DiskIndex>>,
     #[n(6)]
@@ -162,9 +162,9 @@ pub struct State {
     pub(crate) replacements: Option<crate::rules::keys::Replacements>,
 }
 
-/// The maximum clock skew between honest nodes. If a batch's time is behind the last leaf's time by no more than this,
-/// the ledger's time stands still. A larger lag means that the earlier clock was wrong, and the ledger's time is set
-/// back (since rules version 2).
+/// The maximum clock skew between honest nodes. If a batch is dated before the previous entry by at most this much, the
+/// ledger time stays unchanged. A larger lag means that the earlier clock was wrong, and the ledger time is set back
+/// (since rules version 2).
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
 /// The number of recent pending checkpoints that are remembered, so that a stage seal can refer to one of them.
@@ -409,7 +409,7 @@ impl State {
         self.seals.get(&stage).copied()
     }
 
-    /// Counters over the whole ledger.
+    /// Returns the counters that summarise the whole ledger.
     #[must_use]
     pub const fn counts(&self) -> &Counts {
         &self.counts
@@ -422,8 +422,8 @@ impl State {
         &self.turnout
     }
 
-    /// Returns the counts of a constituency's nationwide total of remote ballots, from the latest record that opened
-    /// it.
+    /// Returns the vote counts in a constituency's nationwide total of remote ballots. If the total has been opened
+    /// more than once, the latest opening is used.
     #[must_use]
     pub fn remote_opening(&self, basis: Basis, constituency: u32) -> Option<&Vec<u64>> {
         self.remote_openings(basis, constituency).last().map(|opening| &opening.counts)

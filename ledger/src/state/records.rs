@@ -45,7 +45,7 @@ impl RecordIndex {
         Self { first, ..Self::default() }
     }
 
-    /// Returns the first leaf that this index covers.
+    /// Returns the leaf index of the first entry in this record index.
     pub(crate) const fn first(&self) -> u32 {
         self.first
     }
@@ -209,7 +209,8 @@ struct IdTable {
     taken: usize,
 }
 
-/// Prints the contents regardless of capacity, so that a state prints identically after saving and loading.
+/// Prints only the occupied slots. The output does not depend on the table's capacity, so it is the same after the
+/// state is saved and reloaded.
 impl std::fmt::Debug for IdTable {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut taken: Vec<_> = self.slots.iter().filter(|slot| !slot.is_empty()).collect();
@@ -225,7 +226,7 @@ impl IdTable {
         self.slots.get(at).filter(|slot| !slot.is_empty()).map(|slot| slot.leaf)
     }
 
-    /// Inserts a leaf, replacing any earlier leaf with the same id.
+    /// Maps a record id to its leaf index, replacing any existing mapping for that id.
     fn insert(&mut self, blocks: &Blocks, id: &ShortId, leaf: u32) {
         if (self.taken + 1) * 8 > self.slots.len() * 7 {
             self.grow_to(self.slots.len() + self.slots.len() / 8 + 8);

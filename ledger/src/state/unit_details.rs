@@ -34,7 +34,7 @@ pub(crate) struct UnitRegisterEntry {
     /// have only part of it. It is only used to check and to draft admission tables.
     #[n(3)]
     pub(crate) visitors: Vec<u32>,
-    /// The visitors by constituency according to the latest admission table, which is public.
+    /// The number of visitors from each constituency, as published in the latest admission table.
     #[n(4)]
     pub(crate) published_visitors: Vec<u32>,
     /// The unit's capacities as raised by legal acts in force, by constituency.

@@ -47,7 +47,7 @@ pub struct UnitState {
     /// Whether the unit has declared itself offline.
     #[n(1)]
     pub offline: bool,
-    /// The number of voters whom the unit admitted with a ballot for the station's own constituency.
+    /// The number of voters whom the unit admitted to vote in the station's own constituency.
     #[n(2)]
     pub identified_local: u32,
     /// The number of voters whom the unit admitted with another constituency's ballot.
@@ -82,7 +82,8 @@ pub struct UnitState {
     /// The voter and ballot counters from the unit's latest interim or final report.
     #[n(12)]
     pub reported: Option<Counters>,
-    /// While the mobile box is out, the digest of the numbers of its physical seals.
+    /// The digest of the physical seal numbers on the mobile box. It is only set while the box is away from the
+    /// station.
     #[n(13)]
     pub box_seals: Option<Digest>,
     /// While voting is suspended, the digest of the numbers of the physical seals that the unit reported.
@@ -162,7 +163,8 @@ impl State {
         self.closures.get(&unit)
     }
 
-    /// Returns whether a unit has ever opened for voting. Having a countersignature or a paper protocol is not enough.
+    /// Returns whether a unit has ever opened for voting. A unit does not count as opened just because the ledger has a
+    /// countersignature or a paper protocol for it.
     #[must_use]
     pub fn has_opened(&self, unit: UnitId) -> bool {
         self.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
@@ -198,8 +200,8 @@ impl State {
         }
     }
 
-    /// Returns whether the Voting seal has been recorded. Always `false` under rules version 1, because that version's
-    /// seal does not account for units that never opened.
+    /// Returns whether the Voting seal has been recorded. Always returns `false` under rules version 1, where the
+    /// Voting seal ignores units that never opened.
     fn voting_is_over(&self) -> bool {
         self.has_rules_2() && self.seals.contains_key(&Stage::Voting)
     }
@@ -218,7 +220,8 @@ impl State {
         !early && self.before_closing_hour(unit, self.highest_time_ms(time_ms))
     }
 
-    /// Returns whether closing at `time_ms` is too early. A mobile box is never early: it closes when it returns.
+    /// Returns whether a unit that closes at `time_ms` is closing early. This never applies to a mobile box, which
+    /// closes whenever it returns to the station.
     pub(crate) fn closes_early(&self, unit: UnitId, time_ms: u64) -> bool {
         self.has_rules_2() && !unit.is_mobile() && self.before_closing_hour(unit, time_ms)
     }

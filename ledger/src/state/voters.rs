@@ -11,10 +11,11 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The typical error, in positions, of the interpolation search in [`find_in`] after two guesses, on a roll of a few
-/// thousand voters.
+/// How many positions the interpolation search in [`find_in`] is typically off by after two guesses. This assumes a
+/// roll of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
-/// One lookup in an on-disk roll costs as much as reading this many of its leaves sequentially.
+/// The cost of one lookup in an on-disk roll, expressed as the number of roll leaves that could be read sequentially
+/// for the same cost.
 const LEAVES_PER_LOOKUP: usize = 256;
 
 /// One station's roll leaves (one per voter), with the marks that record which voters have been admitted.
@@ -69,7 +70,7 @@ impl Voters {
         }
     }
 
-    /// Returns a leaf's position on the roll.
+    /// Returns the position on the roll of the voter with this roll leaf.
     pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
         match &self.storage {
             RollStorage::InMemory { leaves, .. } => find_in(leaves, leaf),
@@ -98,8 +99,8 @@ impl Voters {
         }
     }
 
-    /// Returns the leaves whose first four bits equal `part`. Leaves are digests, so the sixteen parts are of similar
-    /// size.
+    /// Returns the roll leaves whose first four bits equal `part`. This divides the roll into sixteen parts, which are
+    /// of similar size because roll leaves are digests.
     pub(crate) fn part(&self, part: u8) -> Cow<'_, [RollLeaf]> {
         match &self.storage {
             RollStorage::InMemory { leaves, .. } => {
@@ -137,7 +138,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admissions that are in memory, sorted by position, as (position on the roll, leaf index plus 1).
+    /// Iterates over the admitted voters that are held in memory, in roll order. Each item is the voter's position on
+    /// the roll and the leaf index of their admission plus 1.
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => {
@@ -147,7 +149,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admissions that are in memory, as (voter's roll leaf, leaf index plus 1).
+    /// Returns the admissions held in memory. Each pair has the voter's roll leaf and a mark, which is one more than
+    /// the admission's leaf index.
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
@@ -155,8 +158,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admitted voters in one of the roll's sixteen parts ([`part`](Self::part)), as (roll leaf, leaf index
-    /// of the admission plus 1). The iterator is empty if the roll is on disk.
+    /// Returns the admitted voters in one sixteenth of the roll (see [`part`](Self::part)). Each item is a roll leaf
+    /// and the admission's leaf index plus 1. The iterator is empty if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);

@@ -47,7 +47,7 @@ pub(crate) mod optional_arc {
     }
 }
 
-/// Encodes leaf indices at four bytes each. A national election has millions.
+/// Encodes each leaf index in four bytes. This saves space, because a national election has millions of them.
 pub(crate) mod leaves {
     use super::*;
 

@@ -19,15 +19,15 @@ const BLOCK_LEAVES: u32 = 1 << 16;
 const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
 /// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
-/// Maximum number of leaves that one step of a save writes to the journal. This limits the copying done while other
-/// threads wait for the state.
+/// Maximum number of leaves that one step of a save writes to the journal. This limits how long other threads must wait
+/// for the state while its data is copied.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// While loading, capacity is reserved for at most this many times the number of leaves read so far. The ledger size in
-/// the head file cannot be used directly, because it has not been verified yet.
+/// Limits preallocation during loading to this multiple of the number of leaves read so far. The ledger size in the
+/// head file cannot be used directly, because it has not been verified yet.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
-/// Returns whether the save progress in `mark` could come from an earlier save of this state.
+/// Returns whether `mark`, which records how much has been saved, could have come from an earlier save of this state.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
@@ -36,7 +36,8 @@ pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
-/// Returns the save progress for an empty journal, which starts where the on-disk index ends.
+/// Returns the progress marker for an empty journal of the state cache. Such a journal starts where the on-disk index
+/// ends.
 pub(super) fn empty_mark(state: &State) -> Mark {
     Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }
@@ -50,7 +51,7 @@ fn amendments(state: &State) -> u64 {
     state.rolls.values().map(|roll| u64::from(roll.amendments)).sum()
 }
 
-/// Returns whether the journal is up to date with the state.
+/// Returns whether the journal already holds all of the state's leaves and in-memory rolls, according to `mark`.
 pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     let saved = |station: &u32| mark.rolls.get(station).copied().unwrap_or(0) as usize;
     mark.leaves as usize == state.ids.len() && in_memory(state).all(|(station, leaves)| saved(station) == leaves.len())
@@ -209,8 +210,8 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     Ok(mark)
 }
 
-/// Checks that the loaded roll leaves are strictly ascending and, if the roll is complete, that their number matches
-/// its total.
+/// Checks that the loaded roll leaves are in strictly ascending order. If the roll is complete, also checks that there
+/// are as many leaves as the roll has voters.
 fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
     (!roll.is_complete() || leaves.len() == roll.total as usize) && leaves.is_sorted_by(|a, b| a < b)
 }

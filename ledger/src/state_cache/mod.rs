@@ -73,8 +73,7 @@ const VERSION: u32 = 13;
 /// The size of the read buffer for a saved state's journal, in bytes.
 const READ_BYTES: usize = 1 << 20;
 
-/// The progress of saving a state: how much has been written to its journal file, so that the next save can continue
-/// from there.
+/// Records how much of a state has been written to its journal file, so that the next save can continue from there.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Mark {
     journal_bytes: u64,
@@ -84,16 +83,17 @@ pub struct Mark {
     leaves: u32,
     /// The number of roll leaves in the journal, by station.
     rolls: BTreeMap<u32, u32>,
-    /// The number of roll amendments at the time of the save. A new amendment shifts roll positions, so it forces a new
-    /// journal. This costs little: before voting the journal is short, and after the Roll seal amendments are rare.
+    /// The number of roll amendments at the time of the save. An amendment shifts voters' positions on the roll, so the
+    /// next save has to start a new journal file. This is cheap: before voting the journal is short, and after the Roll
+    /// seal amendments are rare.
     amendments: u64,
     /// The generation of the on-disk index that the journal's changes apply on top of, or 0 if there is no index.
     disk_index: u32,
 }
 
 impl Mark {
-    /// Creates the save progress for an empty journal. The next save starts at offset 0, regardless of the file's
-    /// contents.
+    /// Creates the progress marker for a state that has not been saved yet. The next save writes the journal from
+    /// offset 0, whatever the file already contains.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -129,9 +129,9 @@ pub struct SaveStep {
 }
 
 impl State {
-    /// Returns the data to write in the next step of saving this state. `mark` tells how far earlier saves got. If it
-    /// is ahead of this state, a new journal is started. `position` is the store's Raft log position, which is recorded
-    /// in the head file.
+    /// Returns the data to write in the next step of saving this state. `mark` records how much has already been saved.
+    /// If `mark` is ahead of this state, a new journal is started. `position` is the store's Raft log position, which
+    /// is recorded in the head file.
     ///
     /// This modifies nothing and reads no files, so the state is only borrowed while the new data is copied. An
     /// intermediate step takes milliseconds. The final step also encodes the head file, which takes tens of
@@ -164,7 +164,8 @@ impl State {
 pub struct LoadedState {
     /// The loaded state. Before relying on it, compare its roots with the store's roots at the same size.
     pub state: State,
-    /// The progress marker to pass to the next save, so that it appends to the loaded journal.
+    /// How much of the state is already saved. Pass this to the next save, so that it appends to the cache's journal
+    /// file.
     pub mark: Mark,
     /// The store's position in the replicated log when the state was saved.
     pub position: Option<LogPosition>,
@@ -296,7 +297,7 @@ pub enum SavedError {
     JournalShort {
         /// The byte offset of the incomplete block in the journal.
         at: u64,
-        /// The journal length given in the head file.
+        /// The expected length of the saved state's journal in bytes, according to its head file.
         bytes: u64,
     },
     /// The journal is damaged or does not match the head file.

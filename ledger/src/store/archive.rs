@@ -152,8 +152,8 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
 }
 
-/// Returns whether the damaged bytes at offset `bad` had been synced to disk. It looks for a later, intact archive
-/// record that says so.
+/// Returns whether the damaged bytes at offset `bad` had been synced to disk. This is the case if a later, intact
+/// archive record marks them as durable.
 fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Result<bool, StoreError> {
     const STEP: u64 = 1 << 20;
     let mut at = bad + 1;
@@ -200,8 +200,8 @@ impl Index {
     }
 }
 
-/// The number of bytes at the end of the checkpoint archive that are rewritten on opening. It exceeds the most that a
-/// single sync can write.
+/// The number of bytes at the end of the checkpoint archive that are rewritten when the archive is opened. No single
+/// sync writes this much.
 const REWRITE_BYTES: u64 = 1 << 20;
 
 /// The open checkpoint archive. Checkpoints are never deleted; if several have the same tree size, the last one wins.

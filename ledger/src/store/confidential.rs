@@ -197,7 +197,7 @@ pub(super) struct BodyWalk {
     class: u8,
     /// The leaf index of the body that was read last, and the file offset of the next body.
     last: Option<(u64, u64)>,
-    /// The read buffer. Its file offset is `piece_at`, and `piece_next` is the size of the next read.
+    /// The read buffer. It holds the file's bytes from offset `piece_at`. The next read fetches `piece_next` bytes.
     piece: Vec<u8>,
     piece_at: u64,
     piece_next: usize,
@@ -266,8 +266,8 @@ pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Era
     Ok(erased)
 }
 
-/// Reads the segment number below which the bodies of one class have been erased. Returns `None` if the class has never
-/// been erased.
+/// Reads how far the confidential bodies of `class` have been erased. The result is a segment number: the bodies in all
+/// earlier segments are gone. Returns `None` if the class has never been erased.
 pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Option<u32>, StoreError> {
     let path = folders.erased(class);
     let bytes = match disk.read(&path, 64) {

@@ -116,8 +116,8 @@ impl StoreError {
         move |source| Self::Io { action, path: path.to_owned(), source }
     }
 
-    /// Returns the fault if this error means that a file is corrupt or unreadable. A permission error does not count as
-    /// damage.
+    /// Returns a description of the damage if this error means that a file is corrupt or unreadable. A permission error
+    /// does not count as damage.
     #[must_use]
     pub fn damage(&self) -> Option<Fault> {
         match self {

@@ -30,7 +30,7 @@ pub(super) struct FrameHeader {
     /// it. Otherwise the invalid frame was never acknowledged.
     pub(super) synced: u32,
     pub(super) segment: u32,
-    /// The frame's own offset in the segment, which detects misdirected reads and writes.
+    /// The frame's own offset in the segment. Storing it makes misdirected reads and writes detectable.
     pub(super) offset: u32,
 }
 
@@ -140,7 +140,8 @@ impl<'a> EntryFrame<'a> {
         })
     }
 
-    /// Returns the locations of the frame's confidential bodies in entry order, or `None` if the section is malformed.
+    /// Returns the locations of the frame's confidential bodies, in entry order. Returns `None` if the part of the
+    /// frame that lists them is malformed.
     pub(super) fn bodies(&self) -> Option<Vec<BodyPlace>> {
         if self.section.is_empty() {
             return Some(Vec::new());

@@ -125,7 +125,7 @@ pub(super) fn archive_header() -> Vec<u8> {
     seal(bytes)
 }
 
-/// Returns the start of an index file: the magic and version.
+/// Returns the first bytes of an index file: the magic number and the format version.
 pub(super) fn index_start() -> Vec<u8> {
     let mut bytes = INDEX_MAGIC.to_vec();
     bytes.extend_from_slice(&VERSION.to_le_bytes());

@@ -43,13 +43,14 @@ impl Mark {
         Some(Self { segment: fields.u32()?, offset: fields.u32()? })
     }
 
-    /// Returns how many bytes of `segment` this mark shows to be durable.
+    /// Returns how many bytes of `segment` are durable according to this sync mark.
     pub(super) const fn durable_of(self, segment: u32) -> u32 {
         if self.segment == segment { self.offset } else { 0 }
     }
 }
 
-/// Reads the most advanced valid sync mark. If there is none, returns the default, which declares no bytes durable.
+/// Reads the latest valid sync mark, which records how much of the ledger is durable. If there is none, returns the
+/// default mark, which means that nothing is durable.
 pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark, StoreError> {
     let (mark, unreadable) = readable_mark(disk, folders)?;
     unreadable.map_or(Ok(mark), Err)

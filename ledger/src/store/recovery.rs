@@ -52,7 +52,7 @@ fn create_folders(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreEr
     disk.sync_dir(parent).map_err(StoreError::io("sync", parent))
 }
 
-/// Counts the segment files. A gap in their numbering is damage.
+/// Counts the segment files. Reports the store as damaged if there is a gap in their numbering.
 pub(super) fn list_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreError> {
     let names = disk.list(&folders.entries()).map_err(StoreError::io("list", &folders.entries()))?;
     let mut count = 0;
@@ -65,7 +65,8 @@ pub(super) fn list_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u
     Ok(count)
 }
 
-/// Fails if the sync mark, which records how much of the ledger is durable, refers to a segment that does not exist.
+/// Fails if the last segment is missing. This is detected from the sync mark, which records how much of the ledger is
+/// durable.
 pub(super) fn refuse_missing_last(folders: &Folders, mark: Mark, count: u32) -> Result<(), StoreError> {
     if mark.offset > 0 && mark.segment >= count {
         return Err(StoreError::damaged(&folders.segment(mark.segment), 0, None, "the last entry segment is missing"));
@@ -103,7 +104,7 @@ fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreEr
 /// log position.
 type SegmentStart = (u64, Option<LogPosition>);
 
-/// The state of a ledger while its segments are being opened in order.
+/// Opens a ledger's segments in order, and tracks the state recovered so far.
 struct SegmentOpener {
     disk: Arc<dyn Disk>,
     folders: Folders,
@@ -186,7 +187,8 @@ impl SegmentOpener {
         Ok(index)
     }
 
-    /// Finds a frame's first missing or corrupt body, ignoring erased classes.
+    /// Finds the first confidential body of a frame that is missing or corrupt. Bodies whose confidentiality class has
+    /// been erased are skipped.
     fn bad_body(&self, number: u32, frame: &ScannedFrame<'_>) -> Result<Option<(std::path::PathBuf, u64)>, StoreError> {
         let kept = |place: &&BodyPlace| self.erased.get(&place.class).is_none_or(|below| number >= *below);
         let places: Vec<BodyPlace> = frame.bodies.iter().filter(kept).copied().collect();

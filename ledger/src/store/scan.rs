@@ -52,14 +52,14 @@ pub(super) struct ScannedFrame<'a> {
     pub(super) bodies: &'a [BodyPlace],
 }
 
-/// How a segment ends.
+/// The state of a segment file's tail: intact, torn by an unfinished append, or damaged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Tail {
     /// The last frame ends exactly at the end of the file.
     Whole,
     /// The last intact frame is followed by this many bytes of an append that was never durable.
     Torn(u64),
-    /// The frame after the last intact one was durable and is damaged.
+    /// The next frame after the intact ones is damaged, although it had been synced to disk.
     Damaged(Fault),
 }
 
@@ -173,8 +173,8 @@ pub(super) fn next_frame(
     Ok(found.map(|header| SegmentIndex::new(segment, header.first_leaf, header.offset, None)))
 }
 
-/// Finds the first frame header after `bad` that satisfies `accepts`. A header is only valid at the offset it states,
-/// so bytes inside an entry are not mistaken for one.
+/// Finds the first frame header after offset `bad` that satisfies `accepts`. Each header records its own offset, and is
+/// only valid there. Bytes inside an entry are therefore not mistaken for a header.
 fn find_header(
     window: &mut Window<'_>,
     path: &Path,

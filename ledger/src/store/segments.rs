@@ -13,8 +13,8 @@ use super::frame::{BodyPlace, EntryFrame};
 use super::layout::{Fields, Folders, index_start, is_index, put_position, seal, unseal};
 use super::types::{CLASS_MAX, DiskUsage, LogPosition};
 
-/// The maximum number of entries that one read fetches. There is also a limit in bytes, which a single large entry may
-/// exceed.
+/// The maximum number of entries that one read fetches. Reads are also limited in bytes, but a single entry may exceed
+/// that limit.
 const RUN_LEAVES_MAX: u64 = 4096;
 const RUN_BYTES_MAX: u32 = 1 << 20;
 /// Maximum size of an entry including its length prefix.
@@ -183,7 +183,8 @@ impl<'a> ReadEntry<'a> {
 }
 
 impl Run {
-    /// Plans the next read within `[from, to)`. Returns `None` if `from` is not in this segment.
+    /// Plans the next read of entries from the leaf range `[from, to)`. Returns `None` if `from` is not in this
+    /// segment.
     fn plan(segment: &EntrySegment, index: &SegmentIndex, from: u64, to: u64) -> Option<Self> {
         let to = to.min(index.next_leaf()).min(from + RUN_LEAVES_MAX);
         if from >= to {
@@ -203,7 +204,7 @@ impl Run {
         Some(Self { file: Arc::clone(&segment.file), path: Arc::clone(&segment.path), first_leaf: from, offsets })
     }
 
-    /// Reads the bytes of this run of entries. Its end offset may be beyond the end of the file.
+    /// Reads the bytes of this range of consecutive entries. The range's end offset may be beyond the end of the file.
     fn read(&self) -> Result<Vec<u8>, StoreError> {
         let (Some(start), Some(end)) = (self.offsets.first(), self.offsets.last()) else { return Ok(Vec::new()) };
         let mut bytes = vec![0; (end - start) as usize];
@@ -244,7 +245,7 @@ const BODIES_PER_MARK: u32 = 16;
 const OFFSET_BITS: u32 = 28;
 const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
-/// A sparse index of one segment's confidential bodies of one class.
+/// A sparse index of the confidential bodies in one segment. Each confidentiality class has its own index.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct BodyIndex {
     /// The locations of every 16th confidential body, in ascending order. Each pair is the entry's index within the
@@ -290,7 +291,7 @@ impl SegmentIndex {
         }
     }
 
-    /// Returns a copy without the locations of individual entries and bodies.
+    /// Returns a copy of this segment index that omits the locations of individual entries and confidential bodies.
     pub(super) fn outline(&self) -> Self {
         let ends =
             self.bodies.iter().map(|(class, bodies)| (*class, BodyIndex { end: bodies.end, ..BodyIndex::default() }));
@@ -333,8 +334,8 @@ impl SegmentIndex {
         if leaf == self.next_leaf() { Some(self.end) } else { Some(self.word(leaf)? & OFFSET_MASK) }
     }
 
-    /// Returns the class of the entry's confidential body, and the offset from which to search that class's file for
-    /// it.
+    /// Locates an entry's confidential body. Returns the body's confidentiality class, and the offset in that class's
+    /// file at which to start searching.
     pub(super) fn body(&self, leaf: u64) -> Option<(u8, u32)> {
         let class = u8::try_from(self.word(leaf)? >> OFFSET_BITS).ok().filter(|class| *class != 0)?;
         let marks = &self.bodies.get(&class)?.marks;

@@ -145,7 +145,7 @@ impl TileFiles {
         levels.get(usize::from(level))?.sums.get(usize::try_from(index).ok()?).copied()
     }
 
-    /// Returns the number of tiles at a tree level for which a checksum is stored.
+    /// Returns how many tiles at this tree level have a stored checksum.
     pub(super) fn count(&self, level: u8) -> u64 {
         let levels = self.levels.read().unwrap_or_else(PoisonError::into_inner);
         levels.get(usize::from(level)).map_or(0, |level| level.sums.len() as u64)

@@ -80,7 +80,7 @@ pub struct Recovery {
     pub head: TreeHead,
     /// The number of bytes of an unfinished append that were truncated from the last segment.
     pub cut_bytes: u64,
-    /// The number of bytes of an unfinished append that were truncated from the checkpoint archive.
+    /// The number of bytes that were truncated from the checkpoint archive because an append had not finished.
     pub cut_checkpoint_bytes: u64,
     /// The number of full tiles, across both trees, that were rewritten because they were missing or incomplete.
     pub tiles_rebuilt: u64,
@@ -108,7 +108,7 @@ pub enum Confidential {
         /// The body's bytes.
         body: Vec<u8>,
     },
-    /// The entry had a body, but its class has been erased.
+    /// The entry had a confidential body, but the bodies of that confidentiality class have been erased.
     Erased {
         /// The body's confidentiality class.
         class: u8,
@@ -120,7 +120,7 @@ pub enum Confidential {
 pub struct ArchivedCheckpoint {
     /// The checkpoint's tree size.
     pub size: TreeSize,
-    /// The time that was passed to `archive_checkpoint`, in Unix milliseconds.
+    /// The timestamp that the caller supplied when archiving the checkpoint, in Unix milliseconds.
     pub time_ms: u64,
     /// The signed checkpoint text, with all cosignatures that were known when it was last archived.
     pub note: String,

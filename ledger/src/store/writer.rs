@@ -29,7 +29,7 @@ pub(super) struct StoreWriter {
     pub(super) segment_bytes: u32,
     pub(super) segment: u32,
     pub(super) file: Arc<dyn DiskFile>,
-    /// The end of the last frame, where the next one will be written.
+    /// The byte offset at which the last frame ends and the next one will be written.
     pub(super) end: u32,
     /// How many bytes of the current segment are known to be durable. This is always at a frame boundary.
     pub(super) synced: u32,
@@ -161,7 +161,7 @@ impl StoreWriter {
         PendingSync { files, end: self.end, size: self.frontier.size() }
     }
 
-    /// Records that the bodies and entries in `due` are durable.
+    /// Advances the sync mark, to record that the entries and confidential bodies in `due` are now durable.
     fn mark_durable(&mut self, store: &Store, due: &PendingSync) -> Result<(), StoreError> {
         if self.synced == due.end {
             return Ok(());

@@ -14,8 +14,8 @@ pub struct SecondRound {
     /// Candidates who are certain to advance, in order of votes. There may be fewer than two, since a candidate without
     /// votes never advances.
     pub going_on: Vec<ElectedCandidate>,
-    /// Ballot positions of the candidates tied for the remaining places, which the law decides by lot. Empty if there
-    /// is no such tie.
+    /// The ballot positions of the candidates who are tied for the remaining places in the second round. By law, the
+    /// tie is decided by lot. Empty if there is no tie.
     pub tied: Vec<u32>,
     /// The number of voters who took part. Winning required more than half of this.
     pub took_part: u64,
@@ -92,7 +92,7 @@ impl MajorityContest<'_> {
         self.candidates.iter().enumerate().map(margin).collect()
     }
 
-    /// Returns the three highest candidate counts, padded with zeros.
+    /// Returns the vote counts of the three leading candidates. If there are fewer candidates, the rest are zero.
     fn largest(&self) -> [u64; 3] {
         let mut largest = [0; 3];
         for (_, votes) in self.candidates.iter().zip(self.counts) {

@@ -24,8 +24,8 @@ pub struct Margin {
 
 /// Returns each candidate's margin in a constituency, or `None` while the outcome is undetermined.
 ///
-/// Also returns `None` if the winner needs more than half of the roll or of a protocol line's total, because `result`
-/// contains neither figure.
+/// Also returns `None` if the required majority is measured against the roll or against the total of a protocol line,
+/// because `result` contains neither figure.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
@@ -53,7 +53,7 @@ pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<V
 pub struct Contest<'a> {
     /// The candidates, in ballot order.
     pub candidates: &'a [Candidate],
-    /// Votes by ballot position, followed by votes against all and invalid ballots.
+    /// The counts in ballot order: each candidate's votes, then the votes for "against all", then the invalid ballots.
     pub counts: &'a [u64],
     /// The number of seats to fill.
     pub seats: u32,
@@ -124,8 +124,8 @@ impl Contest<'_> {
                 .is_some_and(|margins| margins.iter().all(|margin| margin.votes.is_none_or(|votes| votes > papers)))
     }
 
-    /// Returns whether the candidate at index `place` would be (certainly elected, possibly elected) with `votes`
-    /// votes.
+    /// Works out what would happen if the candidate at index `place` had `votes` votes. Returns two flags: whether they
+    /// would certainly be elected, and whether they could be elected.
     fn with(&self, place: usize, votes: u64) -> (bool, bool) {
         let mut counts = self.counts.to_vec();
         if let Some(own) = counts.get_mut(place) {
@@ -145,8 +145,8 @@ impl Contest<'_> {
         }
     }
 
-    /// Returns the fewest votes that the candidate at index `place` must lose for their seat to be in doubt. Binary
-    /// search works because gaining votes never costs a seat: a gain cannot move anyone else above the candidate.
+    /// Returns the smallest loss of votes that would put the seat of the candidate at index `place` in doubt. Binary
+    /// search works because a candidate can never lose a seat by gaining votes.
     fn least_loss(&self, place: usize, own: u64) -> Option<u64> {
         // A candidate without votes gets no seat, so losing all `own` votes is always enough.
         Some(least(0, own, |less| !self.with(place, own - less).0))
@@ -158,9 +158,9 @@ impl Contest<'_> {
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
 
-    /// Subtracts each of `parts` from the counts in turn, and returns those that change who is elected, each with the
-    /// new outcome. A part is a list of votes by ballot position, such as one station's. It is skipped if subtracting
-    /// it would make a count negative.
+    /// Subtracts each of `parts` from the counts in turn. Returns the parts whose removal changes who is elected, each
+    /// with the new outcome. A part is a list of votes by ballot position, such as one station's. It is skipped if
+    /// subtracting it would make a count negative.
     pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
         let now = elected_by(&self.outcome(self.counts));
         let mut decisive = Vec::new();

@@ -35,7 +35,8 @@ pub struct UnitResult {
 pub enum UnitWithheld {
     /// The station has no constituency of its own, so its ballots appear only in nationwide totals.
     NoOwnConstituency,
-    /// There are too few ballots to keep them secret, so they appear only in the nationwide total.
+    /// The unit has so few ballots that its counts could reveal individual votes. They are only included in the
+    /// nationwide total.
     TooFewPapers,
     /// The hand protocol violates a hard control relation.
     RelationBroken,

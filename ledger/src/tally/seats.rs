@@ -24,7 +24,7 @@ pub enum Seats {
     /// The result is so close that ballots from annulled units could change it. Those ballots are part of the
     /// nationwide total, and subtracting them would break ballot secrecy.
     Uncertain {
-        /// The number of uncertain ballots, which could change the result.
+        /// The number of ballots from annulled units that could change the result.
         papers: u64,
     },
     /// Candidates are tied for a seat, and the law requires drawing lots.

@@ -15,7 +15,8 @@ pub const WHOLE: u32 = 10_000;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "shares")]
 pub enum Shares {
-    /// One share for each count, in the same order. Each is rounded by itself, so the sum may differ from 10,000.
+    /// One share for each count, in the same order as the counts. Each is rounded separately, so they may not add up to
+    /// exactly 10,000 (100%).
     Shown {
         /// The shares, in hundredths of a per cent.
         hundredths: Vec<u32>,
@@ -72,7 +73,7 @@ fn in_parts(part: u64, whole: u64, all: u32) -> Result<u32, Withheld> {
     }
 }
 
-/// Returns the [`share`] of each count in the sum of all counts.
+/// Returns each count as a [`share`] of the sum of all counts.
 #[must_use]
 pub fn shares(counts: &[u64]) -> Shares {
     match counts.iter().try_fold(0_u64, |sum, count| sum.checked_add(*count)) {
@@ -81,7 +82,7 @@ pub fn shares(counts: &[u64]) -> Shares {
     }
 }
 
-/// Returns the [`share`] of each count in `whole`, which may include ballots that are in none of the counts.
+/// Returns each count as a [`share`] of `whole`. `whole` may include ballots that are in none of the counts.
 #[must_use]
 pub fn shares_of(counts: &[u64], whole: u64) -> Shares {
     if whole == 0 {

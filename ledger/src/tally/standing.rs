@@ -19,7 +19,8 @@ pub struct LegalStatus {
     pub struck: Vec<u32>,
     /// Candidates excluded from seat allocation: disqualified, or withdrawn before the winners were declared.
     pub without_seat: Vec<u32>,
-    /// The second round, if the seat requires a majority and nobody won one. In that case nobody is elected.
+    /// The candidates for the second round, if the seat requires a majority and nobody reached it. In that case nobody
+    /// is elected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
     /// The latest official declaration of the winners, if any.
@@ -37,7 +38,7 @@ pub struct Declaration {
     pub leaf: u64,
     /// The ballot positions of the declared winners, in ascending order.
     pub positions: Vec<u32>,
-    /// Whether the declaration matches the result computed from the ledger.
+    /// Whether the winners that the legal act declares are the same as those computed from the ledger.
     pub as_computed: bool,
 }
 

@@ -11,7 +11,8 @@ pub(crate) struct Entry {
     pub(crate) english: &'static str,
     /// The placeholder whose value selects the plural form, or empty if there is none.
     count: &'static str,
-    /// The plural forms for each language, in the order of [`Language::ALL`]. A missing translation has none.
+    /// The plural forms for each language, in the order of [`Language::ALL`]. The list is empty for a language without
+    /// a translation.
     forms: [&'static [&'static str]; 3],
 }
 
@@ -86,7 +87,7 @@ impl Entry {
     }
 }
 
-/// Reads back a formatted count, which may have spaces between its thousands.
+/// Parses a formatted count, which may use spaces as thousands separators.
 fn parse_count(value: &dyn Display) -> Option<u64> {
     value.to_string().replace(char::is_whitespace, "").parse().ok()
 }

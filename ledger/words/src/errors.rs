@@ -98,8 +98,8 @@ fn recognise(text: &str) -> Option<Message> {
     })
 }
 
-/// Rewrites an operating system's error as its entry in [`SYSTEM`]. Windows words its errors differently, and in the
-/// language of the installation, so only the number identifies them.
+/// Replaces the text of an OS error with its standard text in [`SYSTEM`]. The error is matched by number, because
+/// Windows uses different, localised messages.
 fn standard_system_text(text: &str) -> Option<String> {
     let (description, number) = text.strip_suffix(')')?.rsplit_once("(os error ")?;
     if description.contains(": ") {
@@ -119,7 +119,7 @@ fn standard_system_text(text: &str) -> Option<String> {
     Some(format!("{standard} (os error {number})"))
 }
 
-/// The English text of an error, prepared for matching.
+/// An error's English message template, split at its placeholders so that formatted messages can be matched against it.
 struct Pattern {
     code: &'static str,
     template: &'static str,
@@ -128,7 +128,7 @@ struct Pattern {
     names: Vec<&'static str>,
 }
 
-/// The patterns of all errors, most specific first (those with the most literal text).
+/// The message patterns of all errors. Those with the most literal text come first, because they are the most specific.
 static PATTERNS: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
     let mut patterns: Vec<_> = CODES.iter().map(|(code, index)| Pattern::new(code, ENTRIES[*index].english)).collect();
     patterns.sort_by_key(|pattern| std::cmp::Reverse(pattern.pieces.iter().map(|piece| piece.len()).sum::<usize>()));

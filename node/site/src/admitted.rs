@@ -30,7 +30,8 @@ use tamga_ledger::tree::{
 
 use crate::record_index::{Line, Lists};
 
-/// The sorted roll leaves of admitted voters, each with the leaf index of the voter's admission.
+/// The list of admitted voters, sorted by roll leaf. Each row holds a voter's roll leaf and the index of the entry that
+/// admitted them.
 #[derive(Debug)]
 enum Rows {
     /// The list of admitted voters is held in memory, at 24 bytes per voter.
@@ -56,8 +57,7 @@ impl Rows {
     }
 }
 
-/// The list of admitted voters, split into buckets of 256, and its Merkle tree. Each bucket needs 48 bytes in addition
-/// to its rows.
+/// The list of admitted voters, split into buckets of 256, and its Merkle tree. Each bucket adds 48 bytes of overhead.
 #[derive(Debug)]
 pub struct Buckets {
     rows: Rows,
@@ -78,7 +78,8 @@ impl Buckets {
         Self::build(Rows::InMemory(rows))
     }
 
-    /// Builds the buckets from a list of admitted voters that stays on disk. Returns `None` if it cannot be read.
+    /// Groups an on-disk list of admitted voters into buckets, without keeping it in memory. Returns `None` if the list
+    /// cannot be read.
     #[must_use]
     pub fn from_file(list: AdmittedList) -> Option<Self> {
         Self::build(Rows::InFile(list))

@@ -91,7 +91,7 @@ fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'s
     }
 }
 
-/// Returns the counts of every station that publishes this constituency's counts, in order of number.
+/// Returns the counts of every station that publishes this constituency's counts, ordered by station number.
 fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = StationCount<'_>> {
     let stations = scene.view().units.chunk_by(|one, next| one.unit.station == next.unit.station);
     stations.filter_map(move |units: &[Arc<UnitView>]| {
@@ -109,7 +109,7 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     })
 }
 
-/// Returns whether there is anything to list. Remote votes can remain after every station has left the count.
+/// Returns whether there are any hand counts to list. There may be remote votes even if no station is counted any more.
 const fn has_hand_count(hand: &BasisResult) -> bool {
     hand.coverage.n > 0 || !hand.remote_counts.is_empty()
 }

@@ -78,7 +78,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&query.current_path(), &title, main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Returns the candidate's status and its class, or `None` if there is nothing to say yet.
+/// Returns the CSS class and the label for a candidate's status, or `None` if the status is not known yet.
 fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str, String)> {
     if race.row.standing.struck.contains(&position) {
         return Some(("flag", constituency::struck_out(scene).to_owned()));

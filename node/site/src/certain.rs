@@ -30,7 +30,8 @@ pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
     say!(scene, "Uncounted ballots: at most {ballots}", ballots = scene.lang.number(result.bound.total()))
 }
 
-/// Explains an outcome that is not decided, one statement per line. Returns nothing for a decided one.
+/// Explains why a constituency's result is still undecided, as a list of lines. The list is empty if the result is
+/// decided.
 pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &CertainResult) -> Vec<String> {
     if result.is_decided() {
         return Vec::new();

@@ -73,8 +73,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
-/// Returns a suffix for each snapshot's time, which names the act or stage seal that it precedes or follows. It is
-/// empty for the other snapshots.
+/// Returns a label to append to each snapshot's time. It names the legal act or stage seal just before or after the
+/// snapshot, and is empty if there is none.
 fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
     let acts = scene.view().decisions.acts.iter();
     let mut events: Vec<(u64, String, String)> = acts

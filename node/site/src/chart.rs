@@ -20,9 +20,9 @@ const HEIGHT: u32 = 240;
 const LEFT: u32 = 44;
 const TOP: u32 = 16;
 const BOTTOM: u32 = 36;
-/// The maximum number of candidates in one chart, apart from any winners with fewer votes.
+/// The maximum number of candidates in one chart. Winners who rank below this limit are shown in addition.
 const BARS_MAX: usize = 8;
-/// The number of characters of small text that fit across a chart.
+/// The maximum number of characters of small print that fit in the width of a chart.
 const NOTE_CHARACTERS_MAX: usize = 64;
 
 /// The cumulative number of voters identified by some time of the day.

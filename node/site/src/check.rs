@@ -146,7 +146,8 @@ pub(super) fn verify(scene: Scene) -> Response {
     PageContent::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
 }
 
-/// Renders a form that leads from the short code on a paper protocol to the page for comparing it.
+/// Renders a form for entering the short code on a paper protocol. It opens the page that compares the paper with the
+/// ledger.
 fn code_field(scene: &Scene) -> Markup {
     html! {
         form.find.panel method="get" action=(scene.link("find")) {
@@ -250,7 +251,8 @@ pub(super) fn offline_page(scene: Scene) -> Response {
     with_security_headers(with_etag(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
 }
 
-/// `GET /{lang}/api` renders the OpenAPI document as a page. A mirror also marks the endpoints that need a node.
+/// `GET /{lang}/api` renders the OpenAPI document as a page. On a mirror, the page also marks the endpoints that only a
+/// node can serve.
 pub(super) fn api(scene: Scene) -> Response {
     let first = scene.definition.constituencies().first().map_or(1, |one| one.number);
     let [results, candidates] = if scene.is_single_office() {
@@ -289,7 +291,7 @@ pub(super) fn api(scene: Scene) -> Response {
     PageContent::new("api", scene.t(words::API), main).json("/api/openapi.json").answer(&scene)
 }
 
-/// Renders CommonMark backtick spans as code.
+/// Renders `text`, showing the parts between backticks as code, as Markdown does.
 fn with_code(text: &str) -> Markup {
     html! {
         @for (place, part) in text.split('`').enumerate() {
@@ -333,7 +335,8 @@ fn api_reference(scene: &Scene, document: &Value) -> Markup {
 mod tests {
     use super::*;
 
-    /// Tests the browser script's signature verification by running it in Node.js, where it behaves identically.
+    /// Tests the signature verification in the site's browser script. The test runs the script in Node.js, where it
+    /// behaves the same as in a browser.
     #[test]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::run_script("signatures.mjs");

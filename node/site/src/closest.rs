@@ -24,10 +24,10 @@ impl SeatLead {
     }
 }
 
-/// Returns the lead of each candidate who has a seat on the current counts. `order` lists all ballot positions, and
-/// breaks ties.
+/// Returns the lead of each candidate who wins a seat on the current counts. `order` lists all ballot positions, and is
+/// used to break ties.
 ///
-/// The challenger is found by allocating the seats again without the holder, so the gender quota is respected.
+/// Each challenger is found by reallocating the seats without that winner, so the gender quota is respected.
 pub(super) fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatLead> {
     let allocate = |counts: &[u64]| match seats_with_lots(
         contest.candidates,

@@ -175,7 +175,7 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders a constituency's annulled stations, with candidates' votes before and after the annulment. If disputed
-/// ballots leave the outcome open, it also cites the annulments in other constituencies, from which they may come.
+/// ballots leave the outcome open, it also lists annulled stations elsewhere, where those ballots may have been cast.
 fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let own = &race.row.standing.annulled_units;

@@ -13,7 +13,7 @@ use super::{Response, Scene, candidate, overview, results, tables, words};
 
 /// The largest number of seats that the chart draws.
 const CHART_SEATS_MAX: u32 = 600;
-/// The radius of the chart's outer row of seats. The inner row has 40 % of it.
+/// The radius of the chart's outer row of seats. The innermost row's radius is at least 40% of this.
 const RADIUS: f64 = 200.0;
 
 /// Returns the elected candidates of a constituency, in order of votes.

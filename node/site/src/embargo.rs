@@ -9,7 +9,8 @@ use super::frame::PageContent;
 use super::{Response, Scene, find, words};
 use crate::view::{NoticeView, Supplement};
 
-/// Returns when the last embargo ends. The totals of hidden cells are never published before then.
+/// Returns the time at which the embargo has ended for every unit, in Unix milliseconds. The totals of hidden cells are
+/// never published before then.
 fn last_end_ms(scene: &Scene) -> u64 {
     scene.supplement.last_embargo_ms.unwrap_or_else(|| scene.site.core.trust().election().embargo_ms)
 }
@@ -18,7 +19,7 @@ fn unit_end_ms(scene: &Scene, unit: UnitId) -> u64 {
     scene.supplement.unit(unit).map_or_else(|| last_end_ms(scene), |details| details.embargo_ms)
 }
 
-/// Returns whether a unit's counts may not be published yet.
+/// Returns whether a unit's counts are still under embargo.
 pub(super) fn applies_to(scene: &Scene, unit: UnitId) -> bool {
     scene.published.sequenced_ms < unit_end_ms(scene, unit)
 }

@@ -36,12 +36,13 @@ const FILES_MAX: usize = 60_000;
 /// The site sections that a mirror omits because they need a server. Each is named by the first URL path segment after
 /// the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
-/// The site sections for which a mirror also keeps a copy from each snapshot of earlier results. The downloadable
-/// tables are copied too, except the large stations table. Links from a copy to any other section lead to the current
-/// page.
+/// The site sections that a mirror also keeps for each moment (a snapshot of earlier results). It keeps the
+/// downloadable tables too, except the large table of stations. Links from these earlier pages to any other section
+/// lead to the current page.
 const PAST_SECTIONS: [&str; 6] = ["", "results", "constituencies", "elected", "closest", "acts"];
 
-/// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
+/// The API paths that a mirror can serve as static files, written as in the OpenAPI document. All other paths need a
+/// running server.
 const STATIC_API_PATHS: [&str; 14] = [
     "/checkpoint",
     "/checkpoints/{size}",
@@ -70,8 +71,8 @@ pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
 
-/// Returns the path of a record's page, without the language prefix. In a mirror, this is the page that reads the
-/// record from the ledger's static files.
+/// Returns the path of a record's page, without the language prefix. A mirror has no page for each record, so there the
+/// path leads to the verification page, which reads the record from the ledger's static files.
 pub(super) fn record(site: &Site, leaf: u64) -> String {
     if site.is_mirror { format!("verify#{leaf}") } else { format!("records/{leaf}") }
 }
@@ -269,7 +270,8 @@ struct Crawler {
 }
 
 impl Crawler {
-    /// Returns whether a URL is part of the mirror, adding it if it is new and the file limit allows.
+    /// Returns whether the mirror includes a URL. A new URL is added first, unless the mirror has reached its file
+    /// limit.
     fn is_written(&mut self, address: &str) -> bool {
         if self.known.contains(address) {
             return true;

@@ -99,7 +99,7 @@ fn redirect(place: &str) -> Response {
     answer
 }
 
-/// Renders links to the lists in which a reader can find a place without searching.
+/// Renders links to the lists of constituencies and territories, as an alternative to searching.
 fn browse(scene: &Scene) -> Markup {
     html! {
         @if !scene.is_single_office() {
@@ -211,7 +211,7 @@ fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     }
 }
 
-/// Returns the word for a polling station in every language.
+/// Returns the translations of "polling station" in all supported languages, joined by spaces.
 fn station_terms() -> String {
     Lang::ALL.map(|lang| lang.phrase(words::STATION)).join(" ")
 }

@@ -155,7 +155,7 @@ impl Lang {
         html! { time datetime=(iso_utc(ms)) { (self.date(local.date())) " " (time) } }
     }
 
-    /// Formats an ISO date such as `2025-12-05` in this language's convention.
+    /// Converts an ISO date such as `2025-12-05` to this language's date format.
     pub(super) fn date(self, date: &str) -> String {
         match self {
             Self::En => date.to_owned(),

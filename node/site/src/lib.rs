@@ -323,7 +323,7 @@ pub struct SeenNode {
 pub struct Site {
     /// The ledger, as provided by a node or by a mirror's copy.
     pub core: Arc<dyn Ledger>,
-    /// Lists of published records.
+    /// The index of published records.
     pub record_index: Arc<RecordIndex>,
     /// The saved snapshots of earlier results.
     pub moments: Arc<Moments>,
@@ -374,7 +374,7 @@ pub struct Scene {
     published: Arc<PublishedState>,
     supplement: Arc<Supplement>,
     definition: Arc<Definition>,
-    /// The origin at which the page was requested.
+    /// The web origin (scheme, host and port) at which the reader sees the site.
     own: String,
     /// The path parameters, by name.
     segments: Vec<(String, String)>,

@@ -132,7 +132,7 @@ pub(super) fn count_after_hours(scene: &Scene) -> u64 {
     remarks(scene, &lists).remove(&(Kind::Identification as u16, FlagCode::OutsideHours as u16)).unwrap_or(0)
 }
 
-/// Renders how often each kind of record was flagged or rejected, by reason.
+/// Renders a table that counts the flags and rejections for each combination of record kind and reason.
 fn kinds(scene: &Scene) -> Markup {
     let mut rows: Vec<((u16, u16), u64)> = {
         let lists = scene.site.record_index.now();
@@ -167,7 +167,7 @@ fn remark(lang: Lang, code: u16) -> String {
     }
 }
 
-/// Returns whether a stage is sealed at the page's checkpoint.
+/// Returns whether `stage` had been sealed as of the checkpoint that the page shows.
 pub(super) fn is_sealed(scene: &Scene, stage: Stage) -> bool {
     let size = scene.published.checkpoint.size.get();
     let of_stage = |line: &Line| line.detail == stage as u8 && line.verdict < 2 && line.leaf < size;

@@ -19,8 +19,9 @@ const GRID_MAX: usize = 8;
 /// The number of candidates' names that fit on a constituency's tile.
 const NAMES_MAX: usize = 3;
 
-/// Returns each territory's column and row, from 1, after removing empty columns and rows. Returns `None` if a
-/// territory has no position, two share one, or the grid is too large. The tiles then follow each other in order.
+/// Returns each territory's 1-based column and row on the map, after removing empty columns and rows. Returns `None` if
+/// a territory has no position, two share a position, or the grid is too large. The map then lists the territories in
+/// order.
 fn lay_out(territories: &[&Territory]) -> Option<Vec<(usize, usize)>> {
     let tiles: Vec<(u8, u8)> = territories.iter().map(|one| one.tile_position()).collect::<Option<_>>()?;
     let columns: BTreeSet<u8> = tiles.iter().map(|(column, _)| *column).collect();

@@ -25,7 +25,7 @@ use crate::{CheckpointInfo, Cosigner, PublishedState};
 
 /// The file format version. Files with a different version are deleted.
 const LAYOUT: u32 = 1;
-/// Maximum length of the header line.
+/// Maximum length of a snapshot file's header line, in bytes.
 const HEAD_BYTES_MAX: usize = 4_096;
 /// The maximum size of a compressed snapshot file. A national election needs less than a tenth of this.
 /// `STATE_BYTES_MAX` limits the decompressed size.

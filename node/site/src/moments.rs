@@ -84,20 +84,22 @@ impl Moments {
         }
     }
 
-    /// Sets the registry of additional figures, which must be the one used by the [`Views`](crate::view::Views) that
-    /// computes the published figures. Without this, pages lack certain results, territories and releases.
+    /// Sets the store of supplementary figures. It must be the same store that [`Views`](crate::view::Views) uses to
+    /// compute the published figures. Without it, pages omit territories, releases and each constituency's certain
+    /// result.
     #[must_use]
     pub fn with_supplements(self, supplements: Arc<Supplements>) -> Self {
         Self { supplements, ..self }
     }
 
-    /// Returns the additional figures of the current state and of the snapshots in memory.
+    /// Returns the supplementary figures, such as certain results and territory totals, for the current view and for
+    /// the snapshots in memory.
     #[must_use]
     pub fn supplements(&self) -> &Supplements {
         &self.supplements
     }
 
-    /// Finds the snapshots saved by earlier runs. May block on I/O.
+    /// Loads the list of snapshots that were saved before the program last restarted. May block on I/O.
     pub fn open(&self) {
         match self.files.open() {
             Ok(found) => self.index.write().moments = found,
@@ -146,7 +148,8 @@ impl Moments {
         }
     }
 
-    /// Sets the newest checkpoint. Its time is used as "now" when resolving a time of day such as `21:00`.
+    /// Records the latest published checkpoint. Its timestamp serves as "now" when a time of day such as `21:00` is
+    /// resolved to a snapshot.
     pub fn reach(&self, latest: &Arc<PublishedState>) {
         self.index.write().last = Some(Arc::clone(latest));
     }
@@ -174,8 +177,8 @@ impl Moments {
         index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// Returns the ledger size of the default baseline for the changes page. This is the 21:00 snapshot if there is
-    /// one, and otherwise the oldest snapshot.
+    /// Returns the ledger size of the snapshot that the changes page compares against by default. This is the 21:00
+    /// snapshot if there is one, and otherwise the oldest snapshot.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }
@@ -186,7 +189,7 @@ impl Moments {
         latest.or_else(|| self.open.lock().get(&size).cloned())
     }
 
-    /// Returns the snapshot saved at this ledger size, if its root hashes still match the ledger. Only one state is
+    /// Returns the snapshot saved at this ledger size, if its root hashes still match the ledger. Only one snapshot is
     /// loaded at a time. May block on I/O.
     pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<PublishedState>> {
         if let Some(loaded) = self.loaded(size) {
@@ -233,7 +236,8 @@ pub struct Changes<'a> {
     pub acts: Vec<&'a ActView>,
     /// The corrected protocols and recounts recorded between the two checkpoints.
     pub corrections: Vec<Line>,
-    /// The earlier and current result of each constituency whose counts, reporting progress or seats have changed.
+    /// The earlier and the current result for each constituency that has changed in its counts, reporting progress or
+    /// seats.
     pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,
 }
 

@@ -77,7 +77,7 @@ const STATION_WORDS: &str = "уик ушк участок участогу уч�
 struct StationLabel<'a> {
     ky: &'a str,
     ru: &'a str,
-    /// The end of the title, starting at the station number.
+    /// The rest of the station's title, from the station number onwards.
     rest: &'a str,
 }
 

@@ -286,7 +286,7 @@ pub(super) fn stations(units: &[UnitId]) -> u64 {
     units.chunk_by(|one, next| one.station == next.station).count() as u64
 }
 
-/// Renders a sentence on whether the hand count is complete.
+/// Renders a sentence that says whether the hand count is complete.
 pub(super) fn preliminary(scene: &Scene) -> Markup {
     let results = &scene.view().results;
     let recounts = scene.view().recounts();

@@ -187,8 +187,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
-/// Renders the protocol's station, and whether the protocol is in force. If the reader's paper copy differs, it
-/// shows no green tick, which would suggest that all is well.
+/// Renders the protocol's station, and whether the protocol is in force. If the reader's paper copy differs, the green
+/// tick is omitted, because it would suggest that all is well.
 fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
     // The protocol currently in force, which is either this one or its replacement.
@@ -283,7 +283,7 @@ fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     PageContent::new("find", scene.say("Unknown code"), main).missing().answer(scene)
 }
 
-/// Returns a complaint template for a person without a signing key.
+/// Returns the template of a written complaint about a protocol, for people who have no signing key.
 fn complaint(scene: &Scene, code: &str, station: u32) -> String {
     let station = find::station(scene, station);
     say!(

@@ -119,7 +119,8 @@ fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
     }
 }
 
-/// Renders each audited constituency's plan and dice roll and, if there are several, its own conclusion.
+/// Renders each audited constituency's plan and dice roll. If there are several constituencies, it also shows the
+/// audit's conclusion for each.
 fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
     let record = |leaf: u64| {
         html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) " " (leaf) } }
@@ -155,7 +156,8 @@ fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
     }
 }
 
-/// Returns a constituency, unless the election is for a single office and pages therefore name none.
+/// Returns the constituency to name on the page. Returns `None` in a single-office election, whose pages do not mention
+/// constituencies.
 fn named_constituency(scene: &Scene, number: u32) -> Option<&Constituency> {
     scene.definition.constituency(number).filter(|_| !scene.is_single_office())
 }
@@ -215,7 +217,8 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
     }
 }
 
-/// Renders the ballot choices whose votes the board counted differently. A hidden cell has no such figures.
+/// Renders the ballot positions for which the audit board's count differs from the protocol. Renders nothing for a
+/// hidden cell.
 fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
     let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);

@@ -22,13 +22,13 @@ const DISPUTED_STATIONS_MAX: usize = 5;
 pub(super) enum Outlook {
     /// Nothing has been counted yet.
     Nothing,
-    /// The leaders have the most votes so far.
+    /// Some candidates are ahead on the votes counted so far.
     Ahead,
-    /// The leaders are elected. Other seats may still be undecided.
+    /// The leading candidates are elected. Other seats may still be undecided.
     Elected,
-    /// The leaders advance to a second round.
+    /// The leading candidates advance to a second round.
     SecondRound,
-    /// The vote is annulled, has failed or is not held.
+    /// The constituency's election was annulled, has failed or is not being held.
     Annulled,
 }
 
@@ -37,14 +37,15 @@ pub(super) enum Outlook {
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
-    /// The constituency's certain result, under rules version 4. If present, it alone decides who is shown as a winner.
+    /// The constituency's certain result, which exists under rules version 4. When it is present, winners are taken
+    /// only from it.
     pub(super) certain: Option<&'a CertainResult>,
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
     /// The leading candidates, in order of votes.
     pub(super) first: Vec<ElectedCandidate>,
-    /// The leading candidates who owe their place to the gender quota, despite having fewer votes than others.
+    /// The candidates who are among the leaders only because of the gender quota. Other candidates have more votes.
     pub(super) by_rule: Vec<u32>,
     /// The candidates whom the gender quota passed over.
     pub(super) passed_over: Vec<u32>,
@@ -131,8 +132,8 @@ impl<'a> Race<'a> {
         if self.by_hand { &self.row.hand } else { &self.row.machine }
     }
 
-    /// Returns the lead of each candidate who has a seat on the displayed count. Returns nothing if the vote is void,
-    /// or if a seat needs a majority, because a lead over another candidate does not win such a seat.
+    /// Returns the lead of each candidate who wins a seat according to the displayed count. The list is empty if the
+    /// vote is annulled, or if a seat needs a majority, because a lead is not enough to win such a seat.
     pub(super) fn seat_leads(&self, scene: &Scene) -> Vec<SeatLead> {
         if self.outlook == Outlook::Annulled || scene.definition.needs_majority() {
             return Vec::new();
@@ -155,19 +156,20 @@ impl<'a> Race<'a> {
         }
     }
 
-    /// Returns whether a candidate is among the elected, advancing or leading ones.
+    /// Returns whether the candidate at this ballot position is elected, advances to the second round or is in the
+    /// lead.
     pub(super) fn is_first(&self, position: u32) -> bool {
         self.first.iter().any(|one| one.position == position)
     }
 
-    /// Returns whether every seat that can be filled has its winner.
+    /// Returns whether a winner is known for every seat that can be filled.
     pub(super) fn has_all_winners(&self) -> bool {
         self.certain
             .map_or_else(|| self.decided() == self.constituency.seats, |result| result.outcome == Outcome::Elected)
     }
 
-    /// Returns whether disputed ballots leave the outcome open. Under rules version 4, the certain result explains that
-    /// instead.
+    /// Returns whether disputed ballots leave the outcome undecided. Always false under rules version 4, where the
+    /// certain result accounts for such ballots.
     pub(super) const fn has_disputed_ballots(&self) -> bool {
         self.certain.is_none() && matches!(self.row.seats, Seats::Uncertain { .. })
     }
@@ -257,7 +259,7 @@ pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
         .collect()
 }
 
-/// Evaluates one constituency's result for display, at the page's checkpoint.
+/// Prepares one constituency's result for display, as of the checkpoint that the page shows.
 pub(super) fn evaluate_current<'a>(
     scene: &'a Scene,
     constituency: &'a Constituency,
@@ -360,7 +362,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Describes who holds the seats, if legal acts have changed that since the count.
+/// Describes who holds the seats now, if legal acts have changed the winners since the count.
 pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
@@ -379,7 +381,8 @@ pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// Names the annulled stations, which may be in other constituencies, if disputed ballots leave a seat undecided.
+/// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. They may be in other
+/// constituencies.
 fn describe_disputed(scene: &Scene, race: &Race<'_>) -> Option<String> {
     let annulled = &scene.view().results.annulled;
     if !race.has_disputed_ballots() || annulled.is_empty() {

@@ -24,7 +24,7 @@ pub(super) fn colour_class(position: u32) -> String {
 pub(super) struct RankingTable<'a> {
     pub(super) caption: &'a str,
     pub(super) constituency: &'a Constituency,
-    /// Votes by ballot position, followed by "against all" and invalid ballots.
+    /// The votes for each candidate in ballot order, followed by "against all" and invalid ballots.
     pub(super) counts: &'a [u64],
     pub(super) shares: ShareColumn,
     /// The constituency's result, if the table covers a whole constituency. Only then are winners and the 50 % line
@@ -98,12 +98,13 @@ impl RankingTable<'_> {
         }
     }
 
-    /// Returns the part of the counts that comes from an opened total. Territories never include one.
+    /// Returns the votes that come from an opened total of hidden cells. It is always empty for a territory.
     fn remote_counts(&self) -> &[u64] {
         self.race.map_or(&[], |race| &race.basis().remote_counts)
     }
 
-    /// Renders how the votes at index `place` divide between the stations and the opened total, if there is one.
+    /// Renders the split of the votes at index `place` between the stations and the opened total of hidden cells.
+    /// Renders nothing if no total has been opened.
     fn origin(&self, scene: &Scene, place: usize) -> Markup {
         let Some(remote) = self.remote_counts().get(place).copied() else { return html! {} };
         let shown = scene.lang.number(self.votes(place).saturating_sub(remote));
@@ -117,7 +118,8 @@ impl RankingTable<'_> {
         }
     }
 
-    /// Renders the total number of ballots, preceded by its two parts if remote votes exist or are still expected.
+    /// Renders the total number of ballots. It is preceded by the station and remote subtotals, or by a note if the
+    /// remote votes are still pending.
     fn totals(&self, scene: &Scene) -> Markup {
         let ballots = total(self.counts);
         let remote = total(self.remote_counts());

@@ -46,7 +46,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
 }
 
-/// Returns the published protocol with record id `id` and its leaf index, for comparison with a correction.
+/// Looks up the published protocol with record id `id`, so that a correction can be compared with it. Returns its leaf
+/// index and the protocol.
 fn earlier(scene: &Scene, id: &tamga_ledger::ids::RecordId) -> Option<(u64, Protocol)> {
     let leaf = scene.site.core.lookup(id)?;
     let leaf = check_leaf(leaf.get(), scene.published.checkpoint.size)?;
@@ -233,7 +234,7 @@ mod tests {
         (side, points)
     }
 
-    /// Decodes the printed code as a phone would, using a different library from the one that wrote it.
+    /// Decodes a protocol's QR code as a phone would. The decoder comes from a different library than the encoder.
     #[test]
     fn a_code_on_paper_is_read_back_by_another_library() {
         for number in 0..20_u8 {

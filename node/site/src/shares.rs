@@ -13,7 +13,8 @@ pub(super) struct ShareColumn {
     kind: BaseKind,
     /// The denominator of the percentages, such as the number of valid ballots.
     base: u64,
-    /// The vote share of each candidate, followed by "against all", in hundredths of a per cent. Empty if withheld.
+    /// The vote share of each candidate, followed by "against all", in hundredths of a per cent. Empty if the
+    /// percentages must not be shown.
     hundredths: Vec<u32>,
 }
 
@@ -33,9 +34,9 @@ impl ShareColumn {
         Self::from_tally(race.row, by_hand, kind, roll)
     }
 
-    /// Computes vote shares from a constituency's result. `kind` selects the denominator, and `roll` is only used if
-    /// `kind` is the roll. Protocol lines are not available here (a machine count has none), so the total number of
-    /// ballots is used in their place.
+    /// Computes vote shares from a constituency's result. `kind` selects the denominator. `roll` is the number of
+    /// registered voters, and is only used if it is the denominator. If `kind` names a protocol line, the total number
+    /// of ballots is used instead, because protocol lines are not available here (a machine count has none).
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);
@@ -93,8 +94,8 @@ impl ShareColumn {
         say!(scene, "The line marks 50 %. Votes needed for a majority on this count: {needed}.", needed)
     }
 
-    /// Draws a vote share as a bar, optionally marking 50 %. The largest share fills the width, unless the 50 % line
-    /// needs more. The bar is decorative, because the figure is shown next to it.
+    /// Draws a vote share as a bar, optionally marking 50%. The largest share fills the width, unless the scale must be
+    /// extended to show the 50% mark. The bar is decorative, because the figure is shown next to it.
     pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
         let shortest_scale = if has_half_line { WHOLE * 55 / 100 } else { 1 };
         let scale = self.hundredths.iter().copied().fold(shortest_scale, u32::max);

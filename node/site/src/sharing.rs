@@ -8,7 +8,7 @@ use tamga_words::say;
 
 use super::{Scene, check, files};
 
-/// Renders the section for the page at `path`. `about` summarises the page's figures.
+/// Renders the "Share this page" section for the page at `path`. `about` summarises the page's figures.
 pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
     let lang = scene.lang;
     let current = format!("/{}/{path}", lang.code());

@@ -33,7 +33,8 @@ pub(super) struct ChangedStations {
 }
 
 impl ChangedStations {
-    /// Returns the stations that differ between the rendered state and `now`, or `None` if any page may have changed.
+    /// Returns the stations whose data has changed since the pages were last rendered. Returns `None` if the change
+    /// could affect any page.
     pub(super) fn since(rendered: &RenderedPages, now: &PublishedState, site: &Site) -> Option<Self> {
         let before = &*rendered.shown;
         let supplement = site.supplement(now);
@@ -72,7 +73,7 @@ impl ChangedStations {
         Some(Self { stations, announced, constituencies })
     }
 
-    /// Returns whether the page at `address` is unchanged.
+    /// Returns whether the page at `address` is unchanged since it was last rendered.
     pub(super) fn is_unchanged(&self, address: &str, lists: &Lists) -> bool {
         let page = address.get(4..).and_then(|rest| rest.split_once('/'));
         if let Some(("candidates" | "votes", rest)) = page {
@@ -100,8 +101,8 @@ pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
     case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
 }
 
-/// Returns the constituencies whose candidates' pages and results by station differ between two states. Turnout is
-/// ignored, because those pages do not show it, and it changes with every identification.
+/// Returns the constituencies whose candidate pages or per-station results differ between the two states. Turnout is
+/// ignored, because those pages do not show it and it changes with every identification.
 fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> BTreeSet<u32> {
     let [(old, old_supplement), (new, new_supplement)] = states;
     let has_changed = |number: &u32| {

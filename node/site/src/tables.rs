@@ -261,7 +261,7 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     })
 }
 
-/// Yields the stations table's rows for the opened totals, without which its sums would fall short of the results.
+/// Yields the stations table's rows for remote votes. Without them, the table would add up to less than the results.
 fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Item = Vec<Cell>> {
     let has_total =
         |race: &&Race<'_>| !race.row.hand.remote_counts.is_empty() || !race.row.machine.remote_counts.is_empty();

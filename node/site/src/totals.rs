@@ -99,7 +99,8 @@ fn release(scene: &Scene, release: &ReleaseView) -> Markup {
     }
 }
 
-/// Renders the number of ballots in hidden cells that are not in any opened total, or explains why there is no release.
+/// Renders the number of ballots in hidden cells that no opened total includes, or explains why the holders have not
+/// released the cells.
 fn remainder(scene: &Scene, total: &TotalView) -> Markup {
     let Some(result) = scene.supplement.certain_result(total.constituency) else { return html! {} };
     let reasons = [Reason::CellUnproven, Reason::NotReleased, Reason::NotReleasable];

@@ -34,7 +34,7 @@ pub(super) fn for_constituency(scene: &Scene, constituency: u32) -> (u64, u64) {
     (by_home(scene, constituency).map_or(here, |home| home.local + home.remote), roll)
 }
 
-/// Returns a sentence that says towards which constituency remote voters are counted.
+/// Returns a note that explains in which constituency's turnout remote voters are counted.
 pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
     if scene.supplement.home_turnout.is_empty() {
         scene.t(words::TURNOUT_NOTE)
@@ -87,7 +87,7 @@ pub(super) fn national_section(scene: &Scene) -> Markup {
     }
 }
 
-/// Renders a constituency's turnout, with the two groups of voters that it consists of.
+/// Renders a constituency's turnout, split into local and remote voters.
 pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Markup {
     let Some(here) = at_stations(scene, constituency) else { return html! {} };
     let points = chart::points(&scene.view().turnout.hours, &here.hours, scene.published.sequenced_ms);

@@ -19,7 +19,7 @@ const CANDIDATE_COLUMNS_MAX: usize = 5;
 /// A column of figures. An index refers to a constituency's counts, and is one less than the ballot position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Column {
-    /// One candidate's votes, headed "Votes".
+    /// One candidate's votes, under the heading "Votes".
     Votes(usize),
     /// One candidate's share.
     Share(usize),
@@ -32,7 +32,7 @@ pub(super) enum Column {
 }
 
 impl Column {
-    /// Returns the value of the `sort` parameter that sorts by this column, or `None` if it cannot be sorted by.
+    /// Returns the value of the `sort` parameter that sorts by this column, or `None` if the column is not sortable.
     pub(super) fn sort_key(self) -> Option<String> {
         match self {
             Self::Votes(_) => Some("votes".to_owned()),
@@ -55,8 +55,8 @@ pub(super) fn total(counts: &[u64]) -> u64 {
     counts.iter().copied().fold(0, u64::saturating_add)
 }
 
-/// Returns whether stations count their visitors' ballots together with the others. Only the ballots of very small
-/// units are hidden then.
+/// Returns whether stations count visitors' ballots together with their own voters' ballots. In that case, only the
+/// counts of very small units are hidden.
 pub(super) fn are_visitors_joined(scene: &Scene) -> bool {
     scene.definition.choices().visitor_counts == VisitorCounts::Joined
 }
@@ -66,7 +66,7 @@ pub(super) fn remote_label(scene: &Scene) -> &'static str {
     if are_visitors_joined(scene) { scene.say("Hidden ballots") } else { scene.say("Remote votes") }
 }
 
-/// Returns a sentence that explains the row which [`remote_label`] names.
+/// Returns a note that explains the table row labelled with [`remote_label`].
 pub(super) fn explain_remote(scene: &Scene) -> &'static str {
     if are_visitors_joined(scene) {
         scene.say(
@@ -85,8 +85,8 @@ pub(super) fn explain_remote(scene: &Scene) -> &'static str {
 pub(super) struct VoteTable<'a> {
     pub(super) race: &'a Race<'a>,
     pub(super) columns: Vec<Column>,
-    /// Whether shares are of the valid votes. Otherwise they are of all ballots, because the other bases that a
-    /// definition may choose do not exist for every row.
+    /// Whether shares are percentages of the valid votes rather than of all ballots. A definition may choose other
+    /// denominators, but those are not available for every row.
     has_valid_base: bool,
 }
 
@@ -166,8 +166,8 @@ impl<'a> VoteTable<'a> {
         }
     }
 
-    /// Renders the rows that lead from the listed places to the constituency's total. `unlisted` is the sum of the
-    /// stations that the table leaves out.
+    /// Renders the table's footer: other stations, remote ballots and the constituency's total. `unlisted` holds the
+    /// summed counts of the stations that the table leaves out.
     pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
         let hand = &self.race.row.hand;
         let is_pending = !hand.remote_opened && !are_visitors_joined(scene);

@@ -25,7 +25,7 @@ macro_rules! named {
     };
 }
 
-/// Defines the translated messages of the browser's verification script, under the names by which it looks them up.
+/// Defines the translated messages for the browser's verification script. The script looks up each message by name.
 macro_rules! script {
     ($($name:ident: $($text:literal)=>+;)*) => {
         pub(super) const SCRIPT: &[(&str, Phrase)] = &[$((stringify!($name), Phrase::new(&[$($text),+]))),*];

@@ -164,8 +164,8 @@ pub(crate) struct DiskUse {
 impl DiskUse {
     const EVERY_MS: u64 = 60_000;
     const KEPT: usize = 61;
-    /// The minimum period that the disk space samples must cover for an estimate. Shorter ones mislead, because the
-    /// Raft log allocates whole files at once.
+    /// The minimum period that the disk space samples must cover before an estimate is made. A shorter period would be
+    /// misleading, because the Raft log allocates whole files at once.
     const SPAN_MS_MIN: u64 = 20 * 60_000;
 
     /// Records a sample of free disk space, at most once per minute.

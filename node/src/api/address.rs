@@ -52,8 +52,8 @@ fn asked_at(headers: &HeaderMap, uri: &Uri, secure: bool) -> Option<String> {
 }
 
 impl OwnAddress {
-    /// Keeps a response out of shared caches if the site address in it came from the request instead of the
-    /// configuration.
+    /// Prevents shared caches from storing a response if the site's address was taken from the request rather than from
+    /// the configuration.
     pub(crate) fn restrict_caching(&self, mut response: Response) -> Response {
         let headers = response.headers_mut();
         if !self.is_configured && headers.get(CACHE_CONTROL).is_none_or(|value| value != "no-store") {

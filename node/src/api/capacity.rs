@@ -20,7 +20,7 @@ const QUOTA_BYTES: usize = 8 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
 /// The maximum number of blocking threads that readers may use. Polling devices have a separate limit of the same size.
-/// It is small because the allocator retains memory for each thread.
+/// The limit is small because the allocator retains memory for each thread.
 const THREADS_MAX: usize = 4;
 /// The maximum number of read requests that may be queued on the async runtime at once. It limits how long a submission
 /// waits behind them.
@@ -43,7 +43,7 @@ pub(super) struct Capacity {
     pub(super) tables: Arc<Quota>,
     /// The memory quota for the requests and responses that polling devices and record authors depend on.
     pub(super) devices: Arc<Quota>,
-    /// Slots for open-ended streams.
+    /// The quota that limits how many long-lived response streams can be open at once.
     pub(super) streams: Arc<Quota>,
     pub(super) reader_threads: Threads,
     pub(super) device_threads: Threads,
@@ -114,7 +114,7 @@ impl Threads {
     }
 }
 
-/// A permit to run one expensive job, such as building a table. Only one exists at a time.
+/// A permit to run one expensive job, such as building a table. Only one permit exists at a time.
 #[derive(Debug)]
 pub(super) struct HeavyTurn {
     blocking: Arc<dyn BlockingExecutor>,

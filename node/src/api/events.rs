@@ -59,7 +59,7 @@ struct Feed {
     site: Arc<Site>,
     published: watch::Receiver<Option<Arc<PublishedState>>>,
     covered: watch::Receiver<u64>,
-    /// The leaf index from which to resume. All protocols in earlier entries have been sent to the reader.
+    /// The leaf index at which the stream resumes. The client has already been sent every protocol before this index.
     next_leaf: u64,
     /// The size of the last checkpoint sent to the reader.
     size: Option<TreeSize>,

@@ -49,8 +49,8 @@ impl FastPath {
         }
     }
 
-    /// Returns the response if it is available immediately. On `None`, neither the metrics nor the caller's rate limit
-    /// have been affected.
+    /// Returns the response if it is available immediately. Otherwise returns `None`, without updating the metrics or
+    /// charging the caller's rate limit.
     pub(crate) fn answer<B>(&self, request: &Request<B>) -> Option<Response> {
         if request.method() != Method::GET {
             return None;

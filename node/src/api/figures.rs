@@ -16,16 +16,16 @@ use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::Turnout;
 
-/// The number of voters identified by one of the official hours at which turnout is announced.
+/// The cumulative turnout at one official hour: the number of voters identified up to that time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Cumulative<'a> {
-    /// The label of this official turnout hour, or `after` for the final row, which holds the running total.
+    /// The label of the row's official hour. The final row holds the running total, and has the label `after`.
     label: &'a str,
-    /// The time of this official turnout hour, in Unix milliseconds. `None` for the final row, which holds the running
+    /// The time of the row's official hour, in Unix milliseconds. `None` for the final row, which holds the running
     /// total.
     at_ms: Option<u64>,
-    /// Whether this checkpoint predates the official turnout hour. If so, the row shows running totals that can still
-    /// grow.
+    /// Whether the row's official hour is still in the future at this checkpoint. If so, the row shows running totals
+    /// that can still grow.
     to_come: bool,
     local: u64,
     remote: u64,

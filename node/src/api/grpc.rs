@@ -150,8 +150,8 @@ impl Submission for SubmissionService {
 
 // ---- The gRPC service for programs that read: checkpoints, receipts, entries, and every document of the HTTP side
 
-/// The maximum number of entries in one streamed message. `BUNDLE_BYTES_MAX` limits the size of the entries and of
-/// their confidential bodies.
+/// The maximum number of entries in one streamed message. `BUNDLE_BYTES_MAX` also sets a limit in bytes, which applies
+/// to entries and confidential bodies.
 const BUNDLE_ENTRIES_MAX: u64 = 256;
 const BUNDLE_BYTES_MAX: usize = 64 * 1024;
 

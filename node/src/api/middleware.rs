@@ -26,8 +26,8 @@ use crate::server::{Caller, caller_network};
 
 /// The header that identifies a request. The same id appears in problem documents and in the node's log.
 pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-/// The maximum number of IP addresses whose rate-limit budgets are tracked. A forgotten address gets a full budget,
-/// which is better than unbounded memory.
+/// The maximum number of IP addresses whose rate-limit budgets are tracked. An evicted address starts again with a full
+/// budget, which is the price of keeping memory use bounded.
 const CALLERS_MAX: usize = 100_000;
 /// The number of downloaded bytes that cost one rate-limit token, on top of the cost of the request. Applies to entry
 /// bundles and tables.
@@ -187,7 +187,8 @@ pub(crate) async fn within_budget(State(site): SiteState, request: Request, next
     }
 }
 
-/// Replaces a plain-text rejection, produced before any handler ran, with a problem document like all other errors.
+/// Converts a plain-text error response into a problem document, the format that all other errors use. Such responses
+/// come from requests that were rejected before any handler ran.
 fn as_problem(answer: Response) -> Response {
     let status = answer.status();
     let media = answer.headers().get(header::CONTENT_TYPE).map(HeaderValue::as_bytes);

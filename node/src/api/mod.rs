@@ -241,7 +241,7 @@ impl Site {
         self.record_index.now().has_read(published.checkpoint.size)
     }
 
-    /// Runs a short read of the ledger on one of the readers' blocking threads.
+    /// Runs a short read of the ledger on one of the blocking threads that serve read requests.
     pub(crate) async fn read<T: Send + 'static>(&self, work: impl FnOnce(&Core) -> T + Send + 'static) -> T {
         let core = Arc::clone(&self.core);
         self.capacity.reader_threads.run(move || work(&core)).await
@@ -307,8 +307,9 @@ impl Site {
         }
     }
 
-    /// Advances the record index one step towards `published`. Returns whether more remains, and the ledger size at
-    /// which the index was last saved. If `saved` is `None`, the index is first loaded from its file. Blocks.
+    /// Indexes the next chunk of entries, up to the ledger size `published`. Returns whether more entries remain, and
+    /// the ledger size at which the record index was last saved. If `saved` is `None`, the index is first loaded from
+    /// its file. This call blocks.
     fn advance_lists(&self, published: TreeSize, saved: Option<u64>) -> (Result<bool, StoreError>, u64) {
         let ((disk, path, every), store, lists) = (self.core.lists_file(), self.core.store(), &self.record_index);
         let saved = saved.unwrap_or_else(|| {
@@ -429,8 +430,8 @@ fn health(site: &Arc<Site>) -> HealthReporter {
     reporter
 }
 
-/// Sets the health of each service, and of the empty name, which represents the whole server and is what load balancers
-/// check.
+/// Sets the gRPC health status of each service. Also sets it for the empty service name, which stands for the whole
+/// server and is what load balancers check.
 async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
     for (service, serves) in [
         ("", is_ready),

@@ -17,7 +17,7 @@ use super::{
     figures, inquiry, middleware, proofs, tiles,
 };
 
-/// The only route whose response never ends.
+/// The route of the event stream. It is the only route whose response never ends.
 pub(crate) const EVENTS: &str = "/api/v1/events";
 
 /// Returns every route of the HTTP API with its handler.

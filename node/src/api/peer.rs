@@ -42,8 +42,8 @@ pub fn router(core: &Arc<Core>) -> Router {
     services.layer(from_fn_with_state(Arc::clone(core), in_force))
 }
 
-/// Refuses callers that are not nodes or have been removed. TLS already refuses new connections from them. This also
-/// covers existing connections, and simulations without TLS.
+/// Refuses callers that are not nodes or have been removed. TLS already refuses their new connections, but this check
+/// also covers existing connections and simulations without TLS.
 async fn in_force(State(core): State<Arc<Core>>, request: HttpRequest, next: Next) -> HttpResponse {
     let identity = request.extensions().get::<PeerIdentity>().copied();
     match identity {

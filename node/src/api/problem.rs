@@ -276,7 +276,7 @@ pub(crate) fn leaf(index: u64, published: TreeSize) -> Result<LeafIndex, Problem
     leaf.within(published).map_err(|_| Problem::not_published(index, published))
 }
 
-/// Converts a requested number to a tree size no larger than the published one.
+/// Converts a requested number to a tree size. Fails if it exceeds the published size.
 pub(crate) fn size(size: u64, published: TreeSize) -> Result<TreeSize, Problem> {
     let beyond = || Problem::size_not_published(size, published);
     TreeSize::new(size).ok().filter(|size| *size <= published).ok_or_else(beyond)

@@ -144,7 +144,8 @@ impl Tiles {
         })
     }
 
-    /// Like [`kept`](Self::kept), but reads missing tiles on a blocking thread.
+    /// Returns the Merkle tree tiles needed for a proof. Unlike [`kept`](Self::kept), it reads any uncached tiles from
+    /// disk, on a blocking thread.
     async fn fetch<const N: usize>(site: &Site, places: [u64; N], published: TreeSize) -> Result<Self, Problem> {
         if let Some(kept) = Self::kept(site, &places, published) {
             return Ok(kept);

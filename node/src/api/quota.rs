@@ -42,7 +42,7 @@ impl Quota {
         Arc::new(Self { total, per_address, usage: Mutex::default() })
     }
 
-    /// Borrows `amount` from the quota, or returns a 503 error.
+    /// Reserves `amount` of the quota, or returns a 503 error if not enough is left.
     pub(super) fn lease(self: &Arc<Self>, caller: Option<Caller>, amount: usize) -> Result<Lease, Problem> {
         let network = caller.filter(|_| self.per_address).map(|caller| caller_network(caller.0));
         let mut lease = Lease { quota: Arc::clone(self), network, amount: 0 };

@@ -149,8 +149,8 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if shows_address { address.restrict_caching(response) } else { response }
 }
 
-/// Preloads the snapshots of past views (moments) that a page needs. Otherwise, rendering the page would tie up one of
-/// the threads that serve readers.
+/// Preloads the moments (snapshots of past views) that a page needs. Otherwise they would be loaded during rendering,
+/// which would tie up one of the threads that serve readers.
 async fn load_moments(
     site: &Site,
     route: &str,

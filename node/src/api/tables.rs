@@ -58,7 +58,8 @@ impl TableCache {
         self.0.lock().iter().find(|table| table.key == *key && table.size >= size).cloned()
     }
 
-    /// Reserves memory for a new version of a table, and evicts tables that nobody is reading until it fits.
+    /// Reserves memory for a new version of a table. If there is not enough, evicts cached tables that nobody is
+    /// reading.
     fn reserve(&self, key: &Key, quota: &Arc<Quota>, caller: Option<Caller>, bytes: usize) -> Result<Lease, Problem> {
         let mut tables = self.0.lock();
         tables.retain(|table| table.key != *key);
@@ -84,7 +85,8 @@ pub(crate) struct TableRequest {
     pub(crate) request: Request,
 }
 
-/// Answers with "not modified", with a cached table, or with a new one, in that order of preference.
+/// Serves a table download. Responds with "not modified" if possible, otherwise from the cache, and generates the table
+/// only as a last resort.
 pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableRequest) -> Result<Response, Problem> {
     let moment = match asked.request.parameter("at").map(|at| site.moments.find(at)) {
         Some(None) => return Ok(tamga_site::not_kept(&site.pages, asked.request.lang).map(Body::from)),

@@ -49,8 +49,8 @@ impl Tile {
         Self { bytes: bytes.into(), above }
     }
 
-    /// Returns the hash of subtree number `place` among those of `2^height` hashes, or `None` if it extends beyond the
-    /// tile.
+    /// Returns the root hash of a subtree within this tile. The subtree spans `2^height` hashes, starting at hash
+    /// number `place * 2^height`. Returns `None` if it extends beyond the tile.
     fn hash<H: StoredTree>(&self, height: u8, place: usize) -> Option<Hash> {
         match height {
             0 => self.bytes.as_chunks::<32>().0.get(place).copied().map(Hash::new),

@@ -52,7 +52,7 @@ struct CompactionState {
 }
 
 impl Compaction {
-    /// Creates the tracker from the latest published checkpoint found at startup.
+    /// Creates the compaction tracker. `latest` is the snapshot for the latest published checkpoint found at startup.
     pub(crate) fn new(latest: Option<Snapshot>) -> Self {
         Self {
             inner: Mutex::new(CompactionState { pending_checkpoints: BTreeMap::new(), latest }),
@@ -60,7 +60,7 @@ impl Compaction {
         }
     }
 
-    /// Records a pending checkpoint: applying the log up to `position` gives a ledger of `size`.
+    /// Records that the pending checkpoint of this `size` corresponds to `position` in the Raft log.
     pub(crate) fn record_pending(&self, size: TreeSize, position: LogPosition) {
         let mut inner = self.inner.lock();
         inner.pending_checkpoints.insert(size, position);
@@ -125,7 +125,8 @@ impl Compactor {
         }
     }
 
-    /// Returns the index to compact up to, or `None` if the log has not grown enough.
+    /// Returns the Raft log index to compact up to, or `None` if the log has not grown enough since the last
+    /// compaction.
     fn due(&self, compacted: u64) -> Option<u64> {
         let index = self.compaction.latest()?.position.index;
         let entries = index.checked_sub(compacted)?;
@@ -185,7 +186,8 @@ mod tests {
 
     use super::*;
 
-    /// A batch that only repeats the pending checkpoint produces a frame with no entries.
+    /// The Raft log may only be purged up to a position that the ledger has synced. This includes a batch that only
+    /// repeats the pending checkpoint, which produces a frame with no entries.
     #[test]
     fn the_log_is_cut_only_where_the_ledger_has_come_durably() {
         let disk = MemDisk::default();

@@ -45,7 +45,7 @@ use crate::shared::outbox::Outbox;
 use crate::shared::verify::{CheckedItem, PreparedBatch, Verifier};
 use crate::shared::waiters::Waiters;
 
-/// How many Raft log entries ahead of the one being applied may have their signatures verified in advance.
+/// The maximum number of upcoming Raft log entries whose signatures are verified while the current entry is applied.
 const AHEAD: usize = 4;
 
 /// The replicated state machine that consensus drives.
@@ -370,11 +370,11 @@ impl Apply {
         }
     }
 
-    /// Returns the pending checkpoint at the end of the ledger again, unless this node knows that it is published. Does
-    /// not change the judging state.
+    /// Returns the pending checkpoint at the end of the ledger so that it can be offered for signing again, unless this
+    /// node knows that it is published. Does not change the judging state.
     ///
-    /// After a restart, a node only signs an earlier pending checkpoint once it sees a peer's signature on it. If no
-    /// node had signed it, it would stay unsigned unless it were repeated.
+    /// After a restart, a node signs an earlier pending checkpoint only once it sees a peer's signature on it. Without
+    /// this repetition, a checkpoint that no node had signed would stay unsigned.
     fn repeat_pending_checkpoint(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
@@ -411,8 +411,8 @@ impl Apply {
     }
 }
 
-/// This node signs a pending checkpoint only if it lies within this many entries of the end of the Raft log. The view
-/// is not computed for older checkpoints.
+/// The maximum distance, in Raft log entries, between a pending checkpoint and the end of the log. If a checkpoint is
+/// further back, this node neither signs it nor computes its view.
 const NEAR_TIP_ENTRIES: u64 = 64;
 
 #[derive(Debug, Clone, Copy)]
@@ -422,8 +422,8 @@ struct Timing {
     skew_ms: i64,
 }
 
-/// Checks that a batch was committed in the Raft term that its proposer signed it for, and in the current cluster
-/// epoch. A batch of one record may instead carry the next epoch, which that record starts.
+/// Checks that a batch was signed for the current cluster epoch, and for the Raft term in which it was committed. As an
+/// exception, a single-record batch may be signed for the next epoch, because its record starts that epoch.
 fn check_place(batch: Batch, items: usize, position: LogPosition, epoch: u32) -> Result<Batch, String> {
     let Batch { proposer, term, .. } = batch;
     let begins_next = items == 1 && epoch.checked_add(1) == Some(batch.epoch);

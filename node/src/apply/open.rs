@@ -120,8 +120,8 @@ fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<StateFolder> {
     StateFolder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
-/// Loads the saved judging state. If `view_from` is given, the replay must recompute the view at that ledger size, so a
-/// state saved at a larger size is rejected.
+/// Loads the saved judging state. `view_from`, if given, is the ledger size at which the replay must recompute the
+/// view. A state that was saved at a larger size cannot be used in that case.
 async fn load_state(
     setup: &CoreSetup,
     deps: &CoreDeps,

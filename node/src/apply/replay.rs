@@ -36,7 +36,7 @@ pub(crate) struct ReplayOutcome {
     pub(crate) view: Option<Arc<View>>,
     /// The size of the last pending checkpoint.
     pub(crate) last_pending_size: u64,
-    /// The number of entries judged.
+    /// The number of entries that were judged during the replay.
     pub(crate) entries: u64,
 }
 

@@ -36,12 +36,12 @@ use crate::shared::lock::Lock;
 
 /// How often to check whether the judging state needs saving.
 const TICK: Duration = Duration::from_secs(1);
-/// How long a save of the judging state waits for a published checkpoint to cover it. If the saved state were ahead of
-/// that checkpoint, the replay at startup could not compute the checkpoint's view.
+/// How long to wait, when saving the judging state, for a published checkpoint that covers the state. If the saved
+/// state were ahead of the latest published checkpoint, the node could not compute that checkpoint's view at startup.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// The weight of one cell proof, in entries, when deciding whether to save the judging state. Proofs applied since the
-/// last save must be verified again at startup. The default tuning allows at most 100 of them, or about four seconds of
-/// work on one core.
+/// The number of entries that one cell proof counts as when deciding whether to save the judging state. Proofs applied
+/// since the last save must be verified again at startup. With the default settings there are at most 100 such proofs,
+/// which take about four seconds on one core.
 const ENTRIES_PER_PROOF: u64 = 100;
 
 /// The reason a saved state cannot be used at startup.
@@ -140,8 +140,8 @@ pub(crate) struct StateSaver {
 }
 
 impl StateSaver {
-    /// Saves the state whenever it has grown enough, until the node stops. Returns an error if a save fails. Restarting
-    /// the task is safe, because a partial save is overwritten.
+    /// Saves the judging state each time enough new entries have been applied, until the node stops. Returns an error
+    /// if a save fails. Restarting the task is safe, because a partial save is overwritten.
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), String> {
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);

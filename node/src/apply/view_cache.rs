@@ -71,8 +71,8 @@ pub(crate) async fn load_view(
     })
 }
 
-/// Writes published views to the index until the node stops. Of the views published during a write or a pause, only the
-/// latest is written, including at shutdown.
+/// Writes published views to the index until the node stops. If several views are published during a write or a pause,
+/// only the latest one is written. The same applies at shutdown.
 ///
 /// `opened` is the index opened at startup. It is `None` when restarting after a failure; the index is then recreated,
 /// since its files may have been the cause.

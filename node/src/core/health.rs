@@ -38,11 +38,11 @@ const APPLY_LIMIT: Duration = Duration::from_secs(6);
 /// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
 /// is shorter.
 const QUORUM_LIMIT: Duration = Duration::from_secs(5);
-/// The period within which every peer that can reach this node should have called it. Nodes announce themselves every
+/// A peer that can reach this node is expected to call it at least once in this period. Nodes announce themselves every
 /// two seconds.
 const RECENT_CALL: Duration = Duration::from_secs(3);
-/// How long most Raft voters may answer this node's calls without ever calling it back. After this time plus
-/// `RECENT_CALL`, the node assumes that it cannot be reached.
+/// How long this node tolerates one-way connectivity, in which most Raft voters answer its calls but never call it.
+/// After this time plus `RECENT_CALL`, the node assumes that it is unreachable.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
 
 /// Measures how long a value has stayed the same although it was expected to change.
@@ -77,7 +77,8 @@ struct Sample {
     log: LogProgress,
     /// This node is installing a snapshot or has a full disk, so its log is not expected to advance.
     paused: bool,
-    /// Whether most Raft voters answer this node's calls but do not call it.
+    /// Whether connections work in only one direction: most Raft voters answer this node's calls, but never call this
+    /// node.
     one_sided: bool,
 }
 
@@ -109,7 +110,7 @@ impl Detector {
     }
 }
 
-/// Keeps [`Context::stall`] up to date.
+/// Monitors the node for stalls, and records the result in [`Context::stall`].
 #[derive(Debug)]
 pub(crate) struct HealthMonitor {
     context: Arc<Context>,

@@ -201,7 +201,7 @@ impl Core {
         self.parts.ledger.published.subscribe()
     }
 
-    /// The leaf of a record that this node has applied, perhaps not yet published.
+    /// Returns the leaf index of a record that this node has applied. The record may not be published yet.
     #[must_use]
     pub fn lookup(&self, id: &RecordId) -> Option<LeafIndex> {
         self.parts.ledger.lookup(id)
@@ -213,7 +213,7 @@ impl Core {
         self.parts.ledger.stored_leaf(id)
     }
 
-    /// Waits until a published checkpoint covers the leaf, and returns a receipt against the latest one.
+    /// Waits until a published checkpoint covers the leaf, then returns a receipt based on the latest checkpoint.
     ///
     /// # Errors
     /// Returns a [`ReceiptError`] if the wait times out, the ledger cannot be read or the node is stopping.
@@ -273,8 +273,8 @@ impl Core {
         self.parts.context.stall()
     }
 
-    /// Returns whether this node can serve requests, as `/readyz` reports it: its [status](NodeStatus::is_ready) is
-    /// good and it is not stalled.
+    /// Returns whether this node can serve requests: its [status](NodeStatus::is_ready) is ready and it is not stalled.
+    /// `/readyz` reports this value.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.stall().is_none() && self.status().is_ready()
@@ -303,8 +303,8 @@ impl Core {
         self.parts.context.consensus.get().expect("consensus has started").raft_service()
     }
 
-    /// Peer service: receives records forwarded by node `from`. Returns false unless this node is the leader and has
-    /// capacity.
+    /// Handles a peer's request: accepts the records that node `from` has forwarded. Returns `false` unless this node
+    /// is the leader and has room for them.
     pub async fn forward(&self, from: u32, submissions: Vec<Bytes>) -> bool {
         self.parts.forwarded.take(from, &submissions)
     }
@@ -326,8 +326,8 @@ impl Core {
         self.parts.checkpoints.signatures(size).await
     }
 
-    /// Peer service: returns a signed batch that differs from the caller's batch with the same number, if this node has
-    /// one.
+    /// Handles a peer's request to compare batches. If this node has a different signed batch with the same number as
+    /// the peer's, it returns that batch.
     #[must_use]
     pub fn compare_batches(&self, request: &CompareBatchesRequest) -> CompareBatchesReply {
         self.parts.evidence.compare_batches(request)
@@ -365,7 +365,8 @@ impl Core {
         self.entries_to(self.parts.context.node, request)
     }
 
-    /// Like [`entries`](Self::entries), but also applies the per-peer limit on concurrent transfers to `node`.
+    /// Like [`entries`](Self::entries), but streams the entries to the peer `node`, subject to the limit on concurrent
+    /// transfers per peer.
     pub(crate) fn entries_to(
         &self,
         node: u32,
@@ -466,8 +467,8 @@ impl Core {
         self.parts.incarnation.known.is_stale() || self.parts.checkpoints.cosigning.standing().rolled_back
     }
 
-    /// Transfers leadership if this node is the leader, and waits for the transfer. Returns true unless this node is
-    /// still the leader.
+    /// If this node is the leader, transfers leadership and waits up to `limit` for the transfer to finish. Returns
+    /// false if this node is still the leader afterwards.
     pub async fn hand_over(&self, limit: Duration) -> bool {
         self.parts.members.hand_over_leadership(limit).await
     }
@@ -478,8 +479,8 @@ impl Core {
         self.parts.members.leave(limit).await;
     }
 
-    /// Finishes a planned shutdown by waiting for this node's promised records to reach the ledger. Returns false if
-    /// `limit` expires, in which case the outbox keeps the rest for the next start.
+    /// Completes a planned shutdown by waiting for this node's promised records to reach the ledger. Returns false if
+    /// that takes longer than `limit`. The remaining records then stay in the outbox until the next start.
     pub async fn settle_promises(&self, limit: Duration) -> bool {
         self.parts.intake.wait_for_promised_records(limit).await
     }

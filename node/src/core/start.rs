@@ -74,8 +74,8 @@ fn check_setup(setup: &CoreSetup, trust: &Trust) -> Result<(), CoreError> {
     Ok(())
 }
 
-/// Returns the initial Raft members if this node is one of them. They are the nodes of the genesis record, all as
-/// voters.
+/// Returns the initial Raft members, or `None` if this node is not one of them. They are the nodes in the genesis
+/// record, and all of them are Raft voters.
 fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if trust.node(node).is_none() {
         return Ok(None);
@@ -94,8 +94,8 @@ pub(super) struct CoreResources {
     lock: LockGuard,
 }
 
-/// Starts consensus. Also returns the initial members if the Raft log still has to be initialised, which happens once
-/// peers have confirmed this node's data folder.
+/// Starts consensus. If the Raft log has not been initialised yet, also returns the initial members. The log is
+/// initialised later, once peers have confirmed this node's data folder.
 async fn start_consensus(
     parts: &Parts,
     background: &Background,

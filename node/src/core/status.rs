@@ -22,7 +22,7 @@ pub struct NodeStatus {
     pub role: &'static str,
     /// Raft term.
     pub term: u64,
-    /// The leader's node id, if one is known and has recently shown that it has a quorum.
+    /// The leader's node id. `None` unless a leader is known and has recently shown that it has a quorum.
     pub leader: Option<u32>,
     /// The number of entries in this node's ledger.
     pub applied_size: u64,
@@ -45,10 +45,11 @@ pub struct NodeStatus {
     pub outbox_bytes: u64,
     /// The age of the oldest record in the outbox, in ms.
     pub outbox_oldest_ms: u64,
-    /// How long the oldest record in the outbox has waited for the current leader to sequence it, in ms, or 0 if the
-    /// wait is still normal.
+    /// How long the oldest record in the outbox has waited for the current leader to sequence it, in ms. It is 0 unless
+    /// the wait is unusually long.
     pub starved_ms: u64,
-    /// The id of the leader that this node is blocking for keeping its oldest record out of the ledger, if any.
+    /// The id of the leader that this node is blocking, if any. A node blocks a leader that keeps the oldest record in
+    /// the node's outbox out of the ledger.
     pub shunned: Option<u32>,
     /// This node's clock minus the timestamp of the last batch that arrived promptly, in ms.
     pub clock_skew_ms: i64,
@@ -86,15 +87,15 @@ pub struct NodeStatus {
     pub rules_version: u32,
     /// All nodes that have not been removed, including this one.
     pub nodes: Vec<NodeLine>,
-    /// Why this node must stop, if it must.
+    /// The fatal error that is forcing this node to stop, if any.
     pub fatal: Option<String>,
     /// The damage that a read has found in this node's ledger. Until it is repaired, the node does not lead, cosign or
     /// accept records.
     pub damaged: Option<LedgerDamage>,
     /// The number of submissions waiting for their verdict.
     pub waiting: u64,
-    /// Whether the roll is still unsealed although the first polling station opens within 48 hours, or should already
-    /// have opened.
+    /// Whether the Roll seal is still missing although the first polling station is due to open within 48 hours or
+    /// should already have opened.
     pub roll_not_sealed: bool,
     /// The non-essential tasks that have failed since startup. They restart automatically.
     pub failed_tasks: Vec<FailedTask>,

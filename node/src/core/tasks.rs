@@ -129,7 +129,7 @@ async fn write_outbox(intake: Arc<Intake>, writer: OutboxWriter) -> Result<(), S
     written.map_err(|error| format!("the outbox cannot be written: {error}; check the disk and restart"))
 }
 
-/// Stops this node if consensus, which runs its own tasks, reports a fatal error.
+/// Watches the consensus layer, which runs in its own tasks, and stops this node if it reports a fatal error.
 async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
     let mut failed = consensus.watch_fatal();
     tokio::select! {

@@ -25,7 +25,8 @@ const SUSPECTS_MAX: usize = super::FILES_MAX as usize;
 #[derive(Debug, Default)]
 pub(crate) struct Suspects {
     notes: Mutex<BTreeMap<[u8; 32], Suspect>>,
-    /// Held while the evidence about a conflicting checkpoint is written, so that a second caller finds the file.
+    /// Held while the evidence file for a conflicting checkpoint is being written. A concurrent caller therefore waits,
+    /// and then finds the finished file.
     writing: Mutex<()>,
     /// The digests of the conflicting batch pairs already saved as evidence, by proposing node.
     pairs: Mutex<BTreeMap<u32, BTreeSet<[u8; 32]>>>,
@@ -139,7 +140,8 @@ impl EvidenceCollector {
         written.await
     }
 
-    /// Checks the stored conflicting checkpoints against each newly published one, until the node stops.
+    /// Whenever a checkpoint is published, compares the stored conflicting checkpoints with it. Runs until the node
+    /// stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut published = self.ledger.published.subscribe();
         loop {
@@ -169,7 +171,7 @@ impl EvidenceCollector {
         Some(Claim::Notes { first: theirs.note().to_string(), second: ours.to_string(), link: None })
     }
 
-    /// Builds an accusation by pairing `theirs` with a published checkpoint of the same or a larger size.
+    /// Builds evidence that the checkpoint `theirs` conflicts with a published checkpoint of the same or a larger size.
     fn against_published(&self, theirs: &UnverifiedCheckpoint) -> Result<Option<Claim>, StoreError> {
         let size = theirs.claimed().size;
         let claimed = theirs.claimed().roots;

@@ -31,7 +31,7 @@ struct BatchKey {
     term: u64,
     /// The batch's number within the term.
     number: u64,
-    /// The proposing node.
+    /// The id of the node that proposed the batch.
     proposer: u32,
 }
 
@@ -78,7 +78,8 @@ impl Batches {
         self.0.lock().by_place.get(place).cloned()
     }
 
-    /// Returns this node's first batch whose digest differs from the peer's digest for the same `BatchKey`.
+    /// Returns the first batch stored on this node that conflicts with a peer's batch: same `BatchKey`, different
+    /// digest.
     fn first_other(&self, theirs: &[BatchDigest]) -> Option<Bytes> {
         let inner = self.0.lock();
         let other = |digest: &BatchDigest| {

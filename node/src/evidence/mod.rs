@@ -32,8 +32,9 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
-/// The maximum number of evidence files that one process writes against each key. Files that accuse no key have the
-/// same limit per kind. Separate limits keep a flood from filling the disk or crowding out evidence against other keys.
+/// The maximum number of evidence files that one process writes against each key. For files that accuse no key, the
+/// limit applies to each kind of evidence. Because the limits are separate, a flood of files can neither fill the disk
+/// nor crowd out evidence against other keys.
 const FILES_MAX: u32 = 32;
 
 /// Writes evidence files into one folder.

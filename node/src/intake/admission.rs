@@ -60,8 +60,8 @@ pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 /// The result of the checks that decide whether this node takes a submission.
 enum AdmissionResult {
     Authentic,
-    /// The record opens a constituency's total of remote ballots and is valid so far. If a protocol correction reaches
-    /// the ledger first, this record must not be published.
+    /// The record opens a constituency's total of remote ballots and has passed the checks so far. It must not be
+    /// published if a corrected protocol reaches the ledger before it does.
     Total,
     /// A cell proof record that passes all rules except the cryptographic verification, which is still to be done.
     Proof(Box<Authentic>),
@@ -173,8 +173,8 @@ impl Intake {
         }
     }
 
-    /// Predicts the verdict, assuming that no other record comes first. Only used by a bug that is deliberately
-    /// injected for testing.
+    /// Predicts the verdict, assuming that no other record is judged first. This is only called when a deliberately
+    /// planted bug is enabled for testing.
     fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judgement> {
         let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()).ok()?;
         let (verdict, leaf) = {
@@ -201,7 +201,7 @@ impl Intake {
         None
     }
 
-    /// Returns the answer for a new record if this node or the leader is short of disk space.
+    /// Returns a "disk full" answer to a new submission if this node or the leader is short of disk space.
     fn disk_full_answer(&self) -> Option<Answer> {
         if self.disk_space.disk_low() {
             return Some(unavailable("disk-full", "the disk of this node is nearly full; submit to another node"));
@@ -303,7 +303,7 @@ impl Intake {
         self.promise(id, judged, accepted_ms).await
     }
 
-    /// Refuses a record that the rules reject and that must not enter the ledger.
+    /// Refuses a submission that breaks the rules and whose content must not become public. It never enters the ledger.
     async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
         let evidence = Arc::clone(&self.evidence);
         let submission = bytes.clone();
@@ -338,8 +338,8 @@ impl Intake {
         }
     }
 
-    /// Checks a submission's signatures and whether it may enter the ledger. If a key is unknown, retries after
-    /// applying all committed records, because another node may have just confirmed the key's registration.
+    /// Checks a submission's signatures and whether it may enter the ledger. If a key is unknown, another node may have
+    /// just confirmed its registration, so the check is repeated after all committed records have been applied.
     async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         let first = self.check_now(bytes).await;
         if !matches!(first, AdmissionResult::Refused { code: "unknown-key", .. }) {
@@ -442,7 +442,7 @@ impl Intake {
         }
     }
 
-    /// Refuses a record whose vote counts must not become public, before it reaches any node's log.
+    /// Refuses a record whose vote counts must not become public, so that it never reaches any node's Raft log.
     fn check_counts(&self, authentic: &Authentic) -> AdmissionResult {
         if !authentic.content().can_show_counts() {
             return AdmissionResult::Authentic;
@@ -455,8 +455,9 @@ impl Intake {
         }
     }
 
-    /// Refuses a record that sets an invalid trust policy or is signed with a revoked, possibly stolen, key. Other
-    /// invalid records enter the ledger as rejected, unless [`check_counts`](Self::check_counts) refuses them.
+    /// Refuses a record if it sets an invalid trust policy, or if it is signed with a revoked key, which may have been
+    /// stolen. Other invalid records enter the ledger as rejected, unless [`check_counts`](Self::check_counts) refuses
+    /// them.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
@@ -483,7 +484,8 @@ impl Intake {
         }
     }
 
-    /// Signs a promise. The deadline depends only on the record, so a repeated submission gets the same bytes.
+    /// Signs a promise. Its deadline does not depend on the current time, so resubmitting a record yields an identical
+    /// promise.
     async fn promise(&self, record: RecordId, judged: Option<Judgement>, accepted_ms: u64) -> Answer {
         let since_ms = judged.as_ref().map_or(accepted_ms, |judged| judged.time_ms);
         let allowed_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);

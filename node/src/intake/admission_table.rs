@@ -15,8 +15,8 @@ use super::own_records::OwnRecords;
 /// How often to check whether voting has ended, so that the admission table can be written.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The number of polling intervals that a follower waits for the leader to write the admission table. Any node also
-/// waits this long before it retries.
+/// The number of polling intervals that a follower waits for the leader to write the admission table. This is also the
+/// delay before any node retries writing it.
 const RETRY_AFTER_POLLS: u32 = 40;
 
 impl OwnRecords {

@@ -19,8 +19,8 @@ use crate::shared::answer::Answer;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
-    /// Submits a record with the hash of this node's executable, if one is needed, and then idles until the node stops.
-    /// Returns an error if the record is refused.
+    /// Reports the hash of this node's executable in a record, unless the rules version does not support that or the
+    /// hash is unset or already recorded. Then idles until the node stops. Returns an error if the record is refused.
     pub(crate) async fn state_program(self: Arc<Self>) -> Result<(), String> {
         let program =
             self.context.tuning.executable_sha256.filter(|_| self.context.trust.election().rules_version >= 2);
@@ -37,8 +37,8 @@ impl OwnRecords {
         Ok(())
     }
 
-    /// Submits a record with the hash of this node's executable, if one is needed. Returns whether such a record is in
-    /// the ledger or has been promised.
+    /// Submits a record with the hash of this node's executable, unless that hash has already been reported. Returns
+    /// whether such a record is in the ledger or has been promised.
     async fn has_stated(self: &Arc<Self>, program: Digest, started_ms: u64) -> Result<bool, String> {
         let stated = (self.members.promise_key().public_key().id(), Topic::Program as u8);
         let newest = self.ledger.state.read().statements().get(&stated).and_then(|newest| newest.statement.subject.0);

@@ -56,7 +56,7 @@ struct UnitQueue {
     /// The length and end time of each unit's latest back-off. The map is bounded, because a unit is only added after a
     /// submission signed with its own keys.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
-    /// The most recent retry time given to a station whose cell proof could not be queued.
+    /// The retry time that was most recently assigned to a station whose cell proof could not be queued.
     last_return: Option<Instant>,
     /// A moving average of the time between two proofs when all slots are in use.
     service_interval: Duration,

@@ -21,7 +21,7 @@ const REFUSALS_MAX: usize = 10_000;
 
 type Counts = BTreeMap<(Option<KeyId>, String), u64>;
 
-/// The number of submissions refused at admission, by author and refusal code.
+/// Counts the submissions that this node has refused, by author and refusal code.
 #[derive(Debug, Default)]
 pub(crate) struct RefusalCounts(Mutex<RefusalTally>);
 
@@ -95,7 +95,7 @@ fn rows(counts: Counts) -> Vec<RefusalCount> {
     kept.into_iter().map(|((author, code), count)| RefusalCount { author: Maybe(author), code, count }).collect()
 }
 
-/// An upper bound on the number of admission refusal codes.
+/// An upper bound on the number of distinct codes with which a node can refuse a submission.
 const CODES_MAX: usize = 100;
 
 impl OwnRecords {

@@ -39,10 +39,10 @@ impl ForwardedRecords {
         self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader)
     }
 
-    /// Handles a peer's `Forward` call, and returns whether the records were accepted.
+    /// Handles a peer's `Forward` call, and returns whether the records were queued for checking.
     ///
-    /// Accepted only means queued for checking, so the node that promised them must keep them. They count towards the
-    /// queue's memory limit from now on, so that no peer can exceed it.
+    /// Queued records are not in the ledger yet, so the node that promised them must keep them. They count towards the
+    /// queue's memory limit immediately, so that no peer can exceed it.
     pub(crate) fn take(self: &Arc<Self>, from: u32, submissions: &[Bytes]) -> bool {
         if !self.leads() || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
             return false;
@@ -67,8 +67,8 @@ impl ForwardedRecords {
         }
     }
 
-    /// Queues a forwarded record if it is authentic. Returns it for a retry if its signing key is unknown but may be
-    /// registered shortly.
+    /// Queues a forwarded record if it is authentic. If the signing key is unknown but may be registered shortly,
+    /// returns the record so that the caller can retry.
     fn queue_forwarded(
         self: &Arc<Self>,
         from: u32,

@@ -16,7 +16,7 @@ use crate::shared::verify::digest;
 /// a cluster recovery, and it resends the extra proofs later.
 const PER_PEER_MAX: usize = 2 * SLOTS;
 
-/// The forwarded proofs that wait for verification, by the peer that sent them.
+/// The forwarded cell proofs that are awaiting verification, grouped by the peer that sent them.
 #[derive(Debug, Default)]
 pub(crate) struct ForwardedProofs(Mutex<BTreeMap<u32, BTreeSet<RecordId>>>);
 

@@ -216,8 +216,8 @@ mod tests {
         assert_eq!(pending.lock().reserved, 0);
     }
 
-    /// A leader that is deposed and re-elected during a proposal receives records for the new term before it has
-    /// finished the old one.
+    /// Checks that records queued for a new term survive the end of the old one. This matters when a leader is deposed
+    /// and re-elected during a proposal.
     #[test]
     fn records_for_the_next_term_outlive_the_last() {
         let pending = Queue::new(1_000);

@@ -166,7 +166,7 @@ impl Relay {
         }
     }
 
-    /// Returns the leader and its term if neither this node nor a majority of the voters can call it.
+    /// Returns the leader and its term if it is unreachable both from this node and from a majority of the Raft voters.
     async fn unreachable_leader(&self, status: &Status) -> Option<(u32, u64)> {
         let leader = followed_leader(status).filter(|leader| self.is_unreachable(*leader))?;
         let mut agreeing = BTreeSet::new();

@@ -25,16 +25,16 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 
-/// The delay after a failed proposal or read.
+/// How long the sequencer waits before retrying after a failed Raft proposal or read.
 const BACKOFF: Duration = Duration::from_millis(50);
 /// How long a pending checkpoint may stay unpublished on an idle ledger before it is proposed again.
 const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 /// The minimum interval between warnings about failed proposals. A leader without a quorum retries many times a second.
 const WARN_EVERY: Duration = Duration::from_secs(10);
-/// Batches larger than this are signed on a blocking thread.
+/// Batches larger than this many bytes are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// The number of records in one batch at which the adaptive batching delay ([`AdaptiveLinger`]) considers the load
-/// high. Other nodes verify the signatures of such a batch in bulk.
+/// The batch size, in records, at which the adaptive batching delay ([`AdaptiveLinger`]) treats the load as high. Other
+/// nodes verify the signatures of such a batch in bulk.
 const LARGE_BATCH: usize = 96;
 
 /// The sequencer's state for one Raft term in which this node is the leader.

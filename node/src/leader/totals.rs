@@ -16,25 +16,26 @@ use tokio::time::Instant;
 use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
-/// How long the leader keeps dropping a record whose total of remote ballots is outdated. A record that is still being
-/// resent after this time must have been promised by a node with older software, so the leader sequences it. Otherwise
-/// that node would break its promise and depose the leader.
+/// How long the leader keeps dropping a record whose total of remote ballots is outdated. If the record is still being
+/// resent after this time, a node with older software must have promised it. The leader then accepts it into a batch,
+/// because otherwise that node would break its promise and depose the leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
-/// The maximum number of dropped records with outdated remote-ballot totals that a leader remembers.
+/// The maximum number of dropped records that the leader remembers. These records were dropped because their totals of
+/// remote ballots were outdated.
 const DROPPED_MAX: usize = 4_096;
 
-/// Keeps a total of remote ballots out of the ledger if a protocol correction has made it outdated. The leader has one
-/// such filter per Raft term.
+/// A filter that drops a record with a total of remote ballots if a protocol correction has made that total outdated.
+/// The leader has one filter per Raft term.
 #[derive(Debug, Default)]
 pub(crate) struct TotalScreen {
-    /// When each record with an outdated total of remote ballots was first dropped.
+    /// For each record with an outdated total of remote ballots, the time at which the leader first dropped it.
     dropped: HashMap<RecordId, Instant>,
 }
 
 impl TotalScreen {
-    /// Removes records with outdated totals of remote ballots from the next batch. The leader can only predict the
-    /// verdict of a batch's first record. If a total appears later in the batch, it goes back to the queue with
-    /// everything after it.
+    /// Removes records with outdated totals of remote ballots from the next batch. The leader can predict a verdict
+    /// only for the first record of a batch. Any total in a later position is therefore requeued, along with the
+    /// records after it.
     pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
         while let Some((id, bytes)) = records.first()
             && is_stale_total(bytes, ledger, time_ms)

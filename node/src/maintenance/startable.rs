@@ -13,16 +13,17 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The result of successfully checking a data folder's irreplaceable files, which cannot be fetched from a peer.
+/// The result of a successful check of the files in a data folder that cannot be restored from a peer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
     /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.
     confirmed: bool,
-    /// Whether a catch-up was interrupted. Until the next start finishes it, the ledger and the log may not match.
+    /// Whether a catch-up was interrupted. If so, the ledger and the Raft log may disagree until the node restarts and
+    /// completes the catch-up.
     catching_up: bool,
 }
 
-/// Checks the files that no other node can supply. Changes nothing.
+/// Checks the files in the data folder that cannot be restored from another node. This does not modify anything.
 pub(crate) fn check_own_files(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<OwnFiles, CoreError> {
     rollback::refuse_if_marked(disk, data_dir, node)?;
     refuse_half_recovered(disk, data_dir)?;

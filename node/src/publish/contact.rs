@@ -50,8 +50,8 @@ impl ContactTracker {
         contact.checked = now;
     }
 
-    /// Returns whether this node has been in continuous contact with the cluster for at least `limit`. If so, an entry
-    /// that arrives `limit` after its timestamp was not delayed by an outage.
+    /// Returns whether this node has been in continuous contact with the cluster for at least `limit`. If it has, an
+    /// outage cannot explain why an entry arrives `limit` after its timestamp.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
         let contact = *self.contact.lock();
         let now = Instant::now();
@@ -88,7 +88,7 @@ impl PeerContact {
         Duration::from_millis(self.context.tuning.skew_withhold_ms)
     }
 
-    /// Returns whether entries are arriving promptly, so that an old timestamp points to a wrong clock instead of a
+    /// Returns whether entries are arriving promptly. If they are, an old timestamp indicates a wrong clock, not a
     /// delay.
     pub(crate) fn hears_in_time(&self) -> bool {
         self.tracker.is_steady(self.skew_limit())

@@ -28,7 +28,7 @@ const MAGIC: &[u8; 8] = b"TAMGACM1";
 const SLOT_BYTES: u64 = 4_096;
 const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 
-/// A summary of a signed checkpoint.
+/// The size and text hash of a signed checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct CheckpointSummary {
     pub(crate) size: u64,
@@ -61,10 +61,10 @@ pub(crate) struct LastSignedState {
 /// The result of comparing a key's last-signed state with a peer's checkpoint that carries the key's signature.
 #[derive(Debug)]
 pub(crate) enum PeerNoteCheck {
-    /// The checkpoint is the one recorded as last signed, or a smaller one.
+    /// The peer's checkpoint is either the last one that the key is recorded as having signed, or a smaller one.
     Known,
-    /// The checkpoint is larger than the one recorded as last signed. The enclosed write must be performed before
-    /// anything else is signed.
+    /// The checkpoint is larger than the one recorded as last signed. The caller must save it with this `SlotWrite`
+    /// before the key signs anything else.
     Higher(SlotWrite),
     /// The checkpoint has the same size as the one recorded as last signed, but a different text.
     Contradicts,
@@ -265,7 +265,8 @@ pub(crate) struct SlotWrite {
 }
 
 impl SlotWrite {
-    /// Writes and syncs the slot. Blocks. After an error, nothing more may be signed.
+    /// Writes the last-signed state to its slot in the file and syncs it. This call blocks. After an error, the key
+    /// must not sign anything else.
     pub(crate) fn perform(&self) -> io::Result<()> {
         let offset = (self.slot.counter % 2) * SLOT_BYTES;
         let mut bytes = [0; SLOT_BYTES as usize];

@@ -68,10 +68,10 @@ pub(crate) struct PendingCheckpoint {
     pub(crate) head: TreeHead,
     /// The time of the checkpoint's last entry, in Unix milliseconds.
     pub(crate) time_ms: u64,
-    /// The public figures at the checkpoint's size. `None` if the checkpoint is far behind the end of the Raft log, in
-    /// which case it is not signed.
+    /// The view (turnout and results) as of this checkpoint. It is `None` if the checkpoint is far behind the end of
+    /// the Raft log. Such a checkpoint is not signed.
     pub(crate) view: Option<Arc<View>>,
-    /// This node's clock minus the timestamp of the batch that produced the checkpoint.
+    /// The time on this node's clock minus the timestamp of the batch that produced the checkpoint, in milliseconds.
     pub(crate) skew_ms: i64,
     /// Whether `skew_ms` measures a real difference between this node's clock and the leader's. False if it may only
     /// reflect late delivery; see [`contact`].
@@ -88,7 +88,7 @@ pub(crate) struct CosignerState {
     /// Serialises signing and publishing, whose file writes must happen in order.
     inner: Mutex<SigningState>,
     standing: Lock<CosigningStatus>,
-    /// When this process first needed to know the cluster's time.
+    /// The instant at which this process first needed the cluster's time.
     time_first_needed: OnceLock<Instant>,
 }
 
@@ -112,8 +112,8 @@ pub(crate) struct CosigningStatus {
     pub(crate) diverged: bool,
     /// Whether a peer has proven that this node's data folder is an outdated copy, such as a restored backup.
     pub(crate) rolled_back: bool,
-    /// Whether enough organisations have reported the last checkpoint that they saw from this node's keys. Until then,
-    /// the node signs no checkpoints.
+    /// Whether enough organisations have told this node which checkpoint they last saw signed with its keys. Until they
+    /// have, the node signs no checkpoints.
     pub(crate) confirmed: bool,
     /// The reason that one of this node's cosigner keys has stopped signing, or `None` if none has stopped.
     pub(crate) silent: Option<String>,
@@ -180,7 +180,7 @@ impl CosignerState {
     }
 }
 
-/// Works with the other nodes to publish pending checkpoints.
+/// The component that exchanges cosignatures with the other nodes in order to publish pending checkpoints.
 #[derive(Debug)]
 pub(crate) struct Checkpoints {
     pub(crate) context: Arc<Context>,
@@ -194,7 +194,7 @@ pub(crate) struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// Cosigns, exchanges and publishes until this node stops.
+    /// Cosigns checkpoints, exchanges signatures with peers and publishes the checkpoints, until this node stops.
     pub(crate) async fn run(self: Arc<Self>, mut pending_checkpoints: mpsc::UnboundedReceiver<PendingCheckpoint>) {
         let mut retry = interval(self.context.tuning.cosign_retry);
         retry.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -221,7 +221,7 @@ impl Checkpoints {
         }
     }
 
-    /// Starts signing, now that this node has caught up.
+    /// Starts signing checkpoints. Called once this node has caught up with the others.
     pub(crate) async fn caught_up(self: &Arc<Self>) {
         self.context.catching_up.store(false, Ordering::SeqCst);
         if self.ledger.is_catch_up_unfinished() {
@@ -270,7 +270,8 @@ impl Checkpoints {
         }
     }
 
-    /// Returns the reason for withholding this node's signature if the clocks disagree too much.
+    /// Returns the reason to withhold this node's cosignature if its clock is too far from the ledger time, and
+    /// otherwise `None`.
     fn withheld(&self, pending: &PendingCheckpoint) -> Option<String> {
         let skew_ms = pending.skew_ms.unsigned_abs();
         if !pending.comparable || skew_ms < self.context.tuning.skew_warn_ms {
@@ -287,8 +288,8 @@ impl Checkpoints {
         Some(format!("clock skew of {skew} ms against sequenced time"))
     }
 
-    /// After a restart, creates a pending checkpoint at the current ledger size, in case one was left unpublished
-    /// there. This node signs it only after seeing a peer's signature on it.
+    /// After a restart, creates a pending checkpoint at the current ledger size, in case the node stopped before
+    /// publishing one of that size. This node signs it only after seeing a peer's signature on it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self

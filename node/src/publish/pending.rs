@@ -10,8 +10,8 @@ use crate::view::View;
 
 /// The maximum number of pending checkpoints kept. Older ones are abandoned.
 const PENDING_MAX: usize = 64;
-/// Peers may send signed checkpoints for sizes that this node has not reached yet. They are kept for at most this many
-/// distinct sizes. `EARLY_NOTES_MAX` limits how many are kept per size.
+/// The maximum number of distinct sizes for which early checkpoints are kept. An early checkpoint is one that a peer
+/// signed and sent before this node reached its size. `EARLY_NOTES_MAX` limits how many are kept per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;
 
@@ -20,10 +20,10 @@ const EARLY_NOTES_MAX: usize = 16;
 pub(super) enum Permission {
     /// The node must not sign, because its clock and the leader's disagree too much.
     Withheld,
-    /// The node may sign only after seeing a peer's signature. This applies to the checkpoint created at startup,
-    /// because the node cannot tell whether the leader proposed one at that size.
+    /// The node may sign the checkpoint only after a peer has signed it. This applies to the checkpoint that the node
+    /// creates at startup, because it cannot tell whether the leader proposed a checkpoint of that size.
     WhenShown,
-    /// The node may sign, because it produced the pending checkpoint itself by applying a batch.
+    /// The node may sign the checkpoint, because the node created it while applying a batch.
     Granted,
 }
 
@@ -80,8 +80,8 @@ impl PendingNotes {
         self.by_size.last_key_value().map(|(size, _)| *size)
     }
 
-    /// Returns the largest signed checkpoint for which `fits` is true, including those at sizes that this node has not
-    /// reached.
+    /// Returns the largest signed checkpoint that satisfies `fits`. This includes checkpoints from peers that are ahead
+    /// of this node's ledger.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
         early.or_else(|| self.by_size.values().rev().map(|pending| &pending.note).find(|note| fits(note)))
@@ -116,7 +116,7 @@ impl PendingNotes {
         notes
     }
 
-    /// Keeps a peer's signed checkpoint for a size that this node has not reached.
+    /// Stores a peer's signed checkpoint that arrived early, before this node's ledger reached its size.
     pub(super) fn add_early(&mut self, note: UnverifiedCheckpoint) {
         let size = note.claimed().size.get();
         if self.early.len() >= EARLY_SIZES_MAX && !self.early.contains_key(&size) {
@@ -160,7 +160,7 @@ impl PendingNotes {
         self.by_size.iter().filter(|(_, pending)| grown(pending)).map(|(size, _)| *size).collect()
     }
 
-    /// Returns the newest checkpoint, if it is published.
+    /// Returns the newest checkpoint, or `None` if that checkpoint has not been published yet.
     pub(super) fn newest_published(&mut self) -> Option<&mut PendingNote> {
         self.by_size.values_mut().next_back().filter(|pending| pending.published)
     }

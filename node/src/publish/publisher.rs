@@ -61,8 +61,8 @@ impl Publisher {
         inner.pending_checkpoints.get(size).is_some_and(|pending| pending.published)
     }
 
-    /// Archives and serves the checkpoint of this size. If it is already published, archives it again with any new
-    /// signatures.
+    /// Publishes the checkpoint of this size by archiving and serving it. If it is already published, archives it again
+    /// to save any new signatures.
     pub(super) async fn publish(self: &Arc<Self>, inner: &mut SigningState, size: u64) {
         let Some(pending) = inner.pending_checkpoints.get(size).filter(|_| inner.stopped.is_none()) else { return };
         let Some(verified) = self.add_log_signature(pending.note.clone()).await else { return };
@@ -112,7 +112,8 @@ impl Publisher {
         trust.policies_due(before, at).count() > 1 && standing.is_ok_and(|standing| standing.evaluation.satisfied)
     }
 
-    /// Fetches from peers the checkpoints that satisfy both the old and the new policy at each policy change.
+    /// For each change of trust policy, fetches from peers the checkpoint that satisfies both the old and the new
+    /// policy.
     pub(super) async fn fetch_transition_checkpoints(self: &Arc<Self>) {
         for peer in self.members.peers.ids() {
             let Some(history) = self.members.learn_history(peer).await else { continue };
@@ -142,7 +143,7 @@ impl Publisher {
         }
     }
 
-    /// Serves a checkpoint that other nodes published and to which this node has caught up.
+    /// Starts serving a checkpoint that other nodes published, after this node has caught up to it.
     pub(crate) async fn adopt(self: &Arc<Self>, verified: VerifiedCheckpoint, view: Arc<View>) {
         let size = verified.checkpoint().size.get();
         let mut inner = self.cosigning.inner.lock().await;
@@ -214,8 +215,8 @@ impl Publisher {
     }
 }
 
-/// Merges a checkpoint's signatures with its archived version, which may have outside witnesses' signatures that the
-/// nodes' own copies lack.
+/// Adds the signatures from the archived copy of a checkpoint to `note`. The archived copy may have signatures from
+/// outside witnesses, which the nodes' own copies lack.
 fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
     let mut whole = note.clone();
     // The archived note was verified when it was stored. A different text is a different checkpoint, which the caller
@@ -232,13 +233,13 @@ fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
 // ---- Late signatures, from organisations that the quorum did not wait for and from the log's other keys. They are
 // merged in memory as they arrive, and archived once per round.
 
-/// How many times after publishing a checkpoint this node asks peers for their missing signatures. A peer that is
-/// offline for longer sends its signature when it returns.
+/// The maximum number of times that this node asks its peers for missing signatures on a published checkpoint. A peer
+/// that misses all these requests sends its signature when it is back online.
 const ASKED_MAX: u8 = 8;
 
 impl Publisher {
-    /// Archives the signatures that have arrived since the newest checkpoint was published. Returns the nodes to ask
-    /// for missing signatures, and the checkpoint's size.
+    /// Archives the signatures that have arrived since the newest checkpoint was published. Returns the nodes whose
+    /// signatures are still missing and should be requested, together with the checkpoint's size.
     pub(super) async fn complete(self: &Arc<Self>) -> Option<(Vec<u32>, u64)> {
         let mut inner = self.cosigning.inner.lock().await;
         for size in inner.pending_checkpoints.grown() {
@@ -251,8 +252,8 @@ impl Publisher {
         (!missing.is_empty()).then_some((missing, size.get()))
     }
 
-    /// Returns the peers that have not signed the checkpoint with their log key, although that key was registered
-    /// before this ledger size.
+    /// Returns the peers that have not signed the checkpoint with their log key. A peer is only included if that key
+    /// was registered within the first `size` entries.
     fn silent_logs(&self, note: &SignedNote, size: TreeSize) -> Vec<u32> {
         let trust = self.members.trust_now();
         let lacks = |key: &PublicKey| {

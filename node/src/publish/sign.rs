@@ -20,7 +20,7 @@ use crate::shared::ledger::Ledger;
 use crate::shared::outbox::Outbox;
 use crate::shared::settings::NodeSigner;
 
-/// Signs checkpoints with this node's keys. A cosignature is recorded in the last-signed state before it is made.
+/// Signs checkpoints with this node's keys. It saves each checkpoint to the last-signed state before cosigning it.
 #[derive(Debug)]
 pub(crate) struct CheckpointSigner {
     pub(crate) context: Arc<Context>,
@@ -192,7 +192,7 @@ impl CheckpointSigner {
         false
     }
 
-    /// Disables a key for the rest of this process, reports the reason and saves the evidence.
+    /// Disables a cosigner key until the process exits, logs the reason and saves the evidence.
     pub(super) async fn silence(
         self: &Arc<Self>,
         inner: &mut SigningState,
@@ -255,7 +255,7 @@ impl CheckpointSigner {
     }
 }
 
-/// Merges verified signature lines into a checkpoint, and returns whether any was new.
+/// Merges verified signature lines into a checkpoint. Returns whether any signature was added.
 pub(super) fn join(note: &mut UnverifiedCheckpoint, lines: &SignedNote, origin: &KeyName) -> bool {
     let before = note.note().signatures().len();
     for line in lines.signatures() {

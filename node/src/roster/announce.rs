@@ -42,7 +42,8 @@ pub(crate) struct Announcer {
 }
 
 impl Announcer {
-    /// Announces this node to all others periodically, and immediately after a change, until it stops.
+    /// Sends this node's status to all other nodes, both periodically and immediately after a change. Runs until the
+    /// node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut roster = self.members.roster.subscribe();
         let mut tick = interval(EVERY);

@@ -28,7 +28,7 @@ use crate::shared::answer::CoreError;
 
 /// The file in the data folder that holds the organisations' decision to start this node's cluster epoch.
 pub(crate) const EPOCH_FILE: &str = "cluster-epoch";
-/// The key derivation context for the cluster ids of later epochs.
+/// The key derivation context string used to compute the cluster id of each epoch after the first.
 const CLUSTER_CONTEXT: &str = "tamga 2025 cluster id of an epoch v1";
 
 /// An unverified decision to start a new cluster epoch, which restarts the cluster from a published checkpoint.
@@ -139,13 +139,13 @@ pub(crate) fn cluster_id(trust: &Trust, number: u32) -> ClusterId {
 #[derive(Debug)]
 pub(crate) struct Epoch {
     number: u32,
-    /// The decision that must be this epoch's first ledger entry.
+    /// The governance decision that starts this epoch. It must be the epoch's first ledger entry.
     decision: Option<(RecordId, Bytes)>,
 }
 
 impl Epoch {
     /// Determines the current cluster epoch from three sources: the ledger, a restart decision saved on this node
-    /// (`kept`), and the configuration (`stated`). The last is for a newly joining node that has no ledger yet.
+    /// (`kept`), and the configuration (`stated`). The configured value is for a new node that has no ledger yet.
     pub(crate) fn choose(ledger: &Nodes, first: u32, kept: Option<NewEpoch>, stated: Option<u32>) -> Self {
         let known = if ledger.is_empty() { first } else { ledger.cluster_epoch() };
         let kept = kept.filter(|kept| kept.number > known);
@@ -163,7 +163,7 @@ impl Epoch {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }
 
-    /// Returns whether the ledger is still in an earlier cluster epoch than this one.
+    /// Returns whether this cluster epoch is later than the one that the ledger has reached.
     pub(crate) fn is_ahead_of(&self, ledger: &Nodes) -> bool {
         ledger.cluster_epoch() < self.number
     }

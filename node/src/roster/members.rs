@@ -47,8 +47,8 @@ pub(crate) struct Members {
 }
 
 impl Members {
-    /// Returns the key with which this node signs promises, preferring the one registered in the ledger if the node has
-    /// it.
+    /// Returns the key with which this node signs promises. If the node has the key that is registered in the ledger,
+    /// that key is used.
     pub(crate) fn promise_key(&self) -> NodeSigner {
         let registered = self.roster.now().ledger().get(self.context.node).map(|own| own.keys.promise_key);
         Arc::clone(self.context.secrets.promise_for(registered))
@@ -129,7 +129,7 @@ impl Members {
         signed
     }
 
-    /// Updates the roster and the trust policy from the ledger, whose nodes may have changed.
+    /// Reloads the list of nodes and the trust policy from the ledger, in case they have changed.
     pub(crate) fn follow_ledger(&self) {
         let nodes = {
             let state = self.ledger.state.read();

@@ -52,7 +52,7 @@ const SHOWN_MAX: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Roster {
     ledger: Arc<Nodes>,
-    /// Nodes known only from records that peers supplied. None of them is in `ledger`.
+    /// The nodes that this node has only learned about from its peers' records. They do not appear in `ledger`.
     shown: BTreeMap<u32, NodeEntry>,
     /// Raft's voters, as known to this node. A removed node stays connected until it is no longer a voter, because its
     /// vote may be needed to commit its own removal.
@@ -69,7 +69,7 @@ impl Roster {
         Self { ledger: Arc::clone(state.nodes()), ..Self::default() }
     }
 
-    /// The nodes of the genesis record.
+    /// Builds a roster from the nodes listed in the genesis record.
     pub(crate) fn of_genesis(trust: &Trust) -> Self {
         Self { ledger: Arc::new(Nodes::of_genesis(trust.election())), ..Self::default() }
     }
@@ -87,7 +87,7 @@ impl Roster {
         ever.is_some_and(|node| node.removed.is_some())
     }
 
-    /// Returns the nodes in this node's ledger, excluding those learned from peers.
+    /// Returns the nodes that this node's own ledger lists. Nodes that it knows of only from peers are not included.
     #[must_use]
     pub fn ledger(&self) -> &Nodes {
         &self.ledger

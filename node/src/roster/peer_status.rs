@@ -14,7 +14,8 @@ const FRESH: Duration = Duration::from_secs(7);
 /// The last known status of each peer.
 #[derive(Debug, Default)]
 pub(crate) struct PeerStatuses {
-    /// Each peer's last status and when it arrived, whether in the peer's announcement or in its reply to this node's.
+    /// Each peer's last status and the time at which it arrived. A status comes either in the peer's own announcement
+    /// or in its reply to this node's announcement.
     heard: Mutex<BTreeMap<u32, (Instant, Standing)>>,
     /// When each node last called this one to announce itself.
     called: Mutex<BTreeMap<u32, Instant>>,
@@ -26,7 +27,7 @@ impl PeerStatuses {
         self.heard.lock().get(&node).map(|(at, standing)| (at.elapsed(), standing.clone()))
     }
 
-    /// Returns the status of `node`, unless it is stale.
+    /// Returns the status that `node` last reported, or `None` if there is no recent report.
     pub(crate) fn fresh(&self, node: u32) -> Option<Standing> {
         self.latest(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
@@ -41,7 +42,7 @@ impl PeerStatuses {
         fresh.map(|(_, (at, status))| status.clock_ms.saturating_add(since(at))).collect()
     }
 
-    /// Whether `node` has called this one or answered it within `period`.
+    /// Whether this node has received a request or a response from `node` within the last `period`.
     pub(crate) fn heard_within(&self, node: u32, period: Duration) -> bool {
         self.heard.lock().get(&node).is_some_and(|(at, _)| at.elapsed() < period)
     }

@@ -34,8 +34,8 @@ const REPLY_BYTES_MAX: usize = 128 * 1024;
 pub(crate) const ANNOUNCE_BYTES_MAX: usize = 2 << 20;
 /// The size limit for a reply that contains a batch.
 const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_096;
-/// The size limit for a reply with entries. It is enough for a catch-up message that reaches all limits in
-/// `apply/catchup/part.rs`.
+/// The size limit for a reply that contains ledger entries. It fits the largest catch-up message that
+/// `apply/catchup/part.rs` allows.
 const PART_MESSAGE_BYTES: usize = 8 << 20;
 /// The maximum number of records in one `Forward` call.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
@@ -48,7 +48,7 @@ pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
-    /// For each peer, the start time of the first call made to it since its last response.
+    /// For each peer, the start time of the first unanswered call since the peer last responded.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,
@@ -142,7 +142,8 @@ impl Peers {
         self.limited(to, client.announce(request)).await
     }
 
-    /// Sends the digests of our batches to `to`, which replies with a batch that differs, if it has one.
+    /// Sends the digests of this node's batches to node `to`. If that node has a conflicting batch, it returns the
+    /// batch.
     pub(crate) async fn compare_batches(
         &self,
         to: u32,

@@ -91,7 +91,8 @@ pub(crate) struct Reconciler {
 }
 
 impl Reconciler {
-    /// Keeps the Raft membership in line with governance decisions whenever this node leads, until it stops.
+    /// While this node is the leader, keeps the Raft membership in line with governance decisions. Runs until the node
+    /// stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
         while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
@@ -170,7 +171,8 @@ impl Reconciler {
         }
     }
 
-    /// Logs the result of a membership change, and returns whether it succeeded or another change is in progress.
+    /// Logs the result of a membership change. Returns `false` only if the change was refused or the node concerned is
+    /// lagging.
     fn log_step_result(
         &self,
         taken: Result<LogPosition, MembershipError>,

@@ -11,7 +11,7 @@ use crate::roster::*;
 use crate::testing::{TestElection, organisation_name, record_key, secrets};
 
 const NOW_MS: u64 = 1_760_000_000_000;
-/// The quorum is three of these four organisations.
+/// The number of organisations, each with one node. A quorum is three of them.
 const NODES: u32 = 4;
 
 fn election() -> (TestElection, Trust) {
@@ -107,8 +107,8 @@ fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     assert!((0..good.len()).all(|cut| SignedDecision::verify(&good[..cut], &trust).is_none()));
 }
 
-/// A new node must ask a majority of the Raft voters. Governance decisions determine who those are, even if a key that
-/// signed a decision was replaced later.
+/// A new node must contact a majority of the Raft voters, and governance decisions determine who the voters are. A
+/// decision stays valid even if a key that signed it is replaced later.
 #[test]
 fn decisions_count_by_the_keys_that_the_organisations_had_then() {
     let (election, trust) = election();

@@ -35,7 +35,8 @@ pub(crate) struct TrustTracker {
 }
 
 impl TrustTracker {
-    /// Creates the tracker from the genesis record and the nodes and policies that the ledger has recorded since.
+    /// Creates a tracker for the trust policy. It starts from the genesis record, and applies the changes to nodes and
+    /// policies that the ledger has recorded since then.
     pub(crate) fn new(genesis: &Trust, ledger: &Nodes) -> Self {
         let trusted = Self {
             now: Lock::new(Arc::new(genesis.clone())),
@@ -49,7 +50,8 @@ impl TrustTracker {
         Arc::clone(&self.now.read())
     }
 
-    /// Adopts the nodes and policies in the ledger, unless peers have already proven newer ones.
+    /// Updates the node registry and trust policies from this node's ledger. Does nothing if peers have already
+    /// supplied newer, verified ones.
     fn follow(&self, genesis: &Trust, ledger: &Nodes) {
         let now = self.now();
         if *now.registry() == *ledger || now.registry().last_leaf() > ledger.last_leaf() {
@@ -69,7 +71,8 @@ impl Members {
         self.trusted.now()
     }
 
-    /// Updates the trust policy after the nodes or policies in the ledger may have changed.
+    /// Brings the trust policy up to date with the ledger. Call this whenever the ledger's nodes or policies may have
+    /// changed.
     pub(crate) fn follow_trust(&self, ledger: &Nodes) {
         self.trusted.follow(&self.context.trust, ledger);
     }
@@ -110,7 +113,8 @@ impl Members {
         Ok(bytes)
     }
 
-    /// Finds the first archived checkpoint that covers a decision and satisfies the policies both before and after it.
+    /// Finds the first archived checkpoint that covers the decision at `leaf`. The checkpoint must satisfy both the
+    /// trust policy before that decision and the one after it.
     fn covering(&self, leaf: LeafIndex) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let trust = self.trust_now();
         let published = self.ledger.store.size();

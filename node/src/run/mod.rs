@@ -59,7 +59,7 @@ pub struct NodeDeps {
     pub disk: Arc<dyn Disk>,
     /// Wall clock.
     pub clock: Arc<dyn Clock>,
-    /// Randomness.
+    /// The source of random bytes.
     pub entropy: Arc<dyn Entropy>,
     /// The executor for blocking or long-running work.
     pub blocking: Arc<dyn BlockingExecutor>,
@@ -69,7 +69,7 @@ pub struct NodeDeps {
     pub network: Arc<dyn Network>,
     /// The source of the passphrase that unlocks the node's keys.
     pub passphrases: Passphrases,
-    /// Renders the process's metrics, if it has a recorder.
+    /// The handle that renders the process's Prometheus metrics. `None` if no metrics recorder is installed.
     pub metrics: Option<PrometheusHandle>,
     /// The runtime that serves public connections. `None` uses the node's own runtime.
     pub readers: Option<Handle>,

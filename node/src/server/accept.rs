@@ -39,7 +39,8 @@ pub trait Handler: Send + Sync + 'static {
     async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop);
 }
 
-/// Accepts connections until `stop` is signalled, then gives open ones `drain` to finish and aborts the rest.
+/// Accepts connections until `stop` is signalled. Then waits up to `drain` for the open connections to finish, and
+/// aborts any that remain.
 pub async fn accept_connections(
     listener: Box<dyn Listener>,
     handler: Arc<dyn Handler>,

@@ -34,7 +34,7 @@ use crate::run::{NodeDeps, RunError};
 const CHECK: Duration = Duration::from_secs(60);
 /// How long before a certificate expires to start logging daily warnings.
 const WARN_S: i64 = 30 * DAY_S;
-/// How long before a certificate expires to start logging errors instead of warnings.
+/// When a certificate expires within this many seconds, the node logs errors instead of warnings.
 const URGENT_S: i64 = 7 * DAY_S;
 const DAY_S: i64 = 86_400;
 
@@ -216,7 +216,8 @@ impl CertificateStore {
         self.warn(&mut now);
     }
 
-    /// Switches the peer certificate to the one whose key the ledger registers: the node's original or its replacement.
+    /// Switches the peer certificate to the one whose key is registered in the ledger. That is either the node's
+    /// original certificate or its replacement.
     fn refresh_peer(&self, now: &mut CurrentCertificates, registered: Option<Digest>) {
         let folder = self.keys_dir.join("next");
         let next = match load_tls(&*self.deps.disk, &folder, &self.deps.passphrases) {
@@ -290,8 +291,8 @@ impl CertificateStore {
     }
 }
 
-/// Returns whether a day has passed since the last warning. If that warning is in the future, the clock was wrong, and
-/// it must not suppress later ones.
+/// Returns whether another certificate warning is due, because a day has passed since the last one. Also returns true
+/// if the last warning is dated in the future, so that a clock error cannot suppress warnings.
 fn is_warning_due(clock_s: i64, warned_s: i64) -> bool {
     !(0..DAY_S).contains(&clock_s.saturating_sub(warned_s))
 }

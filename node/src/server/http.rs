@@ -26,7 +26,7 @@ use crate::shared::stop::Stop;
 
 /// The maximum size of a request's headers.
 const HEAD_BYTES_MAX: u32 = 16 * 1024;
-/// The response data that may be buffered for a slow reader, per stream.
+/// The maximum number of response bytes that are buffered per stream for a slow reader.
 const SEND_BUFFER_BYTES: usize = 256 * 1024;
 /// Size of the read and write buffers of an HTTP/1.1 connection.
 const HTTP1_BUFFER_BYTES: usize = 64 * 1024;
@@ -57,12 +57,13 @@ pub struct HttpServer {
 /// A fast path that answers some requests before they reach the router.
 pub type Quick = Arc<dyn Fn(&Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
 
-/// Handles some requests instead of the router. Unlike [`Quick`], it may read their bodies and wait.
+/// A handler that bypasses the router for some requests. Unlike [`Quick`], it is asynchronous and can read the request
+/// body.
 pub(crate) trait Shortcut: Send + Sync {
-    /// Returns whether this shortcut handles the request.
+    /// Returns whether this fast path handles the request instead of the router.
     fn takes(&self, request: &Request<Incoming>) -> bool;
 
-    /// Produces the same response as the router would.
+    /// Handles the request. The response must be the same as the one that the router would produce.
     fn answer(self: Arc<Self>, request: Request<Body>) -> BoxFuture<'static, Response<Body>>;
 }
 
@@ -94,13 +95,13 @@ impl HttpServer {
         Self { quick: Some(quick), ..self }
     }
 
-    /// Adds a shortcut for requests that bypass the router.
+    /// Adds a handler that answers some requests directly, bypassing the router.
     #[must_use]
     pub(crate) fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
         Self { shortcut: Some(Arc::new(shortcut)), ..self }
     }
 
-    /// Sets the flow-control window. Only use a larger one for authenticated peers.
+    /// Sets the HTTP/2 flow-control window. Only raise it above the default for authenticated peers.
     #[must_use]
     pub fn with_window(self, window_bytes: u32) -> Self {
         Self { window_bytes, ..self }

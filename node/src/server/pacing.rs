@@ -31,7 +31,8 @@ pub(super) struct Pacer(Arc<Mutex<Unsent>>);
 #[derive(Debug, Default)]
 struct Unsent {
     next_id: u64,
-    /// When each unsent slice of a response was handed to the connection, by slice id. Later slices have higher ids.
+    /// The time at which each unsent slice of a response was queued on the connection, keyed by slice id. Later slices
+    /// have higher ids.
     since: BTreeMap<u64, Instant>,
 }
 
@@ -41,7 +42,7 @@ impl Pacer {
         PacedBody { inner, rest: Bytes::new(), window: Arc::default(), pacer: self.clone() }
     }
 
-    /// Resolves once any slice of a response has been waiting to be sent for `limit`.
+    /// Resolves once any chunk of a response has stayed unsent for the duration `limit`.
     pub(super) async fn stalled(&self, limit: Duration) {
         loop {
             let oldest = self.0.lock().since.values().next().copied();

@@ -47,9 +47,9 @@ impl PeerListener {
         self.pins.node_and_pin(connection.peer_certificates()?.first()?)
     }
 
-    /// Adds the protection that a port on an open network needs: at most `handshakes_max` unauthenticated connections,
-    /// and a limit on the warnings about refused ones. Keep `handshakes_max` below the listener's connection limit, so
-    /// that there is always room for authenticated nodes.
+    /// Hardens the listener for use on an open network. It allows at most `handshakes_max` unauthenticated connections,
+    /// and limits how many warnings are logged about refused connections. Keep `handshakes_max` below the listener's
+    /// connection limit, so that there is always room for authenticated nodes.
     #[must_use]
     pub fn with_handshake_limit(self, handshakes_max: usize) -> impl Handler {
         GuardedPeerListener { listener: self, handshakes: Handshakes::new(handshakes_max), warnings: Mutex::default() }

@@ -50,18 +50,18 @@ impl RefusalMark {
 
 /// Serves connections from readers and polling devices.
 pub struct PublicListener {
-    /// The public router.
+    /// The HTTP server that handles the public routes.
     pub server: HttpServer,
     /// The TLS acceptor, created by [`super::tls::public_server`].
     pub tls: TlsAcceptor,
     /// Whether to serve plaintext HTTP as well as TLS.
     pub plaintext: bool,
-    /// How long the first bytes and the handshake may take together.
+    /// The combined time limit for receiving a connection's first bytes and completing the TLS handshake.
     pub handshake_timeout: Duration,
     /// How long a client may stall without reading our data.
     pub write_stall_max: Duration,
-    /// The runtime that serves connections, so that any number of readers cannot delay consensus and writes. `None`
-    /// uses the runtime that accepts them.
+    /// A separate runtime for serving connections, so that heavy read traffic cannot delay consensus or writes. If
+    /// `None`, connections are served on the runtime that accepts them.
     pub readers: Option<Handle>,
 }
 
@@ -71,7 +71,7 @@ impl std::fmt::Debug for PublicListener {
     }
 }
 
-/// A stream that is ready for HTTP.
+/// The result of preparing a connection for HTTP: a TLS stream, a plaintext stream or a refusal.
 enum Ready {
     Tls(Box<tokio_rustls::server::TlsStream<GuardedStream>>, Version),
     Plain(GuardedStream, Version),

@@ -116,7 +116,7 @@ pub struct Limits {
     pub header_timeout_ms: u64,
     /// How long a client may stall without reading the response, in milliseconds.
     pub write_stall_ms_max: u64,
-    /// How long a request may take until its response starts, in milliseconds.
+    /// The maximum time from receiving a request to starting its response, in milliseconds.
     pub request_timeout_ms: u64,
     /// The longest wait for a verdict or a receipt that a caller may request, in milliseconds.
     pub wait_ms_max: u32,
@@ -171,13 +171,13 @@ impl Limits {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CoreTuning {
-    /// The time within which the node promises that a published checkpoint will cover a submitted record, in
-    /// milliseconds.
+    /// How soon a published checkpoint must cover a submitted record, in milliseconds. The node states this deadline in
+    /// its promises.
     pub promise_deadline_ms: Option<u64>,
     /// How long a submission waits for its verdict unless the caller specifies a time, in milliseconds.
     pub wait_default_ms: Option<u64>,
-    /// How often the node writes a summary of the submissions that it refused, if any, to the ledger, in milliseconds.
-    /// Defaults to an hour.
+    /// The interval, in milliseconds, at which the node records a summary of its refused submissions in the ledger.
+    /// Nothing is recorded if it refused none. Defaults to an hour.
     pub refusals_every_ms: Option<u64>,
     /// The maximum total size of the promised records that are waiting in the node's outbox, in bytes.
     pub outbox_bytes_max: Option<u64>,
@@ -196,8 +196,8 @@ pub struct CoreTuning {
     pub save_entries: Option<u64>,
     /// Raft: the number of new log entries after which the log is compacted up to a published checkpoint.
     pub compact_entries: Option<u64>,
-    /// Raft: the log is also compacted after it has grown by this many bytes, if that happens before it has grown by
-    /// `compact_entries` entries.
+    /// Raft: the number of bytes of log growth that triggers compaction. The log is compacted when it reaches this
+    /// limit or `compact_entries`, whichever comes first.
     pub compact_bytes: Option<u64>,
     /// Raft: the number of entries kept after compaction, so that a node that was briefly offline needs no catch-up.
     pub log_entries_kept: Option<u64>,
@@ -212,8 +212,8 @@ pub struct CoreTuning {
     /// The SHA-256 of the executable, in hexadecimal, for the node to record in the ledger. Defaults to the hash of the
     /// running executable.
     pub executable_sha256: Option<Digest>,
-    /// The largest difference between the leader's time and this node's clock at which this node still signs
-    /// checkpoints, in milliseconds.
+    /// The maximum clock skew between this node and the leader, in milliseconds. Beyond it, this node stops signing
+    /// checkpoints.
     pub skew_withhold_ms: Option<u64>,
 }
 

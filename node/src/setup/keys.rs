@@ -84,7 +84,7 @@ pub enum KeyError {
         folder: PathBuf,
         /// The node's id.
         node: u32,
-        /// The registered public key or pin.
+        /// The public key or TLS key digest that is registered for the node.
         registered: String,
     },
 }
@@ -94,7 +94,8 @@ pub enum KeyError {
 pub struct Protection<'a> {
     /// The passphrase and the randomness source for salts, or `None` to leave the key files unencrypted.
     pub passphrase: Option<(&'a Passphrase, &'a dyn Entropy)>,
-    /// The keys held in hardware devices, each with its public key. The file of such a key only refers to the device.
+    /// The keys held in hardware devices, each with its public key. For these keys, the key file contains only a
+    /// reference to the device.
     pub devices: &'a [(Purpose, TokenUri, PublicKey)],
 }
 

@@ -161,7 +161,7 @@ pub struct GeneratedOrganisation {
     pub title: Title,
     /// The key that signs the organisation's records.
     pub record: SigningKey,
-    /// The key that cosigns if a node's key is lost. It is stored separately from the nodes.
+    /// The organisation's spare cosigner key, for use if a node's key is lost. It is stored separately from the nodes.
     pub standby: SigningKey,
 }
 

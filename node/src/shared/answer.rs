@@ -45,7 +45,7 @@ pub struct MissingCosigner {
     pub since_ms: u64,
 }
 
-/// Why there is no receipt (yet).
+/// The reason why a receipt cannot be provided, either for now or at all.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("node_receipt")]
 #[non_exhaustive]
@@ -66,7 +66,7 @@ pub enum ReceiptError {
     Stopping,
 }
 
-/// Why a read that must be linearizable is not possible now.
+/// The error returned when a linearizable read is not currently possible.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("barrier")]
 #[error("no linearizable read is possible now: {0}; retrying is safe")]

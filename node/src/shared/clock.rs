@@ -26,21 +26,21 @@ use super::ledger::Ledger;
 /// How long a new leader waits for its peers to report their time before it timestamps its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// The ledger time is set back if a batch's timestamp is more than this many milliseconds before that of the previous
-/// batch (RULES.md §1, "Time").
+/// How far a batch's timestamp may lag behind the previous batch's, in milliseconds. A larger lag sets the ledger time
+/// back (RULES.md §1, "Time").
 const SET_BACK_MS: u64 = 600_000;
 /// A clock that was far off counts as correct again only when its offset falls below 7/8 of the limit. This hysteresis
 /// keeps its status from flapping.
 const NEAR_AGAIN: (u64, u64) = (7, 8);
 
-/// The state of this node's clock comparisons.
+/// The results of comparing this node's clock with the cluster's time.
 #[derive(Debug, Default)]
 pub(crate) struct Clocks {
     /// Time of the latest batch in this node's log, applied or not.
     logged_ms: AtomicU64,
     /// How far this node's clock was ahead of the cluster's time at the last comparison.
     off_ms: AtomicI64,
-    /// Whether this node's clock was far off at the last comparison.
+    /// Whether this node's clock differed greatly from the cluster's time at the last comparison.
     far_off: AtomicBool,
     /// The Raft term and the instant at which batch timestamps started to lag far behind the cluster's time. `None` if
     /// the latest batch did not lag.
@@ -103,7 +103,7 @@ pub(crate) trait PeerClocks: std::fmt::Debug + Send + Sync {
     fn has_majority_reported(&self, status: &Status) -> bool;
 }
 
-/// Compares this node's clock with the others'.
+/// Compares this node's clock with the clocks of the other nodes.
 #[derive(Debug)]
 pub(crate) struct TimeKeeper {
     pub(crate) context: Arc<Context>,
@@ -145,8 +145,8 @@ impl TimeKeeper {
         }
     }
 
-    /// Returns the time for judging submissions: this node's clock, or the cluster's time while that clock is far off.
-    /// Do not call this while the judging state is locked.
+    /// Returns the time to use for judging submissions. This is normally the node's own clock, but the cluster's time
+    /// is used if the two are far apart. Do not call this while the judging state is locked.
     pub(crate) fn now_ms(&self) -> u64 {
         self.corrected_ms(self.context.now_ms())
     }
@@ -209,7 +209,7 @@ impl TimeKeeper {
     }
 
     /// Waits briefly for a majority of the Raft voters to report their time. Otherwise, a leader elected just after a
-    /// restart could timestamp its first batches with a wrong clock, such as one whose battery has died.
+    /// restart could give its first batches wrong timestamps, for example if its clock battery has died.
     pub(crate) async fn hear_clocks(&self, consensus: &Consensus) {
         let since = Instant::now();
         while since.elapsed() < HEAR_CLOCKS && !self.context.is_stopping() {

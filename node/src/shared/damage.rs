@@ -69,7 +69,7 @@ pub(crate) struct Damage {
 }
 
 impl Damage {
-    /// Creates the tracker, loading any unrepaired damage that an earlier run recorded.
+    /// Creates the damage tracker. Loads any unrepaired ledger damage that was recorded before the node restarted.
     pub(crate) fn open(deps: &CoreDeps, data_dir: &Path, store: Arc<Store>) -> Result<Self, CoreError> {
         let path = data_dir.join(FILE);
         let found = match deps.disk.read(&path, FILE_BYTES_MAX) {
@@ -96,7 +96,8 @@ impl Damage {
         self.found.get().is_some() || self.store.damage().is_some()
     }
 
-    /// Saves the damage in the data folder so that the next start knows about it, unless it is already saved.
+    /// Records the ledger damage in the data folder, so that the node still knows about it after a restart. Does
+    /// nothing if damage has already been recorded.
     pub(crate) async fn save(&self, context: &Context, damage: LedgerDamage) {
         if self.found.set(damage.clone()).is_err() {
             return;

@@ -37,7 +37,7 @@ pub(crate) struct Ledger {
     pub(crate) state: ReadOnly<State>,
     /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_disk_index`].
     pub(crate) disk_index: Arc<StateFolder>,
-    /// The nodes listed in the genesis record, which are used until that record has been applied as leaf 0.
+    /// The nodes listed in the genesis record. This list is used until that record has been applied as leaf 0.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
     pub(crate) keys: KeyCache,
@@ -113,8 +113,8 @@ impl Ledger {
         self.catch_up_unfinished.load(Ordering::SeqCst)
     }
 
-    /// Handles a failed read from the ledger by stopping this node. Errors that report corruption are ignored here,
-    /// because they are handled separately.
+    /// Stops this node after a failed read from the ledger. Does nothing if the error reports corruption, which is
+    /// handled separately.
     pub(crate) fn read_failed(&self, error: &StoreError) {
         if error.damage().is_none() {
             self.context.fail(&error.to_string());
@@ -132,8 +132,8 @@ impl Ledger {
         Err(why)
     }
 
-    /// Returns whether a record no longer needs sequencing, because it is in the ledger or
-    /// [collides](RecordStatus::Collides).
+    /// Returns whether a record no longer needs sequencing. Either it is in the ledger, or it can never get there
+    /// because its id [collides](RecordStatus::Collides) with another record's.
     pub(crate) fn is_applied(&self, id: &RecordId) -> bool {
         self.state.read().leaf_of(id).is_some()
     }

@@ -59,7 +59,8 @@ impl AdaptiveLinger {
 mod tests {
     use super::*;
 
-    /// Counts the pauses taken when one record is queued and `coming` more arrive during each pause.
+    /// Returns how many times `linger` pauses if the queue starts with one record and grows by `coming` records during
+    /// each pause.
     async fn pauses(linger: &AdaptiveLinger, coming: usize) -> u32 {
         let began = Instant::now();
         let made = || (began.elapsed().as_millis() / PAUSE.as_millis()) as u32;

@@ -27,15 +27,15 @@ use tokio::time::{Instant, sleep_until};
 
 use super::verify::SubmissionDigest;
 
-/// The number of proofs that a node may hold between verifying them at admission and applying them.
+/// The maximum number of cell proofs that a node has verified on submission but not yet applied to the ledger.
 pub(crate) const SLOTS: usize = 4;
 /// The number of recent proofs whose results are kept. It is large enough for all proofs that have been admitted but
 /// not yet applied.
 const RECENT_MAX: usize = 48;
 /// The number of threads that verify cell proofs that are already in the Raft log.
 const SEQUENCED_THREADS: usize = 2;
-/// The longest that the verifying thread rests after a cell proof. Long rests would delay proofs on their way into the
-/// ledger, and the nodes that promised them would suspect the leader of withholding them.
+/// The maximum pause that the verifying thread takes after a cell proof. Longer pauses would delay proofs from entering
+/// the ledger. The nodes that promised those proofs would then suspect the leader of withholding them.
 const REST_MAX: Duration = Duration::from_millis(100);
 /// The maximum number of cell proofs that are verified as one batch. Larger batches gain little, and would hold up an
 /// identification for longer.
@@ -58,10 +58,11 @@ fn cached_result(proof: &Authentic) -> Option<bool> {
 #[derive(Debug)]
 pub(crate) struct ProofVerifier {
     blocking: Arc<dyn BlockingExecutor>,
-    /// The recently seen proofs, by digest. Clones of an [`Authentic`] share the result of its verification.
+    /// Recently seen cell proofs, keyed by digest. Clones of an [`Authentic`] share one verification result, so a proof
+    /// in this list is not verified twice.
     recent: Mutex<VecDeque<(SubmissionDigest, Arc<Authentic>)>>,
-    /// The time until which the verifying thread pauses after checking a cell proof that is not in the Raft log yet.
-    /// The lock is held during a verification.
+    /// The time at which the verifying thread may resume. It pauses after checking a cell proof that is not in the Raft
+    /// log yet. The lock is held during a verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
     /// The proofs that are waiting for the lock on `rests_until`, in order of arrival.
     waiting: Mutex<Vec<Arc<Authentic>>>,

@@ -30,8 +30,8 @@ pub struct CoreSetup {
     pub members: Vec<Member>,
     /// Limits and timeouts.
     pub tuning: Tuning,
-    /// The cluster epoch, for a node that joins a recovered cluster and has no ledger to learn it from. If `None`, the
-    /// epoch comes from the genesis record, the ledger or a recovery.
+    /// The cluster epoch. It is needed by a node that joins a recovered cluster without a ledger of its own. If `None`,
+    /// the epoch comes from the genesis record, the ledger or a recovery.
     pub cluster_epoch: Option<u32>,
 }
 
@@ -68,9 +68,9 @@ pub struct NodeSigners {
     pub log: NodeSigner,
     /// The key that signs promises, refusals and answers to inquiries: thousands of signatures per second at peak.
     pub promise: NodeSigner,
-    /// The key that signs batches of records: up to a few dozen signatures per second.
+    /// The key that signs batches of records. It makes up to a few dozen signatures per second.
     pub batch: NodeSigner,
-    /// Additional keys that the organisations have registered for this node, or are about to.
+    /// Additional keys of this node that the organisations have registered or are about to register.
     pub other: OtherKeys,
 }
 
@@ -80,9 +80,9 @@ pub struct NodeSigners {
 pub struct OtherKeys {
     /// Keys that cosign checkpoints whenever a policy in force lists them.
     pub cosigners: Vec<NodeSigner>,
-    /// Keys that sign published checkpoints.
+    /// Log keys, which sign checkpoints once a quorum has cosigned them.
     pub logs: Vec<NodeSigner>,
-    /// Keys that sign promises once they are registered.
+    /// Additional promise keys. Each is used only once the ledger has registered it.
     pub promises: Vec<NodeSigner>,
 }
 
@@ -103,8 +103,8 @@ impl NodeSigners {
         std::iter::once(&self.log).chain(&self.other.logs)
     }
 
-    /// Returns the signer for the promise key that the ledger registers (`registered`). Falls back to this node's
-    /// default promise key if the node does not hold that key.
+    /// Returns the signer for `registered`, which is this node's promise key according to the ledger. If the node does
+    /// not have that key, returns its default promise signer.
     #[must_use]
     pub fn promise_for(&self, registered: Option<PublicKey>) -> &NodeSigner {
         let mut others = self.other.promises.iter();
@@ -166,8 +166,8 @@ pub struct Tuning {
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,
-    /// How long the leader may keep adding other records to the ledger while omitting a promised one. After that, this
-    /// node blocks the leader.
+    /// How long the leader may omit a record that this node has promised, while adding other records to the ledger.
+    /// After this time, the node blocks the leader.
     pub starve_after: Duration,
     /// How long this node keeps blocking a leader that has withheld an accepted record.
     pub shun_for: Duration,
@@ -196,7 +196,7 @@ pub struct Tuning {
     /// The number of new Raft log entries that triggers compaction. Only entries that a published checkpoint covers are
     /// removed.
     pub compact_entries: u64,
-    /// The Raft log is also compacted after it has grown by this many bytes.
+    /// The growth of the Raft log, in bytes, that triggers compaction even if `compact_entries` has not been reached.
     pub compact_bytes: u64,
     /// Maximum number of Raft log entries kept after compaction, so that a node that was briefly offline can catch up
     /// from the log.

@@ -43,7 +43,7 @@ pub(crate) type CheckedItem = (Item, Result<Box<Authentic>, Rejection>);
 /// A Raft payload that has been decoded and verified, and is ready to be applied.
 #[derive(Debug)]
 pub(crate) struct PreparedBatch {
-    /// The signed batch without its items, or the reason why it is invalid.
+    /// The signed batch with its submissions removed, or the reason why the batch is invalid.
     pub(crate) batch: Result<SignedBatch, BatchError>,
     /// The batch's items, each with the result of authenticating it.
     pub(crate) items: Vec<CheckedItem>,
@@ -82,7 +82,7 @@ impl PreparedBatches {
         self.lock().backlog.insert(index, bytes);
     }
 
-    /// Returns the total size of the payloads after the index `applied`.
+    /// Returns the total size, in bytes, of the payloads in the Raft log after index `applied`.
     pub(crate) fn backlog_bytes(&self, applied: Option<u64>) -> u64 {
         let mut inner = self.lock();
         if let Some(applied) = applied {
@@ -91,8 +91,8 @@ impl PreparedBatches {
         inner.backlog.values().map(|bytes| *bytes as u64).sum()
     }
 
-    /// Reserves memory for preparing a payload and returns the sender for the result, or `None` if the limit is
-    /// reached.
+    /// Reserves memory for turning a Raft payload into a prepared batch, and returns the channel on which to send that
+    /// batch. Returns `None` if the memory limit would be exceeded.
     pub(crate) fn reserve(&self, position: LogPosition, bytes: usize) -> Option<oneshot::Sender<PreparedBatch>> {
         let mut inner = self.lock();
         if inner.bytes + bytes > AHEAD_BYTES_MAX {
@@ -267,14 +267,15 @@ impl VerifiedCache {
         self.0.lock()
     }
 
-    /// Returns whether the node can accept this submission without checking it again. It must be cached as authentic.
-    /// It must also be unable to reveal vote counts, because those need a new secrecy check.
+    /// Returns whether the node can accept this submission without checking it again. That requires the submission to
+    /// be cached as authentic. A submission that could reveal vote counts is always checked again, to protect ballot
+    /// secrecy.
     pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }
 
-    /// Caches an authenticated record whose size is `bytes`. Skips the record if registering a key later could change
-    /// the result of its authentication.
+    /// Caches an authenticated record whose size is `bytes`. The record is not cached if a later key registration could
+    /// change the result of authenticating it.
     pub(crate) fn keep(&self, digest: SubmissionDigest, bytes: usize, authentic: Box<Authentic>) {
         if authentic.wants_key() {
             return;

@@ -82,7 +82,7 @@ pub struct AloneSetup {
     pub folder: PathBuf,
     /// The injected disk, clock, randomness, blocking executor and dialer.
     pub seams: ConsensusDeps,
-    /// The tuning, usually based on [`alone_tuning`].
+    /// The node's timeouts and size limits, usually based on [`alone_tuning`].
     pub tuning: Tuning,
 }
 

@@ -247,7 +247,7 @@ impl TestElection {
         self.record(Scope::Station(station), &[&registry_key()], &chunk)
     }
 
-    /// Returns a stage seal over `head`, which must be the head of a checkpoint.
+    /// Returns a stage seal that refers to `head`, which must be the tree size and roots of a checkpoint.
     #[must_use]
     pub fn seal(&self, stage: Stage, head: &TreeHead, admitted: Option<Digest>) -> Bytes {
         self.record(Scope::Election, &[&record_key(1)], &bodies::seal(stage, head, admitted, None))

@@ -46,7 +46,7 @@ use crate::view::View;
 
 /// The maximum size of the policy file.
 const POLICY_BYTES_MAX: u64 = 64 * 1024;
-/// The maximum size of the file of certificate authorities.
+/// The maximum size of the file of trusted CA certificates, in bytes.
 const AUTHORITIES_BYTES_MAX: u64 = 4 << 20;
 /// The maximum number of witnesses. Their signatures must leave space in the signed checkpoint for those of the
 /// organisations.
@@ -121,7 +121,8 @@ impl std::fmt::Debug for Witnesses {
     }
 }
 
-/// The events that make the node ask the witnesses to cosign before the regular interval has passed.
+/// The election events, such as stage seals, that make the node request cosignatures from witnesses ahead of the
+/// regular interval.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 struct Milestones {
     seals: u64,
@@ -195,8 +196,8 @@ impl Witnesses {
         }
     }
 
-    /// Keeps the log keys in the node's status up to date, so that witness operators can look them up after a key
-    /// change.
+    /// Keeps the node's status updated with the current log keys, so that witness operators can look them up after a
+    /// key change.
     async fn show_log_keys(&self, core: &Core) {
         let mut published = core.published();
         loop {
@@ -348,8 +349,8 @@ fn longer(pause: Duration, interval: Duration) -> Duration {
     pause.saturating_mul(2).min(interval)
 }
 
-/// Waits briefly for all of the log's keys to sign the latest checkpoint, then returns it either way. A witness may
-/// know only one of those keys.
+/// Returns the latest checkpoint, after waiting briefly for every log key to sign it. The wait is needed because a
+/// witness may know only one of the log keys. On timeout, the checkpoint is returned anyway.
 async fn signed_by_all(
     core: &Core,
     published: &mut watch::Receiver<Option<Arc<PublishedState>>>,

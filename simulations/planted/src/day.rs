@@ -45,14 +45,15 @@ pub(crate) enum Lie {
     OtherTally,
     /// A forgery planted in the election day that runs under rules version 4.
     Version4(Forgery),
-    /// A vote is counted for the wrong candidate. This is the first of the variants that the rules cannot detect.
+    /// A vote is counted for the wrong candidate. The ledger's rules cannot detect this variant or those listed after
+    /// it.
     SwappedVotes,
     BelowZero,
     NobodyThere,
     LeftOut,
 }
 
-/// The vote counts of both constituencies, by ballot position.
+/// The vote counts for each of the test election's two constituencies, by ballot position.
 type BallotCounts = [[u64; 5]; 2];
 
 pub(crate) struct Day {
@@ -164,8 +165,9 @@ impl Day {
         }
     }
 
-    /// Appends a record and returns whether it was falsified. If `lie` is the falsification that this run has yet to
-    /// plant, `change` first modifies the body. The record then bypasses the rules and is accepted without flags.
+    /// Appends a record and returns whether it was falsified. This happens if `lie` is the error that this run still
+    /// has to plant. In that case, `change` modifies the body, and the record bypasses the rules and is accepted
+    /// without flags.
     fn append_or_falsify<B: Body>(
         &mut self,
         lie: Lie,
@@ -209,7 +211,8 @@ impl Day {
         self.world.leaves.push(NewLeaf { index, entry: bytes, confidential, ..last });
     }
 
-    /// Changes the trust policy after organisation 3 has lost its node, so that its standby key signs for it.
+    /// Simulates organisation 3 losing its node. The trust policy is changed so that the organisation cosigns with its
+    /// standby key.
     fn change_policy(&mut self) {
         self.world.time_ms += 2_000;
         let policy =
@@ -479,8 +482,8 @@ impl Day {
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// Appends a stage seal. If this run plants `lie`, then `change` falsifies the seal and `None` is returned, because
-    /// the election cannot continue after a false seal.
+    /// Appends a stage seal. If `lie` is the error that this run plants, the seal is first falsified with `change`. The
+    /// result is then `None`, because the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());

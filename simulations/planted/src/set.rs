@@ -10,7 +10,7 @@ use tamga_ledger::audit::{Check, Class};
 use tamga_test_election::copy::{Files, write};
 use tamga_words::Language;
 
-/// An honest ledger, and copies of it with one error each.
+/// A set of test ledgers: a correct one, and copies that each contain one planted error.
 #[derive(Debug)]
 pub struct Set {
     seed: String,

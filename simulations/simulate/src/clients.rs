@@ -48,7 +48,7 @@ enum Purpose {
 
 #[derive(Debug)]
 enum Activity {
-    /// The client is pausing.
+    /// The simulated client does nothing until `until_ms`.
     Idle { until_ms: u64 },
     /// The client is waiting for the answer to a submission.
     Submitting { wish: ClientRecord, number: u64, node: u32, since_ms: u64 },

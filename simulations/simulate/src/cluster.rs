@@ -199,7 +199,7 @@ impl Node {
         self.0.disk_hung.store(hung, Ordering::Relaxed);
     }
 
-    /// Returns the filter on the connections that the node opens.
+    /// Returns the firewall that filters the node's outgoing connections.
     pub(crate) fn firewall(&self) -> &Firewall {
         &self.0.firewall
     }

@@ -16,11 +16,11 @@ use tamga_node::testing::{organisation_name, successor};
 
 use crate::world::World;
 
-/// A membership change and its progress.
+/// A change to the simulated cluster's membership, and how far it has progressed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Change {
     node: u32,
-    /// The node that replaces `node`, if this is a replacement.
+    /// The id of the new node, if this change replaces `node` with another one.
     by: Option<u32>,
     /// The time at which a demoted node is promoted again.
     until_ms: u64,
@@ -41,7 +41,7 @@ enum Stage {
 }
 
 impl Change {
-    /// Returns whether the change is complete.
+    /// Returns whether the membership change is complete.
     pub(crate) const fn is_done(&self) -> bool {
         matches!(self.stage, Stage::Done)
     }
@@ -72,7 +72,7 @@ impl World<'_> {
         self.clients.decide(change, &mut self.model)
     }
 
-    /// Advances each membership change by one stage if it is ready.
+    /// Moves each membership change to its next stage, if that change is ready to proceed.
     pub(crate) fn advance_changes(&mut self) {
         for at in 0..self.changes.len() {
             let Change { node, by, until_ms, stage } = self.changes[at];

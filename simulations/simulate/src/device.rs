@@ -29,9 +29,10 @@ struct Submission {
     record: RecordId,
     bytes: Bytes,
     began_ms: u64,
-    /// Whether the guarantee of a timely verdict applies to this record.
+    /// Whether this record is guaranteed to get its verdict within the time limit.
     promised: bool,
-    /// Open requests by request number, each with the node that was asked and when.
+    /// The unanswered requests, by request number. Each value holds the node that was asked and the time of the
+    /// request.
     requests: BTreeMap<u64, (u32, u64)>,
     /// The node that the device will contact next, at time `turn_ms`.
     turn: u32,

@@ -76,7 +76,8 @@ impl SimBlocking {
         self.slow_ms.store(upto_ms, Ordering::Relaxed);
     }
 
-    /// Draws the delays before and after a piece of work. Most work is immediate; some takes a few milliseconds.
+    /// Picks random delays to apply before and after a blocking job. Most jobs get no delay; some get a few
+    /// milliseconds.
     fn draw(&self) -> (u64, u64) {
         let slow_ms = self.slow_ms.load(Ordering::Relaxed);
         let mut rng = self.rng.lock().unwrap_or_else(PoisonError::into_inner);
@@ -107,10 +108,10 @@ impl BlockingExecutor for SimBlocking {
     }
 }
 
-/// An executor that charges simulated disk delays to the blocking jobs that write to the disk.
+/// An executor that delays blocking jobs by the simulated latency of their disk writes.
 ///
-/// A simulation has only one thread, so a write cannot block. Instead, the write takes effect and the work's completion
-/// is delayed.
+/// A simulation has only one thread, so a write cannot block. Instead, the write takes effect at once and the job
+/// finishes later.
 #[derive(Debug, Clone)]
 pub(crate) struct DiskBound {
     pub(crate) blocking: SimBlocking,

@@ -14,15 +14,15 @@ use crate::world::{Failure, World};
 
 /// The time limit for the cluster to converge, in ms.
 const CONVERGE_MS: u64 = 90_000;
-/// The time limit for the final liveness check, in which each node must accept one record and publish it, in ms.
+/// The time limit for the final liveness check, in ms. Each node must accept and publish one record within this time.
 const SERVE_MS: u64 = 30_000;
-/// The interval between checks of the state, in ms.
+/// How often the simulator checks the cluster's state at the end of a run, in ms.
 const POLL_MS: u64 = 20;
 /// The number of polls after which unanswered requests are sent again.
 const RETRY_POLLS: u64 = 50;
 
 impl World<'_> {
-    /// Waits for the cluster to converge, then checks that every node serves a submission and a read.
+    /// Waits for the cluster to converge, then checks that every node can handle a submission and a read.
     pub(crate) fn finish(&mut self) -> Result<(), Failure> {
         self.wait(CONVERGE_MS, "converge", Self::has_converged, |_| ())?;
         self.trace.note("converged");
@@ -88,7 +88,7 @@ impl World<'_> {
         self.unmet_conditions().next().is_none()
     }
 
-    /// Describes each condition for the cluster's convergence that is not met yet.
+    /// Lists the reasons why the cluster has not converged yet.
     fn unmet_conditions(&self) -> impl Iterator<Item = String> {
         let clients = [
             (!self.clients.open).then(|| "stations are not open".to_owned()),
@@ -144,7 +144,7 @@ impl World<'_> {
         }
     }
 
-    /// Returns whether each record has a verdict, and every node has published it.
+    /// Returns whether each record in `wishes` has a verdict and has been published by every node.
     fn has_served(&self, wishes: &[(u32, RecordId)]) -> bool {
         let is_answered = |wish: &RecordId| self.model.acknowledged().iter().any(|(record, ..)| record == wish);
         // A damaged node can still be lost at this stage.

@@ -6,8 +6,8 @@ use crate::random::SplitMix;
 
 /// The minimum and maximum length of the fault phase, in ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
-/// Every sixth seed uses only faults that impair a node without stopping it ("half dead"). These faults last longer
-/// than a device's ten-second deadline.
+/// One in this many seeds generates a scenario with only "half dead" faults, which impair a node without stopping it.
+/// These faults last longer than a device's ten-second deadline.
 const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
 

@@ -68,7 +68,7 @@ impl World<'_> {
         self.begin_effect(Effect::DeviceReachesOnly { node: self.resolve(node), requests_arrive }, lasting_ms);
     }
 
-    /// Ends the half-dead faults (those that leave a node running but impaired) that expire by `now_ms`.
+    /// Ends each "half-dead" fault whose time is up at `now_ms`. Such a fault leaves a node running but impaired.
     pub(crate) fn end_half_dead_faults(&mut self, now_ms: u64) {
         if self.half_dead.0.iter().any(|(_, until_ms)| *until_ms <= now_ms) {
             self.half_dead.0.retain(|(_, until_ms)| *until_ms > now_ms);

@@ -99,7 +99,7 @@ impl Model {
         &self.acknowledged
     }
 
-    /// Returns the records that got a pending promise, with the nodes that gave it.
+    /// Returns each record for which a node has given a "pending" promise, along with what is known about the record.
     pub fn promised(&self) -> impl Iterator<Item = (&RecordId, &RecordKnown)> {
         self.records.iter().filter(|(_, known)| !known.pending.is_empty())
     }

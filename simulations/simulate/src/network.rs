@@ -151,7 +151,8 @@ async fn connection(mut stream: TcpStream, router: Router, mischief: Mischief, r
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
-/// Delivers one message to the node, late or twice if `fate` says so. A stream counts as one message.
+/// Delivers one message to the node. Depending on `fate`, the message may be delayed or duplicated. A stream counts as
+/// one message.
 async fn deliver(router: Router, request: Request<Incoming>, fate: Fate) -> Response<Body> {
     if fate.late_ms > 0 {
         tokio::time::sleep(Duration::from_millis(fate.late_ms)).await;

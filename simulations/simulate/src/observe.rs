@@ -28,7 +28,7 @@ pub struct NodeSeen {
     pub incarnation: u64,
     /// Whether the node's core is running.
     pub running: bool,
-    /// Whether the node's process has changed since the previous observation.
+    /// Whether the node has started or restarted since the previous observation.
     pub restarted: bool,
     version: u64,
     /// The node's Raft vote: the term, the node that it voted for, and whether a quorum granted that vote.
@@ -248,7 +248,7 @@ impl NodeSeen {
         }
     }
 
-    /// Returns whether the node has just appended entries as leader, as opposed to loading them at startup.
+    /// Returns whether the node has just appended entries as the leader. Entries loaded at startup do not count.
     #[must_use]
     pub fn appends(&self) -> bool {
         let from = self.changed_from.filter(|_| !self.restarted && self.incarnation > 0);

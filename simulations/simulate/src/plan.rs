@@ -24,7 +24,7 @@ pub struct Plan {
     /// The network conditions.
     #[serde(default)]
     pub network: NetworkPlan,
-    /// The client load.
+    /// The workload that the simulated clients generate.
     #[serde(default)]
     pub load: Load,
     /// The faults, each with its start time.
@@ -40,7 +40,7 @@ pub struct NetworkPlan {
     pub latency_ms_min: u64,
     /// The maximum latency of a message, in ms.
     pub latency_ms_max: u64,
-    /// The number of messages per million that cause a brief outage of the link that they are sent over.
+    /// How often sending a message triggers a brief outage of its link, per million messages.
     pub loss_per_million: u64,
     /// The number of calls per thousand that arrive twice.
     pub twice_permille: u64,
@@ -147,7 +147,7 @@ pub enum Fault {
         /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Bits flip on the disk. Like `LyingDisk`, `Destroy` and `Wipe`, this fault may be beyond repair: see
+    /// Bits flip on the disk. As with `LyingDisk`, `Destroy` and `Wipe`, the damage may be beyond repair: see
     /// [`Fault::damages`].
     Rot {
         /// The node whose disk is corrupted.
@@ -234,7 +234,7 @@ pub enum Fault {
     SlowDisk {
         /// The node that is slow.
         node: u32,
-        /// The maximum extra time for each piece of blocking work, in ms.
+        /// The maximum delay added to each blocking operation, in ms.
         upto_ms: u64,
         /// The duration of the fault, in ms.
         lasting_ms: u64,
@@ -302,7 +302,7 @@ pub enum Direction {
     Inbound,
     /// Connections that the node opens.
     Outbound,
-    /// All connections.
+    /// Both inbound and outbound connections.
     Both,
 }
 
@@ -312,9 +312,9 @@ pub enum Direction {
 pub enum Remains {
     /// No unsynced write survives.
     Nothing,
-    /// An arbitrary subset of sectors, file lengths and file names survives.
+    /// An arbitrary subset of the unsynced changes to sectors, file lengths and file names survives.
     Anything,
-    /// The writes up to some point survive, and the write at that point is torn.
+    /// A prefix of the unsynced writes survives, and the next write is only partly completed.
     Beginning,
 }
 

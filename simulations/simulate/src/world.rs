@@ -36,7 +36,7 @@ use crate::trace::Trace;
 
 /// The simulated time that one step takes.
 const STEP: Duration = Duration::from_millis(1);
-/// The time limit for opening the polls while no faults are injected, in ms.
+/// The time that the simulation allows for opening the polls, in ms. No faults are injected during this phase.
 const OPENING_MS_MAX: u64 = 60_000;
 /// All nodes start within this time of each other, in ms.
 const START_SPREAD_MS: u64 = 300;
@@ -70,7 +70,7 @@ pub struct Outcome {
     pub figures: Figures,
 }
 
-/// Counts of the activity in a simulation.
+/// Statistics about a simulation run, such as the number of ledger entries and acknowledged records.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Figures {
     /// The number of leaves in the ledger.
@@ -118,14 +118,14 @@ pub(crate) struct World<'a> {
     invariants: Vec<Box<dyn Invariant>>,
     due: BTreeMap<(u64, u64), Action>,
     next_action: u64,
-    /// The time until which each node stays down. Running nodes have no entry.
+    /// The time until which each stopped node stays down. Running nodes are not in the map.
     down: BTreeMap<u32, u64>,
-    /// The number of faults that block each directed link.
+    /// For each link (from, to), the number of active faults that are blocking it.
     pub(crate) blocked: BTreeMap<(u32, u32), u32>,
     /// The nodes whose processes are exiting on their own, each with the time at which the exit completes.
     ending: BTreeMap<u32, u64>,
-    /// For each node, the faults that its disk had injected before its current process started. Only a later fault
-    /// justifies the process's exit.
+    /// For each node, the disk faults that were injected before its current process started. The process may only exit
+    /// because of a fault injected since then.
     excuses: BTreeMap<u32, InjectedFaults>,
     /// For each pending power cut: which unsynced writes survive, and how long the node then stays down.
     cuts: BTreeMap<u32, (Remains, u64)>,

@@ -43,8 +43,8 @@ pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
 
 /// Subtracts published totals from each other to expose groups of ballots that are too small to be published.
 ///
-/// For each total, it checks the total itself and its difference from each subtotal. It also checks what remains after
-/// subtracting all of the counts that individual units published.
+/// Three groups are checked for each total: the total itself, the total minus each subtotal, and the total minus all
+/// counts that individual units published.
 fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for whole in &seen.statements {
@@ -63,7 +63,8 @@ fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     found
 }
 
-/// Subtracts `parts` from `whole`, and returns the remainder if it has too few ballots to be shown.
+/// Subtracts the published counts in `parts` from those in `whole`. Returns the remainder if it covers so few ballots
+/// that it should have stayed secret.
 fn subtract(
     seen: &AttackerKnowledge,
     whole: &Statement,
@@ -91,7 +92,8 @@ fn subtract(
     })
 }
 
-/// Opens cells of one or two ballots whose commitments have no blinding factor, using a table of all such commitments.
+/// Recovers the counts of cells that have one or two ballots and were committed without a blinding factor. It looks
+/// each commitment up in a table of all possible ones.
 fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);

@@ -70,8 +70,8 @@ pub struct AttackerKnowledge {
     pub(super) cells: BTreeMap<UnitId, Vec<CommittedCell>>,
     /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
-    /// The units that leak votes through a line of the protocol form, although their counts are hidden. Each is paired
-    /// with the number of ballots leaked.
+    /// The units whose counts are hidden but whose protocols still leak votes through a line of the form. Each is
+    /// paired with the number of ballots leaked.
     pub(super) disclosing_lines: Vec<(UnitId, u64)>,
     pub(super) shares: ShareRecords,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,

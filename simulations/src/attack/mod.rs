@@ -29,7 +29,7 @@ pub use shares::CapturedHolder;
 #[doc(hidden)]
 pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
 
-/// The attack's results, before they are scored.
+/// The attacker's conclusions, before they are scored against the truth.
 #[derive(Debug, Default)]
 pub struct Claims {
     /// The sets of ballots whose counts the attack has recovered, although they are too small to be published.

@@ -8,14 +8,15 @@ use tamga_ledger::ids::Tag;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 
-/// The true facts of the election, which the attacker does not know.
+/// The ground truth of the election, such as how each person voted. The attacker does not know it.
 #[derive(Debug, Default)]
 pub struct Truth {
     /// Each voter's constituency and ballot position, keyed by the leaf that admitted the voter.
     pub votes: BTreeMap<u64, (u32, usize)>,
     /// The personal numbers of the people who did not vote.
     pub stayed_at_home: BTreeSet<String>,
-    /// The tags of all voters. No tag may be public before the Voting seal, and a non-voter's tag may never be.
+    /// The tags of all voters. Tags must stay secret until the Voting seal, and the tags of people who did not vote
+    /// must stay secret forever.
     pub tags: Vec<Tag>,
 }
 
@@ -29,9 +30,10 @@ pub struct Report {
     /// The baseline score: the number of votes that anyone could get right by assigning each voter the most popular
     /// choice in the published result that includes their ballot.
     pub by_guessing: u64,
-    /// The number of sets of ballots whose counts the attack recovered, although they are too small to be published.
+    /// The number of ballot groups whose counts the attack recovered even though the groups are too small for their
+    /// counts to be published.
     pub opened: u64,
-    /// The techniques that opened at least one set of ballots.
+    /// The names of the attack techniques that recovered the counts of at least one set of ballots.
     pub how: BTreeSet<&'static str>,
     /// The number of people whom the attack correctly named as non-voters.
     pub abstainers_named: u64,
@@ -60,7 +62,8 @@ impl fmt::Display for Report {
     }
 }
 
-/// Scores the attack's claims against the truth. `bytes` is the data that must not contain any voter tag.
+/// Scores the attack's claims against the truth. Also searches `bytes` for voter tags, none of which should appear
+/// there.
 #[must_use]
 pub fn score<'b>(
     seen: &AttackerKnowledge,
@@ -127,7 +130,8 @@ impl<'s> Guess<'s> {
         Self { seen, by_unit, elsewhere, opened }
     }
 
-    /// Returns the constituency of the voter's ballot. For a remote voter, the attacker needs to know the home station.
+    /// Returns the constituency of the voter's ballot. For a remote voter, this is `None` unless the attacker knows the
+    /// voter's home station.
     fn constituency(&self, voter: &AdmittedVoter) -> Option<u32> {
         if !voter.remote {
             return Some(self.seen.home(voter.unit));

@@ -20,7 +20,7 @@ use tamga_ledger::record::{Record, UnitId};
 
 const SCALAR_BYTES: usize = 32;
 
-/// Everything that one holder knows. The attack decrypts the holder's shares itself.
+/// The files that an attacker has captured from one holder. The attack uses them to decrypt the holder's shares.
 #[derive(Debug, Clone)]
 pub struct CapturedHolder {
     files: Vec<Vec<u8>>,
@@ -101,8 +101,8 @@ impl ShareRecords {
         Some((counts.as_slice().to_vec(), blinding))
     }
 
-    /// Returns the cells of one cell proof, each with two kinds of shares: those that `keys` decrypt, and guesses made
-    /// by reading the ciphertexts as plaintext.
+    /// Collects the attacker's shares for each cell of a cell proof. There are two kinds: shares decrypted with `keys`,
+    /// and guesses made by reading the ciphertexts as plaintext.
     fn collect_shares<'s>(
         &self,
         seen: &'s ProofRecord,

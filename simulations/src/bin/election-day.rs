@@ -8,8 +8,9 @@ use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// With thousands of devices in one process, the system allocator would use a fifth of the CPU time, at the nodes'
-/// expense. The nodes keep the system allocator: mimalloc gains them little and needs a third more memory.
+/// Uses mimalloc, because with thousands of devices in one process the system allocator would take a fifth of the CPU
+/// time away from the nodes. The nodes themselves keep the system allocator: mimalloc would barely speed them up, and
+/// would use a third more memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -87,7 +87,8 @@ impl NodeProcess {
         self.keep_public_port();
     }
 
-    /// Reserves the configured public port, if it is fixed. Otherwise another program could take it before the restart.
+    /// Reserves the node's public port, if the configuration specifies a fixed one. This keeps other programs from
+    /// taking the port before the node restarts.
     fn keep_public_port(&mut self) {
         let fixed = self.config().ok().map(|config| config.listen.public).filter(|address| address.port() != 0);
         if fixed != self.public_port.as_ref().map(ReservedPort::address) {

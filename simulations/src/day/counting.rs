@@ -37,8 +37,8 @@ impl Day {
         }
     }
 
-    /// Submits every station's machine protocol, the record that reveals its scanner's count for its own constituency,
-    /// and its hand protocol.
+    /// Submits three records for every station: the machine protocol, the opening of the scanner's count for the
+    /// station's own constituency, and the hand protocol.
     pub(super) async fn count(&self, console: &Console) -> Result<Arc<Sums>, DayError> {
         let phase = console.phase("protocols", self.world.desks.len() as u64);
         let sums = Arc::new(Sums::new(self.world.definition.constituencies().len() as u32));

@@ -76,8 +76,8 @@ impl Day {
         Ok(self.nodes.devices.submit("an identification", device, submission).await?)
     }
 
-    /// Cuts the power of a station's device and restarts it. It must recover its counter from its disk, and fetch the
-    /// outstanding receipts.
+    /// Cuts the power to a station's device and restarts it. The device must recover its identification counter from
+    /// disk and fetch the outstanding receipts.
     pub(super) async fn restart(&self, place: usize, last: bool) -> Result<(), DayError> {
         let desk = self.desk_at(place)?;
         let number = self.nodes.device_of(desk.unit.station);

@@ -60,7 +60,7 @@ pub enum DayError {
     /// A task panicked or was cancelled.
     #[error("a task of the simulation failed: {0}")]
     Task(#[from] tokio::task::JoinError),
-    /// A holder could not do its work.
+    /// An operation of a simulated holder failed.
     #[error("a holder failed: {0}")]
     Holder(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The temporary storage for hand protocols and cell proofs failed.
@@ -95,7 +95,7 @@ pub struct Day {
 }
 
 impl Day {
-    /// Creates a day that has not started yet.
+    /// Creates a simulated election day that has not started yet.
     #[must_use]
     pub fn new(world: World, nodes: Nodes, rate: Option<f64>) -> Self {
         Self {

@@ -19,7 +19,8 @@ use tokio::task::block_in_place;
 
 const RISK_LIMIT_PPM: u32 = 50_000;
 const BOARDS_AT_ONCE: usize = 32;
-/// The time allowed for the plan to reach the ledger. It is doubled whenever a slow machine misses it.
+/// The time allowed for the audit plan to reach the ledger. It is doubled each time the plan arrives too late, as it
+/// can on a slow machine.
 const PLAN_DELAY_MS: u64 = 1_000;
 const PLAN_DELAY_MS_MAX: u64 = 64_000;
 

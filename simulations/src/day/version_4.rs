@@ -65,7 +65,7 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Has a holder audit the ledger up to the last submitted record. The audit then follows new entries until
+    /// Runs a holder's audit of the ledger up to the last submitted record, and then keeps auditing new entries until
     /// `is_ready` returns true.
     fn audit(
         &self,
@@ -121,8 +121,8 @@ impl Day {
         Ok(())
     }
 
-    /// Brings each holder up to date with the ledger, and then runs the release of the totals on all holders
-    /// concurrently.
+    /// Brings each holder up to date with the ledger. All holders then work concurrently to open the totals of hidden
+    /// cells.
     async fn release_totals(
         &self,
         mut offices: Vec<HolderOffice>,

@@ -25,8 +25,8 @@ impl ExpectedTotals {
 }
 
 impl Population {
-    /// Adds up every voter's ballot. A station's hand count may differ from its machine count only if it has at least
-    /// `cell_papers_min` ballots.
+    /// Computes the expected totals by adding up every voter's ballot. A station's simulated hand count can only differ
+    /// from its machine count if the station has at least `cell_papers_min` ballots.
     #[must_use]
     pub fn expected(&self, cell_papers_min: u64) -> ExpectedTotals {
         self.expected_after_races(cell_papers_min, &BTreeMap::new())

@@ -54,14 +54,14 @@ pub struct Population {
 }
 
 impl Population {
-    /// Generates the voters for a seed and a size.
+    /// Generates a population of voters of the given size from a random seed.
     #[must_use]
     pub fn new(seed: u64, size: Size) -> Self {
         Self::with_constituencies(seed, size, definition::constituencies().to_vec())
     }
 
-    /// Returns the voters of the election with this definition. A second round has the same rolls as the first, but a
-    /// different selection of voters turns out.
+    /// Creates the simulated voters for an election with this definition. A second round has the same rolls as the
+    /// first, but a different set of voters turns out.
     #[must_use]
     pub fn with_definition(seed: u64, size: Size, definition: &Definition) -> Self {
         let mut population = Self::with_constituencies(seed, size, definition.constituencies().to_vec());
@@ -94,7 +94,7 @@ impl Population {
         &self.randomness
     }
 
-    /// Returns the numbers of stations and voters.
+    /// Returns how many stations and voters there are.
     #[must_use]
     pub const fn size(&self) -> &Size {
         &self.size
@@ -171,20 +171,21 @@ impl Population {
         }
     }
 
-    /// Returns the range of indices into the day's arrival order for the voters who arrive during `interval`.
+    /// Returns the voters who arrive during `interval`, as a range of positions in the day's order of arrival.
     #[must_use]
     pub fn places(&self, interval: usize) -> std::ops::Range<u64> {
         let start = interval.checked_sub(1).map_or(0, |before| self.cumulative[before]);
         start..self.cumulative[interval]
     }
 
-    /// Returns the voter at position `place` in the order of arrival. Those from `size.voting` onwards do not vote.
+    /// Returns the voter at position `place` in the order of arrival. Voters at position `size.voting` or later do not
+    /// vote.
     #[must_use]
     pub fn in_line(&self, place: u64) -> Voter {
         Voter(self.order.at(place))
     }
 
-    /// Returns the visit of the voter at position `place` in the order of arrival.
+    /// Returns the visit of the voter who arrives in position `place` of the arrival order.
     #[must_use]
     pub fn visit(&self, place: u64) -> Visit {
         let voter = self.in_line(place);
@@ -228,15 +229,14 @@ impl Population {
         before + below(bits, u64::from(count)) as u32 + 1
     }
 
-    /// Returns whether a station is still open in an interval.
+    /// Returns whether a station is still open during the given interval of the simulated day.
     #[must_use]
     pub fn open_in(&self, station: u32, interval: usize) -> bool {
         interval < HOURS || kind_of(&self.size, station) == StationKind::Abroad
     }
 }
 
-/// Returns the number of remote voters per million people who vote before 20:00. Everyone who votes later is a remote
-/// voter.
+/// Returns how many of every million voters before 20:00 vote remotely. After 20:00, all voters are remote voters.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)

@@ -9,13 +9,14 @@ const AGAINST_ALL_PER_MILLE: u64 = 32;
 /// The number of invalid ballots, per thousand votes for candidates.
 const INVALID_PER_MILLE: u64 = 26;
 
-/// The cumulative weights of a constituency's ballot positions.
+/// The probability weights with which simulated voters choose a constituency's ballot positions, stored as running
+/// totals.
 #[derive(Debug, Clone)]
 pub(super) struct Popularity(Vec<u64>);
 
 impl Popularity {
-    /// Draws the weights of a constituency's ballot positions. Candidates are ranked at random, and the weight falls
-    /// with the rank.
+    /// Randomly assigns a popularity weight to each of a constituency's ballot positions. Candidates are ranked at
+    /// random, and lower-ranked candidates get smaller weights.
     pub(super) fn draw(randomness: &Randomness, constituency: &Constituency) -> Self {
         let mut draws = randomness.stream(&format!("popularity {}", constituency.number));
         let mut ranks: Vec<u64> = (0..constituency.candidates.len() as u64).collect();

@@ -32,7 +32,7 @@ pub struct Report {
     pub lost: u64,
     /// The number of voters who tried to vote at two online stations at the same time.
     pub asked_online: u64,
-    /// The total number of admissions granted to voters who tried to vote at two online stations at the same time.
+    /// The total number of times that voters were admitted when they tried to vote at two online stations at once.
     pub admitted_online: u64,
     /// The number of voters who tried to vote at two online stations at the same time and were admitted by both.
     pub admitted_twice: u64,
@@ -43,7 +43,7 @@ pub struct Report {
     pub attempts_failed: u64,
     /// The peak resident memory of each node, in MiB.
     pub rss_mib: Vec<u64>,
-    /// Descriptions of everything that should not have happened.
+    /// A description of each unexpected event during the run.
     pub problems: Vec<String>,
 }
 

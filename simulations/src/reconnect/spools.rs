@@ -65,7 +65,7 @@ fn report(world: &World, desk: &Desk, which: Phase) -> Result<Submission, Reconn
     Ok(signed.map_err(WorldError::from).map_err(RecoveryError::from)?)
 }
 
-/// Builds an offline identification. It has no attestation, and the device's counter continues without a gap.
+/// Builds an offline identification, which has no attestation. It takes the next value of the device's counter.
 fn identification(world: &World, desk: &Desk, voter: Voter) -> Result<Submission, ReconnectError> {
     let mut device = desk.device.blocking_lock();
     device.counter += 1;

@@ -23,7 +23,7 @@ use tokio::time::{Instant, interval, timeout};
 const SCALE: f64 = 0.002;
 /// The interval between submissions during the failover measurement.
 const EVERY: Duration = Duration::from_millis(5);
-/// A time limit far longer than any leader election.
+/// The timeout for each wait in the failover measurement. It is far longer than any leader election takes.
 const WITHIN: Duration = Duration::from_secs(60);
 
 /// Kills the leader `kills` times, and measures each failover. If `silent` is set, the leader is suspended instead of

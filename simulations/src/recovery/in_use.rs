@@ -17,7 +17,8 @@ const TOGETHER: (u32, u64) = (64, 3_000);
 pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 
-/// Runs the measurements on a ledger that has already admitted the first `entries` voters.
+/// Measures latency, throughput, memory use and audit speed on a ledger that has already admitted the first `entries`
+/// voters.
 pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed, InUse), RecoveryError> {
     let population = &test_bed.day.world.population;
     let voters = (1..=population.size().ordinary).flat_map(|station| population.roll(station));

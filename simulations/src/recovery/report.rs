@@ -17,7 +17,7 @@ pub struct Report {
     pub bulk: Option<Bulk>,
     /// The time from starting a node's process until it is ready.
     pub restart: Option<Restart>,
-    /// The latency and throughput that users get with the large ledger.
+    /// The latency and throughput of a cluster that holds the large test ledger.
     pub in_use: Option<InUse>,
     /// The time that a new, empty node takes to catch up.
     pub catch_up: Option<CatchUp>,
@@ -43,7 +43,7 @@ impl Failover {
     }
 }
 
-/// The timings and size of the bulk-loaded ledger.
+/// Measurements from bulk-loading a ledger: how long each stage took, and the ledger's size.
 #[derive(Debug, Clone, Serialize)]
 pub struct Bulk {
     /// The number of entries written.
@@ -82,7 +82,7 @@ pub struct InUse {
     pub records_per_s: f64,
     /// The median latency of an inclusion proof over a new connection, in ms.
     pub proof_p50_ms: f64,
-    /// The highest peak resident memory of any node, in MiB.
+    /// The peak resident memory of the node that used the most, in MiB.
     pub rss_mib_max: u64,
     /// The number of entries per second that an audit of a downloaded copy checks.
     pub audited_per_s: f64,

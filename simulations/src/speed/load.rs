@@ -32,7 +32,7 @@ pub(crate) trait WriteTarget {
 /// The pattern in which records are submitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Load {
-    /// A closed loop with this many clients, each with one record in flight.
+    /// A closed-loop load with the given number of clients. Each client has one record in flight at a time.
     InFlight(u32),
     /// An open loop: this many records are sent per second, without waiting for answers.
     Offered(u32),
@@ -47,16 +47,16 @@ impl fmt::Display for Load {
     }
 }
 
-/// The results of running one load.
+/// The measurements from one benchmark run under a given load pattern.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct LoadResult {
     pub(super) load: Load,
     /// The throughput, in records per second.
     pub(crate) rate: f64,
     pub(crate) waited: Percentiles,
-    /// The CPU time per server process and record, in µs.
+    /// The CPU time that one server process spends per record, in µs.
     pub(super) cpu_us: f64,
-    /// The bytes written to disk per server process and record, or `None` if the disk has no statistics.
+    /// The bytes that one server process writes to disk per record, or `None` if the disk has no statistics.
     pub(super) disk_bytes: Option<f64>,
 }
 
@@ -166,7 +166,7 @@ async fn join_clients(mut running: JoinSet<Result<(), RecoveryError>>) -> Result
 /// How often to check for disk activity while waiting for newly started servers to become idle.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const POLLS_MAX: usize = 40;
-/// The number of bytes that a quiet cluster may write between two checks.
+/// The maximum number of bytes that a cluster may write between two checks and still count as idle.
 const QUIET_BYTES: u64 = 1 << 20;
 
 /// The sector size in Linux's disk statistics, regardless of the disk's real sector size.
@@ -188,9 +188,9 @@ fn cpu_time(processes: &[u32]) -> Result<Duration, RecoveryError> {
     Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
 }
 
-/// Returns the bytes that all processes have written to a folder's disk since boot; see Linux's
+/// Returns the number of bytes written since boot to the disk that holds `folder`, by all processes. See Linux's
 /// `Documentation/admin-guide/iostats.rst`. The per-process figure in `/proc/PID/io` is too high, because it counts a
-/// whole group of pages for each byte written.
+/// whole group of pages even if only one byte was written.
 fn disk_bytes_written(folder: &Path) -> Option<u64> {
     let device = std::fs::metadata(folder).ok()?.dev();
     let major = rustix::fs::major(device).to_string();

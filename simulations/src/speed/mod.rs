@@ -94,7 +94,8 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     run_on(Arc::new(Loopback), NODES, arguments).await
 }
 
-/// Like [`run`], but with `nodes` Tamga nodes in the given environment. etcd and the failover cluster stay on loopback.
+/// Like [`run`], but runs a Tamga cluster of `nodes` nodes in the environment `ground`. etcd and the cluster for the
+/// failover measurement still use the loopback interface.
 ///
 /// # Errors
 /// Same as [`run`].

@@ -33,13 +33,13 @@ pub struct Report {
 /// The CPU usage of the busiest node in an idle cluster, as a percentage of one core.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Idle {
-    /// The CPU usage while all nodes are running.
+    /// The busiest node's CPU usage while all nodes are running but idle, as a percentage of one core.
     pub idle_percent: f64,
     /// The CPU usage while one follower is stopped.
     pub one_stopped_percent: f64,
 }
 
-/// The results of one load on one system, as medians over all rounds.
+/// The benchmark results for one system under one load pattern. Each figure is the median over all rounds.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Row {
     /// The system that was measured: `tamga` or `etcd`.
@@ -55,9 +55,10 @@ pub struct Row {
     pub p50_ms: f64,
     /// The 99th percentile of the latency, in ms.
     pub p99_ms: f64,
-    /// The CPU time per node and record, in µs.
+    /// The CPU time that one node spends per record, in µs.
     pub node_cpu_us: f64,
-    /// The bytes written to disk per node and record, or `None` if the disk has no statistics.
+    /// The average number of bytes that each node writes to disk for one record. `None` if disk statistics are
+    /// unavailable.
     pub node_disk_bytes: Option<f64>,
 }
 

@@ -14,7 +14,8 @@ use tamga_ledger::submission::Submission;
 
 /// The smallest election scale that the benchmark uses.
 const SCALE_MIN: f64 = 0.002;
-/// The length of each of the day's eight intervals, which keeps the polls open for longer than any measurement.
+/// The length of each of the simulated day's eight intervals. It is long enough that the polls stay open throughout any
+/// measurement.
 const INTERVAL: Duration = Duration::from_secs(1_800);
 const WITHIN: Duration = Duration::from_secs(60);
 
@@ -87,7 +88,7 @@ impl RunningCluster {
         self.test_bed
     }
 
-    /// Signs the records for the next load in advance, so that signing is not timed.
+    /// Signs `writes` records before the next measurement starts, so that signing is not timed.
     pub(crate) async fn prepare(&mut self, writes: u64) -> Result<(), RecoveryError> {
         let mut signed = Vec::new();
         let world = &self.test_bed.day.world;

@@ -8,13 +8,13 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::submission::Submission;
 
-/// The running sums of the units' opened commitments: one for the machine count and one for the hand count of each
-/// constituency. Their size does not depend on the number of units.
+/// The running sums of the units' counts and blinding factors. Each constituency has one sum for the machine count and
+/// one for the hand count. Memory use does not depend on the number of units.
 #[derive(Debug)]
 pub struct Sums([Vec<Mutex<Aggregator>>; 2]);
 
 impl Sums {
-    /// Creates empty sums for this many constituencies.
+    /// Creates an empty running total for each constituency and each kind of count (machine or hand).
     #[must_use]
     pub fn new(constituencies: u32) -> Self {
         let row = |basis| (1..=constituencies).map(|number| Mutex::new(Aggregator::new(basis, number))).collect();
@@ -36,8 +36,8 @@ impl Sums {
         sum.lock().unwrap_or_else(PoisonError::into_inner).add(opening)
     }
 
-    /// Returns the opening (the counts and blinding factor) of one summed commitment, or `None` if nothing was added to
-    /// it.
+    /// Returns the opening (the counts and blinding factor) of a constituency's summed commitment, or `None` if nothing
+    /// has been added to the sum.
     #[must_use]
     pub fn opening(&self, basis: Basis, constituency: u32) -> Option<Opening> {
         self.at(basis, constituency)?.lock().unwrap_or_else(PoisonError::into_inner).opening()
@@ -45,11 +45,11 @@ impl Sums {
 }
 
 impl World {
-    /// Builds the record that opens a nationwide sum. Returns `None` if the sum has some ballots, but too few to be
-    /// shown.
+    /// Builds the record that opens the nationwide total of a constituency's hidden cells. Returns `None` if the total
+    /// is not empty but has too few ballots to be published.
     ///
     /// # Errors
-    /// Fails if nothing was added to the sum, or if the record cannot be signed.
+    /// Fails if no cell was added to the total, or if the record cannot be signed.
     pub fn remote_opening(
         &self,
         sums: &Sums,

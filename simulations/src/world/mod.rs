@@ -50,7 +50,7 @@ pub enum WorldError {
     /// The record could not be built or signed.
     #[error(transparent)]
     Author(#[from] AuthorError),
-    /// The ballots could not be counted or committed.
+    /// The ballots could not be counted, or a commitment to their counts could not be created.
     #[error(transparent)]
     Counting(#[from] CountingError),
     /// The simulation's steps ran in the wrong order.
@@ -63,7 +63,7 @@ pub enum WorldError {
 pub struct World {
     /// The simulated voters.
     pub population: Population,
-    /// The times at which the run reaches the day's official hours.
+    /// The schedule that says when the simulation reaches each official hour of the election day.
     pub schedule: Schedule,
     /// The election's definition.
     pub definition: Definition,
@@ -85,7 +85,7 @@ pub struct World {
     pub cell_papers_min: u64,
     /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
     organisations: Vec<SigningKey>,
-    /// Whether some stations report other counts than their ballots have.
+    /// Whether some stations report counts that do not match their paper ballots.
     is_falsified: bool,
     race_winners: Mutex<BTreeMap<Voter, u32>>,
     tags: TagKeys,
@@ -147,8 +147,8 @@ impl World {
         self.trust.election().rules_version >= 4
     }
 
-    /// Locks the map of race winners. If a voter was identified at two stations at once, it gives the station that
-    /// admitted them.
+    /// Locks and returns a map from each voter who was identified at two stations at once to the station that admitted
+    /// them.
     pub(crate) fn race_winners(&self) -> MutexGuard<'_, BTreeMap<Voter, u32>> {
         self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -218,7 +218,7 @@ impl World {
         Ok(self.scribe.identification(&device.key, &facts)?)
     }
 
-    /// Has an admitted voter mark a ballot and cast it.
+    /// Simulates an admitted voter marking and casting a ballot.
     pub fn cast(&self, desk: &Desk, visit: &Visit) {
         let home = self.population.home(visit.voter);
         let choice = self.population.choice(visit.voter);

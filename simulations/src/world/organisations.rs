@@ -18,7 +18,8 @@ pub const HOLDERS: usize = 3;
 pub const THRESHOLD: u8 = 2;
 
 impl World {
-    /// Stores the organisations' record keys, which rules version 4 needs for countersigning the commission's records.
+    /// Stores the organisations' record keys. Under rules version 4, they are needed to add a second signature to the
+    /// commission's records.
     #[must_use]
     pub fn with_organisations(mut self, founded: &FoundedElection) -> Self {
         self.organisations = founded.organisations.iter().map(|organisation| organisation.record.clone()).collect();
@@ -30,7 +31,7 @@ impl World {
         self.organisations.get(1).ok_or(WorldError::Order("no second organisation"))
     }
 
-    /// Returns the names of the organisations that provide a holder.
+    /// Returns the names of the organisations that each run one of the holders.
     pub fn holder_organisations(&self) -> impl Iterator<Item = &str> {
         self.trust.election().organisations.iter().take(HOLDERS).map(|organisation| organisation.name.as_str())
     }

@@ -27,8 +27,8 @@ pub(crate) struct BallotBag {
 }
 
 impl World {
-    /// Makes two stations in three count every vote for their constituency's most popular candidate for the least
-    /// popular one. Scanners and hand protocols agree, so only the paper ballots show the fraud.
+    /// Makes two out of every three stations credit the most popular candidate's votes to the least popular candidate
+    /// in the constituency. Scanners and hand protocols agree, so only the paper ballots show the fraud.
     #[must_use]
     pub(crate) const fn with_falsified_counts(mut self, is_falsified: bool) -> Self {
         self.is_falsified = is_falsified;
@@ -54,7 +54,7 @@ impl World {
         AuditCode::new(&self.keys.unit_seed(desk.unit.station), self.scribe.election(), desk.unit)
     }
 
-    /// Returns a station's paper ballots as people read them, which can differ slightly from how a scanner does.
+    /// Returns a station's paper ballots as counted by hand, which can differ slightly from the scanner's count.
     pub(crate) fn ballot_bag(&self, desk: &Desk) -> BallotBag {
         let boxes = desk.boxes();
         let mut counts = boxes.paper.clone();

@@ -52,7 +52,7 @@ impl World {
         Ok(self.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase)?)
     }
 
-    /// Builds the record for the next batch of the station's scanner.
+    /// Builds the next ballot batch record for the station's scanner.
     ///
     /// # Errors
     /// Fails if the batch or its record cannot be built.
@@ -92,7 +92,7 @@ impl World {
         Ok(boxes.map(declare).collect::<Result<_, _>>()?)
     }
 
-    /// Signs the machine protocol whose digest the final report carried.
+    /// Signs the machine protocol that the unit committed to in its final report.
     ///
     /// # Errors
     /// Returns [`WorldError::Order`] if the final report has not been built yet.
@@ -185,7 +185,7 @@ impl World {
         (counts.iter().sum::<u64>() >= self.cell_papers_min).then(|| counts.clone())
     }
 
-    /// Returns the values of the form's lines. Both rehearsal forms number their lines from 1.
+    /// Returns the value of each line of the protocol form. Both forms used in rehearsals number their lines from 1.
     fn line_values(&self, desk: &Desk, boxes: &Boxes, shown: &[u64]) -> Vec<u64> {
         let counters = boxes.counters;
         let ballots: u64 = boxes.counted.values().flatten().sum();

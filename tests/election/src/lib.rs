@@ -148,7 +148,7 @@ pub fn election() -> Election {
     election_of(3)
 }
 
-/// Returns the default election with `count` organisations, and the smallest quorum that prevents a fork.
+/// Returns the default election with `count` organisations. Its quorum is the smallest one that prevents a split view.
 pub fn election_of(count: u32) -> Election {
     founding(count).election()
 }

@@ -89,7 +89,7 @@ impl World {
         *blake3::hash(&self.sequence.to_be_bytes()).as_bytes()
     }
 
-    /// Proves the non-empty cells of a unit's protocol. There must be at least one.
+    /// Creates a cell proof for the non-empty cells of a unit's protocol. There must be at least one such cell.
     pub fn prove(&self, unit: UnitId, hidden: &[Hidden]) -> ProvenRecord {
         let cells = cell_openings(unit.station, hidden);
         hidden::prove(&self.state.holder_set().unwrap(), unit, &cells, &self.proof_seed()).unwrap().remove(0)
@@ -154,7 +154,7 @@ impl World {
         ShareComplaint { proof: newest.id, evidence: evidence.unwrap() }
     }
 
-    /// Returns the approval of the newest pending release proposal for each of these constituencies.
+    /// Builds the `Release` body that approves the newest pending release proposal of each given constituency.
     pub fn approval(&self, constituencies: &[u32]) -> Release {
         let item = |constituency: &u32| {
             let digest = self.state.proposals(*constituency).last().unwrap().digest;

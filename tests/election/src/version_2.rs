@@ -62,7 +62,7 @@ impl World {
         world
     }
 
-    /// Submits an empty last batch and the final report for each of these stations.
+    /// Closes each of these stations by submitting an empty final ballot batch and the closing report.
     pub fn finish(&mut self, stations: &[u32]) {
         for station in stations {
             assert!(self.batch(*station, 1, [[0; 5]; 2], true).is_accepted());

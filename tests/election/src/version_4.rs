@@ -41,7 +41,7 @@ pub struct Plan4 {
     pub single_constituency: bool,
     /// The number of constituencies to add to the default two.
     pub more_constituencies: u32,
-    /// Gives each constituency one seat, which a candidate needs a majority to win.
+    /// Whether each constituency has a single seat and requires a majority to win it.
     pub majority: bool,
     /// The stations that also have a mobile box as unit 2.
     pub mobile_boxes: Vec<u32>,
@@ -132,7 +132,8 @@ impl World {
         world
     }
 
-    /// Returns a world with the definition, all keys and the ordinary stations' rolls. The roll is not sealed.
+    /// Returns a test election in which the definition, all keys and the rolls of the ordinary stations are recorded.
+    /// The roll is not sealed yet.
     pub fn enrolled_4(plan: &Plan4) -> Self {
         let mut world = Self::defined_4(plan);
         let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
@@ -155,7 +156,8 @@ impl World {
         world
     }
 
-    /// Returns a world whose holders are appointed and whose roll is sealed, with unit 1 of these stations open.
+    /// Returns a test ledger in which the holders are appointed, the roll is sealed, and unit 1 of each given station
+    /// is open.
     pub fn open_4(plan: &Plan4, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_4(plan);
         world.appoint_holders();
@@ -172,7 +174,7 @@ impl World {
         self.record(scope, &keys.iter().collect::<Vec<_>>(), body)
     }
 
-    /// Submits a record about any unit of a station, signed by that station's members.
+    /// Submits a record about `unit`, signed by the members of that unit's station.
     pub fn by_members_of<B: Body>(&mut self, unit: UnitId, body: &B) -> Verdict {
         let [chair, secretary] = members(unit.station);
         self.record(Scope::Unit(unit), &[&chair, &secretary], body)
@@ -236,7 +238,7 @@ impl World {
         self.seal_by(&[1], Stage::Voting)
     }
 
-    /// Submits the correct seal of a stage, signed by these organisations.
+    /// Submits a valid seal for `stage`, signed by these organisations.
     pub fn seal_by(&mut self, organisations: &[u32], stage: Stage) -> Verdict {
         let mut seal = self.seal_of(stage);
         if stage == Stage::Results {
@@ -265,12 +267,12 @@ impl World {
     }
 }
 
-/// Returns the keys of a station's member quorum.
+/// Returns the signing keys of two members of a station, which is enough for a member quorum.
 pub fn members(station: u32) -> [SigningKey; 2] {
     [member_key(station, 1), member_key(station, 2)]
 }
 
-/// Returns the body that replaces the registered key `old` with `new`.
+/// Returns the body of a record that replaces the registered key `old` with `new`.
 pub fn replacement(world: &World, old: &SigningKey, new: &SigningKey) -> KeyReplacement {
     let entry = world.state.key(&id(old)).unwrap();
     let KeyGrant { key, class, scope, possession, .. } = world.grant(new, entry.class, entry.scope, &[]);

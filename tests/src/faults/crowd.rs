@@ -46,7 +46,7 @@ pub struct RecordedOperation {
     pub span: Span,
     /// The node that was asked.
     pub node: u32,
-    /// The start time, measured from when the clients started.
+    /// When the operation began, relative to the start of the simulated clients.
     pub at: Duration,
     /// The operation's duration.
     pub took: Duration,
@@ -247,8 +247,8 @@ impl CrowdState {
         });
     }
 
-    /// Creates a record for the voter at a station, or picks an existing one if the voter already has `RECORDS_MAX`
-    /// records.
+    /// Creates an identification record for the voter at a station. If the voter already has `RECORDS_MAX` records,
+    /// picks one of those instead.
     fn record(&self, voter: Voter, station: u32) -> RecordNumber {
         let mut files = self.files();
         let file = files.entry(voter).or_default();

@@ -26,11 +26,11 @@ const PEER_PORT: u16 = 7_000;
 /// The kind of network between the nodes.
 #[derive(Debug)]
 enum Wires {
-    /// Plain loopback.
+    /// The nodes connect directly over the loopback interface.
     Plain,
     /// A network namespace for each node, connected by the test's software switch.
     Switched { namespaces: BTreeMap<u32, Arc<Namespace>>, _switch: Switch },
-    /// Loopback, with a proxy in front of each node.
+    /// The nodes use the loopback interface, with a proxy in front of each node.
     Proxied { listens: BTreeMap<u32, ReservedPort>, proxies: Proxies },
 }
 

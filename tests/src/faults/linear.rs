@@ -16,7 +16,7 @@ use todc_utils::linearizability::WGLChecker;
 use todc_utils::linearizability::history::{Action, History};
 use todc_utils::specifications::Specification;
 
-/// The number of one of a voter's records, from 0 in the order in which they were created.
+/// The index of a record among one voter's records, counted from 0 in order of creation.
 pub type RecordNumber = u8;
 
 /// The ledger's answer to one record.

@@ -16,7 +16,7 @@ pub struct Link {
     pub loss: u32,
     /// The number of packets per thousand that are delivered twice.
     pub duplicate: u32,
-    /// The number of packets per thousand that are held back behind later ones.
+    /// The number of packets per thousand that are delayed so that they arrive out of order.
     pub reorder: u32,
     /// The base delay of every packet.
     pub delay: Duration,
@@ -59,7 +59,8 @@ impl PacketCounters {
         counter.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the counts in this order: passed, cut, lost, duplicated, reordered.
+    /// Returns the numbers of packets that passed, were cut off, were lost, were duplicated and were reordered, in that
+    /// order.
     #[must_use]
     pub fn seen(&self) -> [u64; 5] {
         [&self.passed, &self.cut, &self.lost, &self.duplicated, &self.reordered]
@@ -80,7 +81,7 @@ struct Inner {
 }
 
 impl Links {
-    /// Creates links without faults between nodes 1 to `nodes`.
+    /// Creates fault-free network links between the nodes numbered 1 to `nodes`.
     #[must_use]
     pub fn clear(nodes: u32) -> Self {
         let inner = Inner {
@@ -102,7 +103,7 @@ impl Links {
         self.table().get(&(from, to)).copied().unwrap_or(CLEAR)
     }
 
-    /// Changes the link from one node to another.
+    /// Calls `change` to modify the simulated network link from node `from` to node `to`.
     pub fn change(&self, from: u32, to: u32, change: impl FnOnce(&mut Link)) {
         change(self.table().entry((from, to)).or_insert(CLEAR));
         self.0.changed.send_replace(());
@@ -117,12 +118,12 @@ impl Links {
         (1..=self.0.nodes).filter(move |other| *other != node)
     }
 
-    /// Cuts all links to a node.
+    /// Cuts all incoming links of a node. Its outgoing links are unaffected.
     pub fn deafen(&self, node: u32) {
         self.others(node).for_each(|other| self.cut(other, node));
     }
 
-    /// Cuts all links from a node.
+    /// Cuts all of a node's outgoing links. The node can still receive packets.
     pub fn mute(&self, node: u32) {
         self.others(node).for_each(|other| self.cut(node, other));
     }

@@ -5,7 +5,7 @@ use super::namespace::Namespace;
 use super::small_disk::SmallDisk;
 use std::process::{Command, Stdio};
 
-/// The environment variable that forbids skipping when it is set to 1.
+/// The name of an environment variable. If it is set to 1, tests must not be skipped.
 pub const NOTHING_SKIPPED: &str = "TAMGA_TESTS_NOTHING_SKIPPED";
 
 /// Reports that a test is skipped, and why.
@@ -28,7 +28,7 @@ pub fn namespaces() -> Result<(), String> {
     interface.map(drop).map_err(|error| format!("no interface of our own (/dev/net/tun is needed): {error}"))
 }
 
-/// Checks that we may mount small file systems.
+/// Checks that this process has permission to mount the small file systems that tests use.
 ///
 /// # Errors
 /// Describes what is missing, with the system's error.

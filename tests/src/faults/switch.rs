@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_tun::Tun;
 
-/// A network reserved for benchmarking (RFC 2544), which is never routed.
+/// The address prefix of the test network. It is reserved for benchmarking (RFC 2544) and is never routed.
 const NETWORK: [u8; 3] = [198, 18, 0];
 /// A size larger than any packet on our interfaces.
 const PACKET_BYTES_MAX: usize = 65_536;

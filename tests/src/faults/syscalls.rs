@@ -16,7 +16,7 @@ pub struct Failure<'a> {
     pub call: &'a str,
     /// The error that the failing system call returns.
     pub error: &'a str,
-    /// Which invocation of the system call is the first to fail, counting from 1.
+    /// The number of the first call that fails, counting invocations of the system call from 1.
     pub from: u32,
     /// Whether all later calls fail too.
     pub lasting: bool,
@@ -46,7 +46,8 @@ pub struct Tracer {
 }
 
 impl Tracer {
-    /// Attaches to a process. The failure is armed by the time this returns.
+    /// Attaches `strace` to a process to inject a system call failure. The injection is active by the time this
+    /// returns.
     ///
     /// # Errors
     /// If the system does not permit it.

@@ -15,13 +15,13 @@ use tamga_words::Language;
 
 /// The number of positions on each axis of a scatter plot: 0% to 100%.
 const GRID: usize = 101;
-/// The opacities of dots, from one station to the densest place.
+/// The opacities of a scatter plot's dots, from a dot with one station to the dots with the most stations.
 const SHADES: [&str; 4] = [".5", ".66", ".82", "1"];
 
 /// Defines the dots of a scatter plot, for [`scatter`] to refer to by `id`.
 ///
-/// Stations are rounded to multiples of `step` percent, and those that coincide share one darker dot. The size of the
-/// markup is therefore bounded, however many stations there are.
+/// Coordinates are rounded to multiples of `step` percent, and stations that coincide share one darker dot. This bounds
+/// the size of the markup, however many stations there are.
 pub(super) fn dots<'a>(id: &str, points: impl IntoIterator<Item = &'a Point>, step: usize, width: f32) -> Markup {
     let snap = |fraction: f64| ((fraction * 100.0 / step as f64).round() as usize).min(100 / step) * step;
     let mut ordinary = vec![0_u32; GRID * GRID];
@@ -89,12 +89,12 @@ fn y_tick(fraction: f64, label: &str) -> Markup {
     }
 }
 
-/// Formats a fraction of the chart's width or height.
+/// Formats a fraction of the chart's width or height as an SVG percentage.
 fn length(fraction: f64) -> String {
     format!("{:.1}%", fraction.clamp(0.0, 1.0) * 100.0)
 }
 
-/// Draws one labelled horizontal bar for each range. The labels and counts are ordinary text.
+/// Draws one labelled horizontal bar for each bin. The labels and counts are HTML text, not part of the SVG.
 pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Markup {
     let largest = bins.iter().map(|(_, count)| *count).fold(1, usize::max);
     html! {
@@ -114,7 +114,8 @@ pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Markup {
     }
 }
 
-/// Draws an estimate as a bar with its margin, and the official share as a diamond. The full width is `scale`.
+/// Draws an estimated share as a bar with its margin of error, and the official share as a diamond. `scale` is the
+/// share that spans the full width.
 pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Markup {
     html! {
         svg.interval aria-hidden="true" {
@@ -136,20 +137,20 @@ pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Markup {
 pub(super) struct TimeAxes {
     /// The bins that are shown, as multiples of [`BIN_MS`].
     bins: Range<u64>,
-    /// The value at the top, which is a multiple of 20.
+    /// The maximum of the vertical axis. It is a multiple of 20.
     top: u64,
     limit: u32,
 }
 
-/// The values of one series by the start time of their bin, and the class that colours it.
+/// One series of a chart: the CSS class that colours it, and its points as `(bin start time, value)`.
 pub(super) type Series = (&'static str, Vec<(u64, f64)>);
 
 impl TimeAxes {
     /// The maximum number of bins: two days, which covers home voting and the stations abroad.
     const BINS_MAX: usize = 192;
 
-    /// Fits the axes to the bins' start times, which must ascend. If they span more than two days, it keeps the two
-    /// days in which the most bins are in use.
+    /// Fits the axes to the bins' start times, which must be in ascending order. If they span more than two days, the
+    /// chart shows the two-day window with the most non-empty bins.
     pub(super) fn new(starts_ms: &[u64], highest: u32, limit: u32) -> Self {
         let window = |first: usize| {
             let end_ms = starts_ms[first].saturating_add(Self::BINS_MAX as u64 * BIN_MS);
@@ -165,7 +166,8 @@ impl TimeAxes {
         self.bins.contains(&(start_ms / BIN_MS))
     }
 
-    /// Draws the series in order, and the limit as a dashed line. The time axis has about `labels_max` labels at most.
+    /// Draws the series in order, and the limit as a dashed line. `labels_max` is the approximate limit on time axis
+    /// labels.
     pub(super) fn draw(&self, series: &[Series], description: &str, labels_max: u64) -> Markup {
         let width = self.bins.end - self.bins.start;
         let step = (width / 4).div_ceil(labels_max - 1) * 4;

@@ -124,7 +124,7 @@ impl Analysis {
         }
     }
 
-    /// Says where the figures came from, and which stations have none.
+    /// Renders the report's section on where the figures came from and which stations have no figures.
     fn render_coverage(&self, language: Language) -> Markup {
         html! {
             section {
@@ -178,7 +178,7 @@ fn list(ids: &[impl AsRef<str>], language: Language) -> Markup {
     html! { (number(ids.len(), language)) " " span.quiet { "(" (shown.collect::<Vec<_>>().join("; ")) ")" } }
 }
 
-/// Says that a list of `all` items was cut after `max`, if it was.
+/// Renders a note that only `max` of `all` items are shown. Renders nothing if the list is complete.
 fn render_omitted(all: usize, max: usize, language: Language) -> Markup {
     let is_cut = all > max;
     let all = number(all, language);

@@ -157,7 +157,7 @@ fn offline(source: &Source, language: Language) -> Notes {
     }
 }
 
-/// Describes the limits of the source that apply to the whole report.
+/// Returns the caveats about the data source that apply to the whole report.
 pub(super) fn for_source(source: &Source, language: Language) -> Vec<String> {
     let Source::Table { voters_line, includes_invalid, broken_protocols, unnamed_rows, .. } = source else {
         let notes = [

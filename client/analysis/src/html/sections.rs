@@ -53,7 +53,7 @@ impl<'a> Sections<'a> {
         Self { analysis, dataset, panels, offline_points }
     }
 
-    /// Defines the dots of all scatter plots.
+    /// Renders the SVG definitions of the dots, which the scatter plots refer to.
     pub(super) fn shared_dots(&self) -> Markup {
         let width = |stations: usize| if stations > 1_000 { 1.1 } else { 1.7 };
         html! {
@@ -69,7 +69,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    /// Renders the main chart of a part, which stands next to its notes.
+    /// Renders the main chart for `topic`, which appears beside that section's notes.
     pub(super) fn render_chart(&self, topic: Topic, language: Language) -> Markup {
         let analysis = self.analysis;
         let chart = match topic {
@@ -82,7 +82,7 @@ impl<'a> Sections<'a> {
         chart.unwrap_or_default()
     }
 
-    /// Renders the charts of single constituencies, territories or desks, which take the full width.
+    /// Renders a full-width group of small charts, one for each constituency, territory or desk.
     pub(super) fn render_small_charts(&self, topic: Topic, language: Language) -> Markup {
         let analysis = self.analysis;
         let charts = match topic {
@@ -94,7 +94,7 @@ impl<'a> Sections<'a> {
         charts.unwrap_or_default()
     }
 
-    /// Names the charted candidate, who differs between the constituencies if there are several.
+    /// Returns the charted candidate's name, or a generic label if there are several constituencies.
     fn candidate(&self, language: Language) -> String {
         let only = (self.dataset.constituencies.len() == 1).then(|| self.dataset.charted_label(0, language));
         only.flatten().unwrap_or_else(|| language.say("the charted candidate in each constituency").to_owned())

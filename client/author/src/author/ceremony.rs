@@ -28,8 +28,8 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
 
-/// The fewest organisations that may found a real election under rules version 4. With three, the quorum is all three,
-/// so any one of them could stop publication and with it the result.
+/// The minimum number of organisations that found a real election under rules version 4. With only three, the quorum
+/// would need all of them, so any one could block checkpoints and therefore the result.
 const REAL_ORGANISATIONS_MIN: usize = 4;
 
 /// Returns the rules version for a new election with these definition parts: 4 if any part needs it, otherwise the
@@ -143,7 +143,7 @@ pub struct Review {
     pub organisations: Vec<(String, String)>,
     /// A plain-language description of the genesis draft in English, line by line.
     pub lines: Vec<String>,
-    /// The description as it is displayed, in the order of [`Language::ALL`].
+    /// The description of the genesis draft in each language, in the order of [`Language::ALL`].
     #[serde(skip)]
     translated: [Vec<String>; 3],
 }
@@ -221,7 +221,7 @@ pub fn review_against(
     contradiction.map_or(Ok(review), |contradiction| Err(CeremonyError::Contradiction(contradiction)))
 }
 
-/// Returns the k for which the trust policy is exactly "any k of these organisations", if there is one.
+/// Returns `k` if the trust policy is exactly "any `k` of these organisations must cosign", and `None` otherwise.
 fn quorum_of(election: &Election) -> Option<usize> {
     (1..=election.organisations.len())
         .find(|k| policy_text(&election.organisations, *k).is_ok_and(|text| text == election.trust_policy))

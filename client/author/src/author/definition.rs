@@ -50,8 +50,8 @@ impl DefinitionPlan {
         self.into_all_parts(majority, &ExtraParts::default())
     }
 
-    /// Like [`into_parts_with`](Self::into_parts_with), but also appends the definition parts that rules version 4
-    /// adds.
+    /// Like [`into_parts_with`](Self::into_parts_with), but also appends the definition parts that were introduced in
+    /// rules version 4.
     ///
     /// # Errors
     /// Fails in the same cases as [`into_parts`](Self::into_parts).

@@ -87,7 +87,7 @@ pub struct RecordBuilder {
 }
 
 impl RecordBuilder {
-    /// Creates a builder that assumes no key has signed anything yet.
+    /// Creates a record builder in which no author has used any sequence number yet.
     #[must_use]
     pub fn new(election: ElectionId, entropy: Arc<dyn Entropy>) -> Self {
         Self { election, entropy, sequences: Mutex::default() }

@@ -18,9 +18,9 @@ pub struct RollChange {
     pub list_version: u32,
     /// The number of voters on the roll before the change.
     pub before: usize,
-    /// The voters to remove, as the values that the ledger stores for them.
+    /// The roll leaves of the voters to remove.
     pub removed: Vec<RollLeaf>,
-    /// The voters to add, as the values that the ledger stores for them.
+    /// The roll leaves of the voters to add.
     pub added: Vec<RollLeaf>,
 }
 

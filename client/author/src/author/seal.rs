@@ -117,7 +117,7 @@ pub enum Lack {
         /// The units that await a recount.
         units: Vec<UnitId>,
     },
-    /// Constituencies whose nationwide hand total of remote ballots has not been opened.
+    /// For some constituencies, the nationwide total of hand-counted remote ballots has not been opened yet.
     Totals {
         /// The constituencies whose total has not been opened.
         constituencies: Vec<u32>,
@@ -130,8 +130,8 @@ pub enum Lack {
 }
 
 impl Lack {
-    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. Otherwise the ledger accepts the
-    /// seal, and it is then too late to meet the prerequisite.
+    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. If it does not, the ledger
+    /// accepts the seal anyway, and the prerequisite can no longer be met afterwards.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(

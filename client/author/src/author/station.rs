@@ -105,7 +105,8 @@ impl RecordBuilder {
         self.write(Scope::Unit(unit), members, phase)
     }
 
-    /// Builds the commission's closure of a unit whose members cannot close it. Requires rules version 2 or later.
+    /// Builds the record with which the commission closes a unit when the unit's members cannot. Requires rules version
+    /// 2 or later.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

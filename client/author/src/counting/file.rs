@@ -20,8 +20,8 @@ use tamga_ledger::commitment::COUNT_MAX;
 use tamga_ledger::definition::Definition;
 use tamga_tables::read::{Defect, Format, NotWhole, Position, Row, Table, TableError, Totals, is_total};
 
-/// The maximum size of a file of scanner counts: one 40-byte line for each of 512 constituencies in each of 400
-/// batches.
+/// The maximum size of a file of scanner counts. It allows for 400 batches of 512 lines (one per constituency), at 40
+/// bytes per line.
 pub const COUNTS_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of batches per unit, enough for one every twenty seconds of an election day.
 pub const BATCHES_MAX: u32 = 4096;

@@ -196,7 +196,7 @@ struct Probe {
 impl HolderList {
     const FORMAT: &str = "tamga-holders/v1";
 
-    /// Creates the list of holders, encrypting a fresh random test value to each of them.
+    /// Creates the list of holders. For each holder, it generates a random test value and encrypts it with their key.
     ///
     /// # Errors
     /// [`HolderError`] unless the cards are valid and belong to three different holders.
@@ -328,7 +328,7 @@ impl ConfirmedHolders {
     }
 }
 
-/// A holder's signed answer to a drill, which shows before election day that the holder's key can decrypt.
+/// A holder's signed answer to a drill. A drill is a test, held before election day, that the holder's key can decrypt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "struct Answer")]
 pub struct DrillAnswer {

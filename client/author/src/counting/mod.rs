@@ -96,7 +96,7 @@ pub enum CountingError {
     Positions {
         /// The constituency's number.
         constituency: u32,
-        /// The number of counts given.
+        /// The number of vote counts that the caller supplied.
         found: usize,
         /// The number of positions on the ballot: one for each candidate, plus "against all" and "invalid".
         due: usize,
@@ -124,7 +124,7 @@ pub enum CountingError {
         found_basis: Basis,
         /// The constituency that the running total belongs to.
         due: u32,
-        /// Whether the running total is of the machine or the hand count.
+        /// Whether the running total comes from the machine count or the hand count.
         due_basis: Basis,
     },
 }

@@ -57,7 +57,7 @@ pub enum PartError {
     Changed {
         /// The number of batches already committed.
         batches: u32,
-        /// The first constituency whose totals differ from those already committed.
+        /// The first constituency whose totals differ from the totals that earlier ballot batches committed to.
         constituency: u32,
     },
     /// A ballot batch was requested out of order.
@@ -79,7 +79,7 @@ pub enum PartError {
         /// The first constituency whose counts do not match the commitment.
         constituency: u32,
     },
-    /// A commitment to the counts cannot be made.
+    /// A commitment to the counts could not be computed.
     #[error(transparent)]
     Counting(#[from] CountingError),
 }
@@ -161,8 +161,8 @@ impl Part {
     /// number of cells. Reveals no counts.
     ///
     /// # Errors
-    /// [`PartError::Unopened`] if a cell does not open, or [`PartError::Malformed`] if the part is for another election
-    /// or the count is not final.
+    /// [`PartError::Unopened`] if the counts do not match a cell's commitment. [`PartError::Malformed`] if they belong
+    /// to another election or the unit's count is not final.
     pub fn check(&self, state: &State) -> Result<usize, PartError> {
         let malformed = |what: &str| Err(PartError::Malformed(what.to_owned()));
         if state.election_id() != self.election {

@@ -41,7 +41,8 @@ pub struct SealedPart {
     embargo_ms: Option<u64>,
     /// The holders' public encryption keys.
     holders: Vec<Digest>,
-    /// For each holder, two of the three pieces of the decryption key, encrypted to that holder and in hexadecimal.
+    /// For each holder, two of the three pieces of the decryption key. They are encrypted to that holder and
+    /// hex-encoded.
     pieces: Vec<String>,
     /// The unit's encrypted counts and blinding factors, in hexadecimal.
     part: String,
@@ -200,7 +201,8 @@ impl SealedPart {
         Digest(*hasher.finalize().as_bytes())
     }
 
-    /// Decrypts one holder's pieces of the key. The contributions of two holders are enough to decrypt the counts.
+    /// Decrypts one holder's share of the key that protects the unit's counts. The shares of two holders are enough to
+    /// decrypt the counts.
     ///
     /// # Errors
     /// [`HolderError`] if the part was not encrypted for this key, or was altered.

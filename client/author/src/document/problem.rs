@@ -55,8 +55,8 @@ impl fmt::Display for Problem {
 #[error_code("election_file")]
 #[error("{}", format_problems(.list, *.total))]
 pub struct Problems {
-    /// The first [`PROBLEMS_LISTED_MAX`] problems, in the order in which they were found until [`Problems::sorted`] is
-    /// called.
+    /// The first [`PROBLEMS_LISTED_MAX`] problems. They are in the order in which they were found, unless
+    /// [`Problems::sorted`] has been called.
     pub list: Vec<Problem>,
     /// The total number of problems, including those not stored.
     pub total: u64,

@@ -423,7 +423,7 @@ impl<'d, 't> Section<'d, 't> {
         Some(Title { ky: ky?, ru: ru?, en: en? })
     }
 
-    /// Records a problem for every key that was never read.
+    /// Reports a problem for each key in this section that was never read, and so is unknown.
     pub fn finish(&self) {
         let read_keys = self.read_keys.borrow();
         for key in self.keys() {

@@ -13,7 +13,8 @@ use tamga_verify::report::{copies_left_by, earlier_copy};
 
 /// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §14.
 const EXTENSION_MS_MAX: u64 = 604_800_000;
-/// How far from election day an act may take effect. Appeals end long before this.
+/// The maximum time between election day and the date on which a legal act takes effect. Appeals end well within this
+/// period.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
 
 /// Returns the records to submit for a legal act. Usually there is one, but cancelling or suspending an act that was
@@ -50,7 +51,8 @@ pub fn check_act_is_new(recorded: &[RecordedAct], scope: Scope, act: &LegalAct) 
     }
 }
 
-/// Resolves the end of extended voting at a station. A bare time of day refers to the station's day of voting.
+/// Returns the time at which extended voting ends at a station. If `until` has no date, the station's voting day is
+/// used.
 ///
 /// # Errors
 /// Fails if the station does not exist, or if the time is not within the week after its closing time.
@@ -63,7 +65,8 @@ pub fn extension_end_ms(definition: &Definition, station: u32, until: TypedTime)
     Err(DraftError::ExtensionOutOfRange { station, closes_ms, until_ms })
 }
 
-/// Resolves when an act takes effect; 0 means as soon as it is recorded. A bare time of day refers to today.
+/// Converts `time` to the Unix time in milliseconds at which a legal act takes effect. Zero means that it takes effect
+/// as soon as it is recorded. A time without a date refers to today.
 ///
 /// # Errors
 /// Returns [`DraftError::ImplausibleDate`] if the time is more than 400 days from election day.

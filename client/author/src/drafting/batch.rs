@@ -69,8 +69,8 @@ impl NextBatch {
         Ok(Self { part, body, needs_unique_seed, number, follows_last })
     }
 
-    /// Checks that the unit has really resumed voting, if this batch follows one that was marked as the last. Only the
-    /// ledger knows that, so the check needs a node's `preview` of the batch.
+    /// If this batch follows one that was marked as the last, checks that the unit has resumed voting. That is recorded
+    /// only in the ledger, so the check needs a node's `preview` of the batch.
     ///
     /// # Errors
     /// Returns [`CountingError::AfterLast`] if the unit is still closed, or if no node was asked.

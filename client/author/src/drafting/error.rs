@@ -82,7 +82,7 @@ pub enum DraftError {
     TooFewBallots {
         /// The number of ballots.
         ballots: u64,
-        /// The smallest number of ballots whose counts may be shown.
+        /// The minimum number of ballots for which vote counts may be published.
         minimum: u64,
         /// The unit's own constituency, or 0 if it has none.
         constituency: u32,
@@ -111,7 +111,7 @@ pub enum DraftError {
         /// The unknown station number.
         number: u32,
     },
-    /// An extension of voting does not end within the week after the station's closing time.
+    /// The new end of voting is not within the week that follows the station's closing time.
     ExtensionOutOfRange {
         /// The station's number.
         station: u32,
@@ -309,7 +309,7 @@ pub enum PartProblem {
     OtherBasis,
     /// The ledger has no cell for this unit.
     CellNotRecorded(UnitId),
-    /// The unit's file has no counts for the constituency with this number.
+    /// The unit's file of secret counts has no counts for the constituency with this number.
     CellMissing(u32),
     /// The counts do not match the commitment in the ledger.
     Mismatch {

@@ -20,7 +20,7 @@ pub enum KeyRequestProblem {
     UnknownPlace,
     /// An earlier request in the list has the same key.
     Repeated {
-        /// The index of the earlier request.
+        /// The index of the earlier request with the same key.
         first: usize,
     },
 }

@@ -151,9 +151,9 @@ impl<'a> TotalBuilder<'a> {
         Ok(opening.body())
     }
 
-    /// Returns the number of ballots by which the machine and hand totals differ, but only if the difference is
-    /// dangerously small. Comparing the two totals would then reveal how those few ballots were marked. Always returns
-    /// `None` when building a hand total.
+    /// Returns the number of ballots by which the machine and hand totals differ, if that number is small enough to
+    /// endanger ballot secrecy. Comparing the two totals would then reveal how those few ballots were marked. Always
+    /// returns `None` when building a hand total.
     #[must_use]
     pub fn exposed_ballots(&self) -> Option<u64> {
         let Self { state, constituency, .. } = *self;

@@ -14,7 +14,7 @@ use tamga_verify::source::{DraftAnswer, DraftQuestion, Objection};
 use tamga_verify::verify::{VerifiedSource, definition};
 use tamga_words::Language;
 
-/// A request for a draft's sequence number and expected verdict.
+/// A request that asks a node to assign a sequence number to a draft record and to predict its verdict.
 pub struct PreviewRequest<'a> {
     /// The unsigned record.
     pub record: &'a Record,
@@ -103,7 +103,8 @@ pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
     )
 }
 
-/// Returns a record with the same signers and no content, which is enough to reserve a sequence number.
+/// Returns a dummy record with the same signers as `record` but none of its content. That is enough to reserve a
+/// sequence number.
 fn placeholder(record: &Record) -> Record {
     let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
     Record {
@@ -116,8 +117,8 @@ fn placeholder(record: &Record) -> Record {
     }
 }
 
-/// Builds the preview of an embargoed record from a node's answer about its empty placeholder. Keeps the reserved
-/// sequence number and replaces the verdict with an embargo rejection.
+/// Builds the preview of an embargoed record. `answer` is the node's reply to an empty placeholder that was sent
+/// instead of the record. Keeps the reserved sequence number and replaces the verdict with an embargo rejection.
 fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
     let code = Refusal::Embargo.number();
     let name = Some(Refusal::Embargo.slug().to_owned());

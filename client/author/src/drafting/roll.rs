@@ -32,8 +32,9 @@ pub fn diff_rolls(
     changes
 }
 
-/// Checks that no added voter remains on another roll. The ledger checks this too, but by then it would already have
-/// applied the removals. Each change's `removed` must be sorted, as it is in the output of [`diff_rolls`].
+/// Checks that no added voter remains on another roll. The ledger checks this too, but it would only reject the
+/// addition after applying the removals. Each change's `removed` must be sorted, as it is in the output of
+/// [`diff_rolls`].
 ///
 /// # Errors
 /// Returns [`DraftError::VoterOnTwoRolls`] for the first such voter.

@@ -43,12 +43,12 @@ pub fn draft_stage_seal(
     builder.draft(Scope::Election, signers, &seal)
 }
 
-/// Checks that these `signers` may seal a stage at `now_ms`. It always succeeds before rules version 4. Missing records
-/// are found by [`lacking`](crate::author::lacking).
+/// Checks that these `signers` may seal a stage at `now_ms`. It always succeeds before rules version 4. Use
+/// [`lacking`](crate::author::lacking) to check for missing records.
 ///
 /// # Errors
-/// Fails if the holders are not ready for the Roll seal, or if a quorum wants to seal a later stage without the
-/// `commission` before the commission's deadline.
+/// Fails for the Roll seal if the holders are not ready. Fails for a later seal if the `commission` is not among the
+/// signers and its deadline has not passed yet.
 pub fn check_seal_allowed(
     state: &State,
     stage: Stage,

@@ -36,7 +36,7 @@ impl Extras {
         }
     }
 
-    /// Adds a file's territories.
+    /// Reads the territories from one definition file and adds them to those read so far.
     pub(super) fn read_territories(&mut self, file: &Section<'_, '_>) {
         self.note_use(file, "territory");
         for section in file.sections("territory") {
@@ -111,7 +111,7 @@ impl Extras {
         orders
     }
 
-    /// Returns the territories with their stations, and reports inconsistencies. `lacks_stations` says that a group of
+    /// Returns the territories with their stations, and reports inconsistencies. `lacks_stations` is true if a group of
     /// stations could not be read.
     pub(super) fn territories(&self, lacks_stations: bool, problems: &mut Problems) -> Vec<Territory> {
         if self.lacks_territories {

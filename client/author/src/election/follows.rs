@@ -16,7 +16,7 @@ use std::fmt::Write as _;
 use tamga_ledger::codec::INTEGER_MAX;
 use tamga_ledger::ids::{Digest, ElectionId};
 
-/// How many hex digits of the first round's id appear in the second round's origin (its ledger's name in checkpoints).
+/// The number of hex digits of the first round's election id that appear in the second round's origin (ledger name).
 const ORIGIN_DIGITS: usize = 16;
 
 /// A second round's reference to the first round and its result.

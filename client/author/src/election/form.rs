@@ -26,7 +26,7 @@ pub const FORM_LINES_MAX: usize = 200;
 /// The maximum length of a title in one language, in bytes.
 pub(super) const TITLE_BYTES_MAX: usize = 400;
 
-/// A form, with human-readable details that the ledger does not store.
+/// A protocol form, together with human-readable details that the ledger does not store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FormFile {
     /// The form as the ledger stores it.

@@ -68,8 +68,8 @@ impl GenesisField {
     }
 }
 
-/// The settings that the genesis record and the definition have in common, formatted for display. An instance holds the
-/// values from only one of the two.
+/// The values of the settings that appear in both the genesis record and the definition, formatted for display. Each
+/// instance is read from one of those two sources.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GenesisValues(BTreeMap<GenesisField, String>);
@@ -144,7 +144,7 @@ impl GenesisValues {
 /// A setting on which the definition disagrees with the genesis plan or draft.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contradiction {
-    /// The setting that differs.
+    /// The setting on which the definition and the genesis plan or draft disagree.
     pub figure: GenesisField,
     /// The setting's value in the genesis plan or draft.
     pub stated: String,
@@ -153,7 +153,7 @@ pub struct Contradiction {
 }
 
 impl Contradiction {
-    /// Describes the disagreement in one sentence.
+    /// Returns a sentence that describes how this setting differs between the genesis record and the definition.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         let Self { figure, stated, defined } = self;

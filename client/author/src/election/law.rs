@@ -55,8 +55,8 @@ impl Law {
         law
     }
 
-    /// Returns whether a candidate needs a majority to win. `stated` is the majority setting in `[rules]`, which only a
-    /// first round has.
+    /// Returns whether a candidate needs a majority to win. `stated` is the majority setting in the election file's
+    /// `[rules]` section. It only applies to a first round.
     pub(super) fn needs_majority(&self, stated: bool) -> bool {
         match self.choices.round {
             Round::First => stated,

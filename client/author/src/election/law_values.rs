@@ -9,8 +9,8 @@ const NONE: &str = "none";
 /// Units of time with their lengths in milliseconds, longest first.
 const UNITS: [(&str, u64); 4] = [("day", 86_400_000), ("hour", 3_600_000), ("minute", 60_000), ("second", 1_000)];
 
-/// The named denominators for a majority, a vote share or the turnout. A protocol line can also serve as a denominator,
-/// but is not listed here.
+/// The denominators that can be selected by name for a majority, a vote share or the turnout. A line of the protocol
+/// form can also be a denominator, but is not in this list.
 const NAMED_BASES: [Base; 4] = [Base::ValidBallots, Base::AllBallots, Base::Roll, Base::IdentifiedVoters];
 
 /// Returns the name of an enum variant as it is serialised in JSON.
@@ -36,7 +36,8 @@ pub(super) const fn choice_key(choice: Choice) -> &'static str {
     }
 }
 
-/// Parses the total that a majority, a vote share or the turnout is computed from, such as `all-ballots` or `line 4`.
+/// Parses the name of a base figure, such as `all-ballots` or `line 4`. A base is the total that is used to calculate a
+/// majority, a vote share or the turnout.
 pub(super) fn parse_base(text: &str) -> Option<Base> {
     match text.strip_prefix("line ") {
         Some(code) => Some(Base::Line(code.to_owned())),
@@ -75,7 +76,7 @@ pub(super) fn parse_duration(text: &str) -> Option<u64> {
     count.parse::<u64>().ok()?.checked_mul(unit_ms).filter(|ms| (1..=DURATION_MS_MAX).contains(ms))
 }
 
-/// Formats a duration in the longest unit that divides it, rounding up to whole seconds.
+/// Formats a duration in the largest unit that divides it exactly. Fractions of a second are rounded up.
 pub(super) fn format_duration(ms: u64) -> String {
     let (unit, unit_ms) = UNITS.into_iter().find(|(_, unit_ms)| ms.is_multiple_of(*unit_ms)).unwrap_or(UNITS[3]);
     match ms.div_ceil(unit_ms) {

@@ -43,7 +43,7 @@ pub(super) struct Lists {
     pub(super) stations: Vec<WithLocation<Station>>,
     /// The total number of units that are mobile boxes.
     pub(super) mobile: u64,
-    /// The distinct polling hours, each with its time zone.
+    /// Each distinct pair of opening and closing times, with its time zone.
     pub(super) voting: Vec<PollingHours>,
     pub(super) not_on_ballot: Vec<NotOnBallot>,
     /// Whether a constituency could not be read. Checks that need the full list are then skipped, because the cause is

@@ -18,7 +18,7 @@ use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
 use tamga_ledger::note::KeyName;
 use tamga_ledger::record::SIGNERS_MAX;
 
-/// The prefix that marks a rehearsal in the origin, the ledger's name in its checkpoints.
+/// The prefix of a rehearsal's origin (the ledger's name in its checkpoints).
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
 /// The maximum number of files that a definition may include. The same limit applies to its forms.
 const FILES_MAX: usize = 64;

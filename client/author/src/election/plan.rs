@@ -141,8 +141,8 @@ impl ElectionPlan {
     }
 }
 
-/// Builds the election plan and checks it against the ledger's rules. Returns `None` if a required value is missing,
-/// which has then already been reported in `problems`.
+/// Builds the election plan and checks it against the ledger's rules. Returns `None` if a required value is missing. In
+/// that case, `problems` already contains the error.
 fn finish(
     main_file: MainFile,
     lists: Lists,

@@ -44,7 +44,7 @@ pub(super) fn extra_parts(
     parts
 }
 
-/// Reads the first round's keys, leaving out those of stations and units that this round no longer has.
+/// Reads the first round's keys. Leaves out the keys of stations and units that no longer exist in this round.
 fn read_carried_keys(
     main_file: &MainFile,
     lists: &Lists,
@@ -74,8 +74,8 @@ pub(crate) fn is_rehearsal_form(form: &Form) -> bool {
     form.code.ends_with("-rehearsal")
 }
 
-/// Returns warnings if a real election uses a rehearsal form, if stations would turn away all visitors, or if a
-/// constituency cannot fill its seats because all its candidates are of the same sex.
+/// Returns warnings about three problems: a rehearsal form in a real election, stations that would turn away all
+/// visitors, and a constituency whose seats cannot all be filled because its candidates are all of the same sex.
 pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFile]) -> Vec<Problem> {
     let mut notices = Vec::new();
     for (file, (_, at)) in forms.iter().zip(&main_file.forms) {

@@ -39,7 +39,8 @@ pub enum Concern {
         /// The leaf indexes of the legal acts that annul the units.
         acts: Vec<u64>,
     },
-    /// The constituency's total was released before. Anyone will be able to subtract the first release from the second.
+    /// The constituency's total has already been released once. After a second release, anyone could subtract one total
+    /// from the other.
     SecondRelease {
         /// The constituency whose total is being released again.
         constituency: u32,

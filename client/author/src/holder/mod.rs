@@ -89,7 +89,7 @@ pub struct Holder {
     /// The valid shares of each CellProof, by constituency.
     shares: BTreeMap<RecordId, BTreeMap<u32, Share>>,
     faults: BTreeMap<RecordId, shares::ComplaintEvidence>,
-    /// The warnings that the operator has been asked about in this session, each with whether it was confirmed.
+    /// The warnings that the operator was asked to confirm in this session, each with the operator's answer.
     answers: Vec<(Concern, bool)>,
 }
 

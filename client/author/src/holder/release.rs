@@ -83,10 +83,10 @@ pub enum TotalStage {
         /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
-    /// The holder's journal lists earlier releases that, together with this one, would exceed the limits on what may be
-    /// released.
+    /// This release would exceed the limits on what may be released, given the earlier releases in the holder's
+    /// journal.
     JournalConflict,
-    /// This holder is about to submit a record for the total.
+    /// This holder is about to submit a record that helps to open the total.
     Submitting,
     /// This holder has approved the set of cells to release, and is waiting for enough other holders to approve it.
     AwaitingApprovals,
@@ -120,7 +120,8 @@ impl Holder {
     /// `confirm` is called at most once, with the concerns that the operator has not answered before.
     ///
     /// # Errors
-    /// [`ShareHolderError`] if the journal cannot be written or a record cannot be signed. No sum is returned then.
+    /// [`ShareHolderError`] if the journal cannot be written or a record cannot be signed. In that case, no sum of
+    /// shares is returned.
     pub fn next_round(
         &mut self,
         builder: &RecordBuilder,
@@ -217,7 +218,7 @@ impl Holder {
         self.answers.iter().find(|(asked, _)| asked == concern).map(|(_, answer)| *answer)
     }
 
-    /// Asks the operator to confirm the warnings (`concerns`) that they have not answered yet.
+    /// Asks the operator to confirm any warnings in `concerns` that have not been answered yet.
     fn ask<'c>(&mut self, concerns: impl Iterator<Item = &'c Concern>, confirm: &mut dyn FnMut(&[Concern]) -> bool) {
         let mut new: Vec<Concern> = Vec::new();
         for concern in concerns {

@@ -85,7 +85,8 @@ impl Holder {
         Ok(())
     }
 
-    /// Returns how many of the cell proofs that a release may need gave this holder valid shares.
+    /// Returns the number of cell proofs in which this holder's shares are valid. Only proofs that a release may need
+    /// are counted.
     #[must_use]
     pub fn valid_proofs(&self, state: &State) -> usize {
         relevant_proofs(state).into_iter().filter(|proof| self.shares.contains_key(&proof.id)).count()

@@ -55,9 +55,9 @@ pub enum CheckError {
     /// The table is too large for [`read`] to keep in memory.
     #[error("the table has more than {rows} protocols or {figures} figures: split it by region")]
     TooLarge {
-        /// The limit on protocols.
+        /// The maximum number of protocols in a table.
         rows: usize,
-        /// The limit on figures.
+        /// The maximum number of figures across all protocols.
         figures: usize,
     },
 }

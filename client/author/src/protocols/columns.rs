@@ -7,7 +7,7 @@ use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::places_of;
 
-/// The column index of each value in a row.
+/// Maps each field of a protocol to the index of its column in the table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Columns {
     /// The number of cells in a full row.
@@ -42,7 +42,7 @@ impl Columns {
         Ok(Self { names, due, ..columns })
     }
 
-    /// Formats a column for use in messages.
+    /// Returns a column's label for messages: its one-based number, followed by its name if it has one.
     pub(super) fn name(&self, index: usize) -> String {
         match self.names.get(index) {
             Some(name) if !name.is_empty() => format!("{} ({})", index + 1, truncate_name(name)),

@@ -35,7 +35,7 @@ pub struct Broken {
     pub relation: usize,
     /// The value of the relation's left side, after moving every subtracted term to the other side.
     pub left: u128,
-    /// The value of the relation's right side.
+    /// The value of the relation's right side, after moving every subtracted term to the other side.
     pub right: u128,
 }
 

@@ -6,8 +6,8 @@ use super::mapping::Mapping;
 use std::io::Read;
 use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
-/// How many further rows are searched for the column names, if they are not in the row that the column mapping
-/// specifies.
+/// The number of additional rows to search for the column names when they are not in the row given by the column
+/// mapping.
 const ROWS_MORE: usize = 20;
 
 /// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.
@@ -104,7 +104,8 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
     Ok(columns)
 }
 
-/// Detects and consumes the heading when the mapping does not give its size, and returns the column names.
+/// Detects and consumes the table's header rows, and returns the column names. Used when the column mapping does not
+/// say how many header rows there are.
 fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[LeadingRow]) -> Result<Vec<String>, CheckError> {
     if let Some(fault) = &above[0].fault {
         return Err(CheckError::Table(fault.clone()));

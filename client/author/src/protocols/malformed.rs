@@ -44,7 +44,7 @@ pub enum MalformedReason {
     NoPrecinct,
     /// An earlier row names the same polling station.
     DuplicatePrecinct {
-        /// The line of the earlier row that names the same station.
+        /// The line number of the earlier row that names the same station.
         first: u64,
     },
     /// The row has a generic table defect, such as being hidden or struck through.

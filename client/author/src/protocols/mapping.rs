@@ -36,14 +36,15 @@ pub struct Separator(pub u8);
 pub enum EmptyCells {
     /// The row is malformed.
     Malformed,
-    /// The cell counts as zero. This suits tables of many constituencies, some with fewer candidates than columns.
+    /// An empty cell counts as zero. Use this for a table that covers many constituencies, some of which have fewer
+    /// candidates than the table has columns.
     Zero,
 }
 
 /// The ways in which a mapping can specify the columns that hold the candidates' votes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Candidates {
-    /// An explicit list of columns.
+    /// The mapping lists each candidate's column explicitly.
     Listed(Vec<MappedColumn>),
     /// An inclusive range of columns, which extends to the last column if `to` is omitted.
     Range { from: MappedColumn, to: Option<MappedColumn> },
@@ -76,7 +77,7 @@ pub struct Mapping {
     pub(super) decimal: Option<char>,
     /// The columns that identify a row's polling station, in the order of [`IDENTITY`].
     pub(super) identity: [Option<MappedColumn>; 4],
-    /// Which of the `identity` columns together identify a station uniquely.
+    /// For each `identity` column, whether it is part of the key that uniquely identifies a station.
     pub(super) unique: [bool; 4],
     /// The column for each line of the form, or `None` if the table lacks that line.
     pub(super) lines: Vec<Option<MappedColumn>>,

@@ -20,13 +20,13 @@ pub struct ProtocolTable {
     pub has_line: Vec<bool>,
     /// Whether the mapping names a column of invalid ballots under `[votes]`.
     pub has_invalid: bool,
-    /// Whether the region, the constituency and the commission are needed to identify a station.
+    /// For each of region, constituency and commission, whether it is needed to identify a station.
     pub is_identifying: [bool; 3],
     /// The distinct combinations of region, constituency and commission. Unmapped ones are empty.
     pub areas: Vec<[String; 3]>,
     /// The protocols, including blank, malformed and repeated ones.
     pub rows: Vec<ProtocolRow>,
-    /// The counts of rows and broken relations. It lacks the notices about unlikely figures.
+    /// The numbers of rows and of broken control relations. This report omits the notices about unlikely figures.
     pub report: CheckReport,
 }
 
@@ -48,7 +48,7 @@ pub struct ProtocolRow {
 #[derive(Debug, Default)]
 pub(super) struct RowCollector {
     table: ProtocolTable,
-    /// The area cells of the previous row, as they are in the file and as text.
+    /// The previous row's region, constituency and commission cells, each as raw bytes and as decoded text.
     previous: [(Vec<u8>, String); 3],
     area: Option<usize>,
     known_areas: HashMap<[String; 3], usize>,

@@ -41,7 +41,7 @@ impl StatedSums {
         figures.iter().flatten().any(|figure| figure / 3 > self.largest / 2)
     }
 
-    /// Notes that a subheading row was read. A later subtotal may cover just the rows from this point on.
+    /// Marks the position of a subheading row, because a later subtotal may cover only the rows below it.
     pub(super) fn add_subheading(&mut self) {
         self.totals.mark();
     }

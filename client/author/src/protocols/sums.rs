@@ -1,6 +1,6 @@
 //! Detects rows that are totals of the rows above them. Treating one as a protocol would count every vote twice.
 
-/// Sums of figures, column by column.
+/// The running totals of each column over a group of table rows.
 #[derive(Debug, Default)]
 struct Sum {
     /// The sum of each column. An entry is `None` if any row had no figure in that column, and is then left out of
@@ -45,8 +45,8 @@ impl Sums {
         self.part.add(figures);
     }
 
-    /// Whether a row is the sum of at least two others. Matching a single row is not enough: two stations may have the
-    /// same figures.
+    /// Returns whether a row is the sum of at least two other rows. A row that equals just one other row does not
+    /// count, because two stations may have the same figures.
     pub(super) fn is_sum_of_several(&self, figures: &[Option<u64>]) -> bool {
         [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.matches(figures))
     }

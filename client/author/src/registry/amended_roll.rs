@@ -68,8 +68,8 @@ impl AmendedRoll {
         self.voters = self.voters + u64::from(self.station_of(voter).is_some()) - u64::from(was_listed);
     }
 
-    /// Compares part of a station's submitted roll with the imported one. Amended voters are skipped, because the
-    /// amendment decides where they are listed.
+    /// Compares part of a station's submitted roll with the imported one. Voters affected by a roll amendment are
+    /// skipped, because the amendment determines their station.
     pub(super) fn compare(&self, station: u32, submitted: &[RollLeaf], comparison: &mut Comparison) {
         for voter in submitted.iter().filter(|voter| !self.amended.contains_key(&(**voter, station))) {
             // The ledger may list a voter at two stations. Either one is a valid answer.

@@ -37,7 +37,7 @@ pub enum ImportedRollError {
     /// The roll belongs to another election.
     #[error("the imported roll is of election {found}, not of {asked}")]
     OtherElection {
-        /// The roll's election.
+        /// The id of the election that the imported roll belongs to.
         found: ElectionId,
         /// The expected election.
         asked: ElectionId,
@@ -48,8 +48,7 @@ pub enum ImportedRollError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportedRoll {
     election: ElectionId,
-    /// Each station's voters, as the values that the ledger stores for them, in ascending order. A voter is on only one
-    /// roll.
+    /// The roll leaves of each station's voters, in ascending order. Each voter is on only one roll.
     stations: BTreeMap<u32, Vec<RollLeaf>>,
 }
 

@@ -61,7 +61,8 @@ pub(crate) fn replacement_keys<'k>(
     keys.filter_map(|new| Some(RegisteredKey { key: new.key, ..*find(&new.old)? })).collect()
 }
 
-/// Returns the keys that the definition carries over from the first round, or `None` if it is not complete yet.
+/// Returns the keys that the definition carries over from the first round, or `None` if the definition is not complete
+/// yet.
 pub(crate) fn carried_keys(opened: &VerifiedSource<'_>) -> Result<Option<Vec<RegisteredKey>>, VerifyError> {
     if opened.trust.election().rules_version < 4 {
         return Ok(Some(Vec::new()));
@@ -116,11 +117,11 @@ impl RevokedKeys {
     }
 }
 
-/// Returns whether the commission has registered this key for the registry, and the key is still valid at the source's
-/// checkpoint (neither expired nor revoked). `progress` receives the number of entries scanned so far and the total.
+/// Returns whether the commission has registered this key as the registry's key. The key must be neither expired nor
+/// revoked as of the source's checkpoint. `progress` receives the number of entries scanned so far and the total.
 ///
 /// # Errors
-/// [`VerifyError`], if the source cannot be read or a proof fails.
+/// [`VerifyError`] if the source cannot be read or a proof fails.
 pub fn is_registry_key(
     opened: &VerifiedSource<'_>,
     key: &PublicKey,
@@ -151,7 +152,8 @@ pub fn is_registry_key(
     Ok(!is_revoked)
 }
 
-/// Calls `visit` for each accepted record of these kinds for which `select` returns a value, once it is proven.
+/// Calls `visit` with each value that `select` returns for an accepted record of the given kinds. The record's
+/// inclusion in the ledger is verified first.
 fn visit_accepted<T>(
     opened: &VerifiedSource<'_>,
     kinds: &[Kind],
@@ -168,8 +170,8 @@ fn visit_accepted<T>(
     scan_accepted(opened, kinds, from, prove_and_visit, progress)
 }
 
-/// Calls `visit` with the leaf, the entry and the record of each accepted record of these kinds, in order. Nothing is
-/// proven yet: pass the entry to [`prove_entry`] before acting on it.
+/// Calls `visit` with the leaf, the entry and the record of each accepted record of these kinds, in order. The entries
+/// are unverified, so pass the entry to [`prove_entry`] before acting on it.
 ///
 /// A node can list records by kind, so only the entry bundles that contain them are fetched. A local copy or a mirror
 /// has no such lists and is read in full.

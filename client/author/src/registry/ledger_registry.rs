@@ -66,8 +66,8 @@ pub struct RollDifference {
     /// The number of voters who are on a roll in the ledger but not in the imported roll. The registry would turn them
     /// away.
     pub missing: u64,
-    /// The number of voters whom the imported roll lists at a station where the ledger does not. The ledger would
-    /// reject their identifications.
+    /// The number of voters who are on a station's roll in the imported data, but not on that station's roll in the
+    /// ledger. The ledger would reject their identifications.
     pub surplus: u64,
 }
 
@@ -164,7 +164,7 @@ impl LedgerRegistry {
         Ok((difference.missing > 0 || difference.surplus > 0).then_some(difference))
     }
 
-    /// Returns the current numbers of voters, amendments and devices, and how much of the ledger has been read.
+    /// Returns how many voters, amendments and devices there currently are, and how much of the ledger has been read.
     #[must_use]
     pub fn summary(&self) -> RegistrySummary {
         let state = self.read();
@@ -179,7 +179,8 @@ impl LedgerRegistry {
         }
     }
 
-    /// Returns whether this key is registered for the registry and not revoked. Its validity period is not checked.
+    /// Returns whether `id` is one of the registry's keys in the ledger and has not been revoked. The key's validity
+    /// period is not checked.
     #[must_use]
     pub fn has_registry_key(&self, id: &KeyId) -> bool {
         self.key(id).is_some_and(|key| key.class == HolderClass::Registry) && !self.is_revoked(id)

@@ -33,7 +33,7 @@ pub enum RollFaultKind {
     MoreFields,
     /// The personal number is not 14 decimal digits.
     Number,
-    /// The station is not a positive number.
+    /// The station field is not a positive number.
     Station,
     /// The definition has no such station, or the station cannot have a roll of its own.
     UnknownStation(u32),
@@ -48,7 +48,7 @@ pub enum RollFaultKind {
         first: u32,
         /// The station at which the voter was first listed.
         before: u32,
-        /// The station at which the current line lists the voter.
+        /// The station that the current line gives for the voter.
         station: u32,
     },
     /// There are no voters below the heading.

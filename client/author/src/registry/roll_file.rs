@@ -81,7 +81,7 @@ pub struct RollColumns {
 /// A summary of which columns and rows of the roll table were read, for the user to review.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollRead {
-    /// The number and heading of the column of personal numbers.
+    /// The number and heading of the column that holds the voters' personal numbers.
     pub pin: (usize, String),
     /// The number and heading of the column of station numbers.
     pub station: (usize, String),
@@ -119,7 +119,7 @@ const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "
 const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
 const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
 
-/// The maximum number of skipped rows of totals whose line numbers are kept.
+/// The maximum number of line numbers recorded for skipped totals rows.
 const SUMS_LISTED_MAX: usize = 100;
 
 /// A streaming iterator over the rows of a roll file. Its memory use is bounded.
@@ -293,7 +293,7 @@ impl<R: Read> RollFile<R> {
         }
     }
 
-    /// Runs the whole-table checks after the last row has been read, and returns the first error found.
+    /// Runs the checks that need the whole table, once the last row has been read. Returns the first error found.
     fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
         let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
         omitted.require_confirmation(&[], &self.ignored).map_err(RollFileError::Table)?;
@@ -395,7 +395,8 @@ pub fn parse_number_cell(text: &str) -> Result<PersonalNumber, RollFaultKind> {
 impl<R: Read> Iterator for RollFile<R> {
     type Item = Result<Result<RollLine, RollFault>, RollFileError>;
 
-    /// Returns the next row. The inner error is an invalid row; the outer one is a fatal error that ends the file.
+    /// Returns the next row. An inner error means that this row is invalid. An outer error is fatal and ends the
+    /// iteration.
     fn next(&mut self) -> Option<Self::Item> {
         self.next_voter().transpose()
     }

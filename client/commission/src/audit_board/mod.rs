@@ -50,7 +50,7 @@ pub trait BoardLedger: Send + Sync {
     ) -> Result<(), String>;
 }
 
-/// An organisation on the board. Its key is unlocked only for the moment of signing.
+/// An organisation on the audit board. Its key is unlocked only while it signs.
 pub struct BoardMember {
     /// The organisation's name in the ledger.
     pub organisation: String,
@@ -69,7 +69,7 @@ pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<Boar
         .with_state(Arc::new(board))
 }
 
-/// One unit to be counted under one plan, which is identified by its entry number.
+/// A unit to be counted under an audit plan. The plan is identified by its entry number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Task {
     unit: UnitId,

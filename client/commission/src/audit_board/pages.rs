@@ -176,7 +176,8 @@ pub(super) fn render_review(
     render_page(view, &sheet.task.path(), &unit_title(view, sheet.task), language, &main)
 }
 
-/// Renders the page of a unit whose count has been signed, with what the count showed once it is published.
+/// Renders the page for a unit whose audit count has been signed. Once the count is published, the page shows its
+/// findings.
 pub(super) fn render_finding(view: &AuditView, task: Task, language: Language) -> Response {
     let audits = view.status.iter().flat_map(|status| &status.constituencies);
     let counts: Vec<(u32, &UnitCount)> = audits

@@ -32,7 +32,8 @@ impl Pile<'_> {
         format!("total-{}", self.constituency.number)
     }
 
-    /// Reads the counts, in which an empty field means 0. The board also counts the whole pile, and the two must agree.
+    /// Reads the counts from the form, treating an empty field as 0. Their sum must equal the pile's total, which the
+    /// audit board counts separately.
     fn read(&self, form: &mut FormData, language: Language) -> Option<Vec<u64>> {
         let mut read_field =
             |name: &str| if form.text(name).is_empty() { Some(0) } else { form.number(name, language) };
@@ -52,7 +53,7 @@ impl Pile<'_> {
 /// The piles of ballots and other figures that the board has to count in one unit.
 pub(super) struct CountSheet<'a> {
     pub(super) task: Task,
-    /// The shown constituency comes first, followed by the hidden cells in ascending order.
+    /// The piles to count: the shown constituency's first, then those of the hidden cells in ascending order.
     pub(super) piles: Vec<Pile<'a>>,
     state: &'a State,
     audit: &'a PaperAudit,
@@ -66,7 +67,8 @@ pub(super) struct BoardEntry {
 }
 
 impl<'a> CountSheet<'a> {
-    /// Returns `None` unless the task's plan has its dice roll and covers the unit.
+    /// Creates the count sheet for a task. Returns `None` if the plan's dice roll is not recorded yet, or if the plan
+    /// does not cover the unit.
     pub(super) fn new(state: &'a State, task: Task) -> Option<Self> {
         let audit = state.paper_audits().iter().find(|audit| audit.leaf == task.plan_leaf && audit.seed.is_some())?;
         let frozen = audit.frozen.units.get(&task.unit)?;

@@ -9,10 +9,10 @@ use tamga_ledger::state::{Legal, State, UnitStatus};
 use tamga_ledger::verdict::Verdict;
 use tamga_words::Language;
 
-/// A station is out of contact after this long without a heartbeat. It sends one every 30 seconds.
+/// A station is considered out of contact after this long without a heartbeat. Stations send one every 30 seconds.
 const SILENCE_MS_MAX: u64 = 120_000;
 
-/// Something that needs the commission's attention at a station, worst first.
+/// A problem at a station that needs the commission's attention. The variants are ordered from most to least serious.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Problem {
     NotEnrolled,
@@ -60,13 +60,13 @@ impl Problem {
     }
 }
 
-/// One station on the board.
+/// One station's row on the console's status board.
 pub(super) struct BoardRow<'a> {
     pub(super) station: &'a Station,
     pub(super) problems: BTreeSet<Problem>,
     /// The status of the polling room.
     pub(super) status: UnitStatus,
-    /// Whether every unit that owes a hand protocol has one in the result.
+    /// Whether every unit that must file a hand protocol has one that is included in the result.
     pub(super) is_counted: bool,
     pub(super) is_annulled: bool,
     pub(super) voters: u64,
@@ -115,7 +115,7 @@ pub(super) fn rank_stations<'a>(
     rows
 }
 
-/// The facts that all rows share.
+/// The data from which every row of the status board is computed.
 struct Survey<'a> {
     state: &'a State,
     irregular: &'a BTreeMap<u64, Verdict>,
@@ -124,7 +124,7 @@ struct Survey<'a> {
     /// The units that have signed a protocol during their embargo.
     noticed: BTreeSet<UnitId>,
     now_ms: u64,
-    /// The time on the service's clock, which also dates the heartbeats.
+    /// The current time on the enrolment service's clock, which also timestamps the heartbeats.
     service_ms: u64,
 }
 

@@ -23,9 +23,9 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{Instant, sleep, timeout};
 
 const ROUND_EVERY: Duration = Duration::from_secs(2);
-/// How long to wait before a record or a letter that was delivered is sent again.
+/// How long to wait before resending a record to a node, or a queue item to its other signers.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
-/// The maximum number of letters that are taken from the service in one round.
+/// The maximum number of messages that the console fetches from the enrolment service in one poll.
 const LETTERS_MAX: usize = 64;
 /// The number of open items that one signer can add by letter. A signer who reaches it does not affect the others.
 pub(super) const SIGNER_ITEMS_MAX: usize = 2 * RECORDS_MAX;
@@ -42,7 +42,7 @@ pub(super) struct Deliveries {
 }
 
 impl Deliveries {
-    /// Returns whether the service has accepted a letter with this item for each missing signer.
+    /// Returns whether the enrolment service has accepted this queue item for delivery to every missing signer.
     pub(super) fn is_posted(&self, item: &Digest) -> bool {
         self.posted.contains_key(item)
     }
@@ -74,7 +74,7 @@ pub(super) async fn keep_submitting(console: &Arc<Console>) -> Infallible {
     }
 }
 
-/// Submits the item's records in order, except those that are already on their way or would be rejected.
+/// Submits a queue item's records in order. It skips records that were already submitted or would be rejected.
 async fn submit(console: &Console, trust: &Trust, state: &Arc<State>, item: &QueueItem) -> Result<(), Message> {
     let mut client = None;
     for (index, draft) in item.set.drafts().iter().enumerate() {

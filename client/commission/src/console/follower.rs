@@ -17,7 +17,8 @@ use tamga_verify::source::SourceError;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tokio::time::{Instant, sleep};
 
-/// The shortest pause between two rounds. After a slow round the pause is longer, to leave the CPU to the pages.
+/// The minimum pause between two polls of the ledger. A slow poll is followed by a longer pause, which leaves CPU time
+/// for serving pages.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The number of entry bundles whose signatures are verified together.
@@ -26,7 +27,7 @@ const BUNDLES_PER_CHUNK: usize = 8;
 /// The ledger at the last checkpoint that passed the audit.
 #[derive(Clone, Default)]
 pub(super) struct LedgerView {
-    /// The audited state. It is empty until the first round ends.
+    /// The audited state. It is empty until the first audit of the ledger finishes.
     pub(super) state: Arc<State>,
     /// The verdict of every rejected or flagged entry, by leaf.
     pub(super) irregular: Arc<BTreeMap<u64, Verdict>>,
@@ -117,7 +118,8 @@ impl Follower {
     }
 }
 
-/// Reads the entries from leaf `next` on, and notes their irregular verdicts. Returns `None` at the checkpoint.
+/// Reads a chunk of entries from leaf `next`, and adds the flagged and rejected ones to `irregular`. Returns `None`
+/// once all entries up to the checkpoint have been read.
 fn read_chunk(
     opened: &VerifiedSource<'_>,
     next: &mut u64,

@@ -66,7 +66,8 @@ pub struct ConsolePlan {
     pub source: Box<dyn Source>,
     /// Connects to the nodes to which records are submitted.
     pub connect: ConnectToNodes,
-    /// The enrolment service. Without it, the board has no phone numbers or heartbeats, and drafts travel as files.
+    /// The enrolment service. Without it, the status board has no phone numbers or heartbeats, and drafts must be
+    /// exchanged as files.
     pub service: Option<ServiceClient>,
     /// The keys that can sign on this machine. The first one determines whose console this is.
     pub keys: Vec<KeyFile>,
@@ -82,13 +83,13 @@ pub struct ConsolePlan {
     pub blocking: Arc<dyn BlockingExecutor>,
 }
 
-/// The console of a central commission, a territorial commission, or another organisation that signs their records.
+/// The console of a central or territorial commission, or of another organisation that signs a commission's records.
 pub struct Console {
     plan: ConsolePlan,
     view: Mutex<Arc<LedgerView>>,
     queue: Mutex<Queue>,
     deliveries: Mutex<Deliveries>,
-    /// Wakes the courier when a record has gained a signature.
+    /// Wakes the task that delivers queued records whenever a record gains a signature.
     signed: Notify,
     /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
     numbering: Mutex<()>,

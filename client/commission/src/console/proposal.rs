@@ -17,7 +17,7 @@ use tamga_words::{Language, say};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Objection {
     Refused(Refusal),
-    /// The ledger could never hold the record, for example because it does not know a signer.
+    /// The record could not enter the ledger at all, for example because a signer is unknown.
     Invalid,
     /// The same act is already recorded. The ledger would accept a second copy.
     RepeatedAct,
@@ -48,7 +48,7 @@ pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Fl
     }
 }
 
-/// Asks a node about a draft, and reserves `numbers` sequence numbers for its author. This blocks.
+/// Asks a node to preview a draft, and reserves `numbers` sequence numbers for its author. This call blocks.
 pub(super) fn ask_node(
     console: &Console,
     draft: &Draft,
@@ -65,9 +65,9 @@ pub(super) fn ask_node(
     answer.ok_or_else(|| language.say("Drafting needs a connection to a node, not to a mirror or a copy.").to_owned())
 }
 
-/// Checks and numbers new drafts by one author, and stores them as one item of the queue. This blocks.
+/// Checks one author's new drafts, assigns their sequence numbers, and queues them as one item. This call blocks.
 ///
-/// If the same drafts are already waiting, returns that item instead, so that sending a form twice does no harm.
+/// If the same drafts are already queued, returns the existing item, so that submitting a form twice is harmless.
 pub(super) fn enqueue(console: &Console, drafts: Vec<Draft>, language: Language) -> Result<Digest, String> {
     let _numbering = console.numbering.lock();
     let view = console.view();

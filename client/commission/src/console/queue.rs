@@ -71,7 +71,8 @@ pub(super) struct QueueItem {
     /// Each signer's signatures, one for each draft.
     pub(super) signatures: BTreeMap<KeyId, Vec<Share>>,
     pub(super) created_ms: u64,
-    /// Whether the item was discarded here. It is kept so that a letter cannot bring it back.
+    /// Whether the item was discarded on this console. The item is kept, so that a message from another signer cannot
+    /// add it again.
     pub(super) is_discarded: bool,
 }
 
@@ -91,7 +92,7 @@ impl QueueItem {
         Ok(Self { id, set, signatures: BTreeMap::new(), created_ms: now_ms, is_discarded: false })
     }
 
-    /// Decodes an item from its file or from a letter, and verifies its signatures.
+    /// Decodes a queue item from its file or from another console's message, and verifies its signatures.
     pub(super) fn from_bytes(bytes: &[u8], election: &ElectionId) -> Result<Self, QueueError> {
         let stored = bytes.strip_prefix(HEADER).and_then(|content| minicbor::decode::<StoredItem>(content).ok());
         let (created_ms, is_discarded, set, signatures) = stored.ok_or(QueueError::UnknownFile)?;
@@ -135,7 +136,7 @@ impl QueueItem {
         self.set.drafts().iter().filter(|draft| state.leaf_of(&draft.id()).is_none())
     }
 
-    /// Returns whether the item still waits for a signature or for the ledger.
+    /// Returns whether the item is still waiting to be signed or recorded in the ledger.
     pub(super) fn is_open(&self, state: &State) -> bool {
         !self.is_discarded && self.unrecorded(state).next().is_some()
     }
@@ -188,8 +189,8 @@ impl Queue {
         self.save(QueueItem { is_discarded, ..QueueItem::clone(stored) })
     }
 
-    /// Adds a file that somebody has carried here: a draft, a set of drafts, or what `tamga record sign` writes.
-    /// Returns the id of the item that it belongs to.
+    /// Imports a file with a draft, a set of drafts, or signatures from `tamga record sign`. Returns the id of the
+    /// queue item that the file belongs to.
     pub(super) fn add_file(&mut self, bytes: &[u8], election: &ElectionId, now_ms: u64) -> Result<Digest, QueueError> {
         let single = || serde_json::from_slice::<Share>(bytes).map(|share| vec![share]);
         if let Ok(shares) = serde_json::from_slice::<Vec<Share>>(bytes).or_else(|_| single()) {

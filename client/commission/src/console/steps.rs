@@ -21,12 +21,12 @@ pub(super) struct Step {
     pub(super) blockers: Vec<String>,
     /// The console's page for this step.
     pub(super) path: Option<&'static str>,
-    /// The command that takes this step, if it happens outside the console.
+    /// The command that performs this step, if the step is done outside the console.
     pub(super) command: Option<&'static str>,
 }
 
 impl Step {
-    /// Creates a step that is done once nothing is missing.
+    /// Creates a step, which counts as done if `blockers` is empty.
     fn new(id: &'static str, title: &'static str, blockers: impl IntoIterator<Item = String>) -> Self {
         let blockers: Vec<String> = blockers.into_iter().collect();
         Self { id, title, is_done: blockers.is_empty(), blockers, path: None, command: None }
@@ -73,7 +73,7 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
     blockers
 }
 
-/// Describes what is missing and can no longer be added after a stage's seal. None of it blocks the seal.
+/// Describes the missing items that can no longer be added once `stage` is sealed. They do not prevent sealing.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
     lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
@@ -202,7 +202,7 @@ impl Planner<'_> {
         Step { is_done, ..Step::new(id, seal_title(stage, self.language), blockers).with_page(seal_path(stage)) }
     }
 
-    /// Names the territories whose own stations are not covered by an up-to-date table.
+    /// Lists the territories that directly contain stations but lack an up-to-date summary table.
     fn tables(self) -> Option<String> {
         let Self { state, language, .. } = self;
         let definition = state.definition();

@@ -17,10 +17,10 @@ use tamga_station::enrolment::EnrolmentError;
 pub const ACCESS_BYTES_MAX: u64 = 4_096;
 /// The central commission's access file, which the service writes into its folder when it first starts.
 pub const CENTRAL_ACCESS_FILE: &str = "central.access";
-/// The length of the part of a token that says whose it is.
+/// The number of hex digits at the start of an access token that identify its owner.
 const PARTY_ID_DIGITS: usize = 32;
 
-/// Somebody who may call the service.
+/// A commission or organisation that may call the enrolment service.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Party {
@@ -86,7 +86,7 @@ fn grant_path(folder: &Path, party_id: &str) -> PathBuf {
 /// service that has been started at least once; it may be running.
 ///
 /// # Errors
-/// The outer error is for files that cannot be read or written, and the inner one for an unknown party.
+/// Returns the outer error if a file cannot be read or written, and the inner error if the party is unknown.
 pub fn issue_access_file(
     disk: &dyn Disk,
     folder: &Path,
@@ -120,7 +120,8 @@ fn issue(
     write_json(disk, &grant_path(folder, &id), &grant)
 }
 
-/// Writes the central commission's access file at the first start, and keeps its address current at later ones.
+/// Writes the central commission's access file on the service's first start. Later starts update the address in the
+/// file.
 pub(super) fn prepare_central_access(
     disk: &dyn Disk,
     folder: &Path,

@@ -15,12 +15,12 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_tables::read::same;
 
-/// A computer's request that has keys which are not in the ledger yet.
+/// A computer's enrolment request, with at least one key that is not in the ledger yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PendingRequest {
     /// The station's number.
     pub station: u32,
-    /// The unit that the computer serves: 1 for the polling room, and more for a mobile box.
+    /// The number of the unit that the computer serves: 1 for the polling room, 2 or higher for a mobile box.
     pub unit: u32,
     /// When the service received the request, in Unix milliseconds.
     pub received_ms: u64,
@@ -30,20 +30,20 @@ pub struct PendingRequest {
     pub(super) registered: Vec<PublicKey>,
     /// The valid key of another enrolled computer of the same unit.
     pub(super) old_device: Option<KeyId>,
-    /// The valid keys of the unit's enrolled members that the request no longer has.
+    /// The still-valid keys of the unit's enrolled members that are missing from this request.
     pub(super) old_members: Vec<KeyId>,
 }
 
-/// An appointed member beside the key that a request has for them. Either side may be missing.
+/// An appointed member, paired with their key from an enrolment request. Either one may be missing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestRow {
-    /// The row of the commission's table.
+    /// The member's row in the commission's table of appointed members.
     pub appointed: Option<Appointee>,
-    /// The name in the request, or `None` if the member was absent.
+    /// The member's name in the request, or `None` if the request does not include this member.
     pub name: Option<String>,
     /// The fingerprint of the member's key.
     pub fingerprint: Option<String>,
-    /// Whether the ledger already has that key.
+    /// Whether the member's key is already in the ledger.
     pub is_registered: bool,
 }
 
@@ -56,7 +56,7 @@ impl RequestRow {
 }
 
 impl PendingRequest {
-    /// Matches the request's members with the table by name. Members whom the table does not list come last.
+    /// Matches the request's members by name against the table of appointed members. Those not in the table come last.
     #[must_use]
     pub fn rows(&self) -> Vec<RequestRow> {
         let row = |appointed: Option<&Appointee>, member: Option<&RequestedMember>| RequestRow {
@@ -116,7 +116,7 @@ impl PendingRequest {
     }
 }
 
-/// The reason a typed line approves nothing.
+/// The reason a typed form code did not lead to an approval.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("approval")]
 #[non_exhaustive]
@@ -139,9 +139,9 @@ pub enum ApprovalProblem {
 /// The records that register the confirmed requests.
 #[derive(Debug, Clone, Default)]
 pub struct Approval {
-    /// The stations whose requests were approved, in the order in which they were typed.
+    /// The stations whose requests were approved, in the order in which their form codes were typed.
     pub stations: Vec<u32>,
-    /// One problem for each line that approved nothing.
+    /// One problem for each typed form code that did not lead to an approval.
     pub problems: Vec<ApprovalProblem>,
     /// The bodies of Key records for the whole election. One computer's keys are never split between two of them.
     pub registrations: Vec<KeyRegistration>,
@@ -149,10 +149,10 @@ pub struct Approval {
     pub replacements: Vec<(Scope, KeyReplacement)>,
 }
 
-/// Approves the requests whose form codes are in `typed`, one on each line.
+/// Approves the requests whose form codes are in `typed`, one per line.
 ///
-/// `is_queued` says whether a key is in a record that already waits for signatures. Before rules version 4 there is no
-/// replacement record, so new keys are only added, and the old ones must be revoked separately.
+/// `is_queued` returns whether a key is in a record that is already awaiting signatures. Before rules version 4 there
+/// is no replacement record, so new keys are only added, and the old ones must be revoked separately.
 #[must_use]
 pub fn approve(
     election: &ElectionId,

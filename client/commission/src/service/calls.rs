@@ -34,14 +34,15 @@ pub struct Board {
     pub stations: Vec<StationStatus>,
 }
 
-/// One station's row on the board. It describes the computer in the polling room.
+/// One station's row on the console's status board. It describes the polling room's computer, not those of mobile
+/// boxes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StationStatus {
     /// The station's number.
     pub station: u32,
-    /// How far enrolment has got.
+    /// The progress of the station's enrolment.
     pub state: EnrolmentState,
-    /// The number of requests that wait for approval, including those of mobile boxes.
+    /// The number of enrolment requests awaiting approval, including those from mobile boxes.
     pub waiting_requests: u32,
     /// The chair, according to the table of members.
     pub chair: Option<Appointee>,
@@ -49,7 +50,7 @@ pub struct StationStatus {
     pub contact: Option<Contact>,
 }
 
-/// How far a station's enrolment has got.
+/// The progress of a station's enrolment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum EnrolmentState {
@@ -57,7 +58,7 @@ pub enum EnrolmentState {
     NoMembers,
     /// No computer has sent a request.
     NotStarted,
-    /// A request waits for approval.
+    /// An enrolment request is awaiting approval.
     Waiting,
     /// The ledger has the key of a computer that enrolled.
     Enrolled,

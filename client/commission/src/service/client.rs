@@ -58,7 +58,7 @@ impl ServiceClient {
         self.call(&CommissionCall::Members(station)).await
     }
 
-    /// Replaces the members of the stations that the table names, either all of them or none.
+    /// Replaces the members of every station that the table lists. Either all stations are updated, or none is.
     pub async fn import_members(&self, table: &MemberTable) -> Result<(), EnrolmentError> {
         self.call(&CommissionCall::ImportMembers(table.clone())).await
     }
@@ -89,8 +89,8 @@ impl ServiceClient {
         Ok(self.call::<AnswerFile>(&CommissionCall::AnswerFile(station)).await?.to_bytes())
     }
 
-    /// Leaves a message for another party. The service keeps it in memory only, so repeat it until it has had its
-    /// effect. A repeated message is delivered once.
+    /// Sends a message to another party through the enrolment service. The service keeps it only in memory, so resend
+    /// it until it takes effect. Duplicates are delivered only once.
     pub async fn send_letter(&self, to: &Party, bytes: &[u8]) -> Result<(), EnrolmentError> {
         if bytes.len() > LETTER_BYTES_MAX {
             return Err(Rejection::MailboxFull.into());

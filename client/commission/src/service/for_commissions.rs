@@ -69,7 +69,8 @@ const fn polling_room(station: u32) -> UnitId {
 }
 
 impl EnrolmentService {
-    /// Answers a commission's call. Blocks on the disk, and for an answer file also on the registry.
+    /// Handles a commission's call. It blocks on disk I/O. When building an answer file, it also waits for the
+    /// registry.
     pub(super) fn answer_commission(&self, party: &Party, body: &[u8]) -> Vec<u8> {
         let Ok(call) = serde_json::from_slice(body) else {
             return encode_result::<()>(&Err(Rejection::RequestInvalid));

@@ -14,10 +14,11 @@ use tamga_station::enrolment::{
     Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, SignedMessage, StationCall, Welcome,
 };
 
-/// How many unregistered computers may use one code over the network. A commission may add as many again from files, so
-/// a thief who takes all these places cannot keep the real station out.
+/// The maximum number of unregistered computers that may use one enrolment code over the network. A commission may
+/// upload the same number of request files on top of that. Someone who steals a code therefore cannot lock out the real
+/// station by filling every slot.
 pub(super) const WAITING_MAX: usize = 8;
-/// How many keys of a computer's earlier revisions are remembered.
+/// The maximum number of keys that the service remembers from earlier revisions of a computer's request.
 const EARLIER_KEYS_MAX: usize = 128;
 
 impl Computer {
@@ -89,7 +90,8 @@ impl EnrolmentService {
         if signer == request.card.record_key { Ok(request) } else { Err(Rejection::RequestInvalid) }
     }
 
-    /// Checks a request's code, and returns the code's generation. A registered computer may keep an earlier code.
+    /// Checks a request's enrolment code, and returns its generation (the number of reissues before it). A registered
+    /// computer may keep using an earlier code.
     fn check_code(&self, request: &EnrolmentRequest, store: &Store) -> Result<u32, Rejection> {
         let unit = request.unit();
         let file = store.station(unit.station);

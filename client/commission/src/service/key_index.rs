@@ -113,7 +113,7 @@ impl KeyIndex {
         }
     }
 
-    /// Returns the receipts that register the valid ones among `keys`, and every valid registry key.
+    /// Returns the registration receipts for the given keys and for the registry's keys. Revoked keys are skipped.
     pub(super) fn receipts_for(&self, keys: impl Iterator<Item = PublicKey>) -> Vec<HexBytes> {
         let ids = keys.chain(self.registry_keys.iter().copied()).map(|key| key.id());
         let valid = ids.filter(|id| !self.revoked.contains(id));

@@ -6,12 +6,12 @@
 use super::access::Party;
 use tamga_station::enrolment::Rejection;
 
-/// The maximum size of one letter.
+/// The maximum size of one message between consoles.
 pub const LETTER_BYTES_MAX: usize = 8 << 20;
-/// The limits on one sender's undelivered letters. A sender who reaches them does not affect the others.
+/// The limits on one sender's undelivered messages. A sender who reaches a limit does not affect other senders.
 const SENDER_BYTES_MAX: usize = 4 * LETTER_BYTES_MAX;
 const SENDER_LETTERS_MAX: usize = 256;
-/// How long a letter is kept after it was last sent.
+/// How long an undelivered message is kept. Resending the message restarts this period.
 const KEPT_MS: u64 = 10 * 60_000;
 
 struct Letter {
@@ -21,7 +21,7 @@ struct Letter {
     sent_ms: u64,
 }
 
-/// The undelivered letters, oldest first.
+/// The undelivered messages between consoles, oldest first.
 #[derive(Default)]
 pub(super) struct Mailbox(Vec<Letter>);
 

@@ -116,7 +116,7 @@ impl MemberTable {
         self.0.len()
     }
 
-    /// Returns the number of members of all stations.
+    /// Returns the total number of members across all stations.
     #[must_use]
     pub fn members(&self) -> usize {
         self.0.values().map(Vec::len).sum()
@@ -127,7 +127,7 @@ impl MemberTable {
         self.0.get(&station).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether a table that arrived over the network keeps the limits that [`read`](Self::read) enforces.
+    /// Whether a table received over the network is within the limits that [`read`](Self::read) enforces.
     pub(super) fn is_within_limits(&self) -> bool {
         let is_valid = |person: &Appointee| Seat::is_valid_name(&person.name) && person.phone.len() <= PHONE_BYTES_MAX;
         self.0.values().all(|members| members.len() <= MEMBERS_MAX && members.iter().all(is_valid))

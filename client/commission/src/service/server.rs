@@ -43,7 +43,8 @@ use tokio_rustls::TlsAcceptor;
 /// The maximum number of concurrent connections.
 const CONNECTIONS_MAX: u32 = 2_048;
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
-/// How long one connection may last. It allows for a national definition on a slow mobile connection.
+/// How long one connection may last. It is long enough to send a national election's definition over a slow mobile
+/// connection.
 const CONNECTION_WITHIN: Duration = Duration::from_secs(120);
 /// How long open connections may take to finish at shutdown.
 const DRAIN_WITHIN: Duration = Duration::from_secs(5);
@@ -62,13 +63,13 @@ pub struct ServicePlan {
     pub addresses: Addresses,
     /// The disk that holds the folder.
     pub disk: Arc<dyn Disk>,
-    /// The clock that dates requests and heartbeats.
+    /// The clock used to timestamp requests and heartbeats.
     pub clock: Arc<dyn Clock>,
     /// The source of the service's secrets.
     pub entropy: Arc<dyn Entropy>,
 }
 
-/// The enrolment service of one election. Whoever needs two of its locks takes `store` before `keys`.
+/// The enrolment service of one election. Lock order: `store` before `keys`.
 pub struct EnrolmentService {
     pub(super) settings: ServiceSettings,
     pub(super) addresses: Addresses,

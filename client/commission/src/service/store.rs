@@ -49,7 +49,7 @@ impl ServiceSettings {
         read_json(disk, &path)?.ok_or_else(|| EnrolmentError::File { path, error: io::ErrorKind::NotFound.into() })
     }
 
-    /// Derives a station's code. `generation` counts how often the code has been reissued.
+    /// Derives a station's enrolment code. `generation` is the number of times that the code has been reissued.
     pub(super) fn code(&self, station: u32, generation: u32) -> EnrolmentCode {
         let material = [&self.secret.0[..], &station.to_be_bytes(), &generation.to_be_bytes()].concat();
         let derived = blake3::derive_key("tamga 2025 enrolment code secret v1", &material);
@@ -57,10 +57,10 @@ impl ServiceSettings {
     }
 }
 
-/// One station's code generation and requests.
+/// One station's enrolment requests, and how many times its enrolment code has been reissued.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct StationFile {
-    /// How often the code has been reissued.
+    /// The number of times that the station's enrolment code has been reissued.
     pub(super) generation: u32,
     pub(super) computers: Vec<Computer>,
 }
@@ -69,10 +69,10 @@ pub(super) struct StationFile {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Computer {
     pub(super) request: EnrolmentRequest,
-    /// The generation of the code with which the request was made.
+    /// The number of times that the enrolment code had been reissued when this request was made.
     pub(super) generation: u32,
     pub(super) received_ms: u64,
-    /// The members' keys that earlier revisions had. The ledger may still have to replace them.
+    /// The member keys from earlier revisions of the request. They may still need to be replaced in the ledger.
     pub(super) earlier_keys: Vec<PublicKey>,
 }
 

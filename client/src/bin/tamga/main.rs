@@ -30,7 +30,7 @@ use support::source::report_unknown_certificates;
 use support::source::waiting::set_first_checkpoint_wait;
 use tamga_platform::disk::{Disk, OsDisk};
 
-/// The stack size of a program's main thread on Linux. Windows gives it only 1 MiB.
+/// The stack size on Windows, whose main thread gets only 1 MiB. The value matches the default on Linux.
 const STACK_BYTES: usize = 8 << 20;
 
 fn main() -> ExitCode {

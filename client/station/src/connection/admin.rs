@@ -72,7 +72,7 @@ pub(super) fn router<A: RegistryAdapter + 'static>(server: Arc<RunningServer<A>>
         .with_state(server)
 }
 
-/// Returns the time since the ledger was last read, or `None` if the server does not follow it.
+/// Returns the time since the registry server last read the ledger, or `None` if it runs without a ledger.
 fn ledger_age_ms<A>(server: &RunningServer<A>) -> Option<u64> {
     let updated_ms = server.service.ledger.as_ref()?.summary().updated_ms;
     Some(server.service.clock.now_ms().saturating_sub(updated_ms.unwrap_or(0)))

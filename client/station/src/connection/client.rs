@@ -30,7 +30,7 @@ use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
 const DOWNLOAD_WITHIN: Duration = Duration::from_secs(30);
-/// How long the station assumes that a registry without names still has none.
+/// How long to wait before trying surname checks again, after the registry has answered that it has no names.
 const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
 
 /// A client for a registry at one address, with a pinned TLS key.
@@ -63,7 +63,8 @@ impl RegistryClient {
         })
     }
 
-    /// Signs every request with the device's record key. Registries that do not check signatures ignore them.
+    /// Makes the client sign every request with the device's record key. A registry that does not check signatures
+    /// still accepts signed requests.
     #[must_use]
     pub fn with_signing_key(self, election: ElectionId, key: SigningKey, clock: Arc<dyn Clock>) -> Self {
         Self { signer: Some(RequestSigner { election, key, clock }), ..self }
@@ -92,8 +93,8 @@ impl RegistryClient {
         parse_reply(response.status(), response.body())
     }
 
-    /// Sends a surname check. Only a lost connection is an error: whatever else an older or different registry answers,
-    /// the clerk must be able to continue.
+    /// Sends a surname check. Only a connection failure is an error. An unexpected response, for example from an older
+    /// registry, yields `Unknown` so that the clerk can continue.
     async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
         let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
         if response.status() == StatusCode::NOT_FOUND {

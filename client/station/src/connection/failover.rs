@@ -95,7 +95,8 @@ impl Attestor for RegistryFailover {
         self.instances.iter().any(|instance| instance.can_check_surnames())
     }
 
-    /// Asks the instances in turn until one answers. Asking several at once would count one wrong guess several times.
+    /// Asks the registry's instances one at a time until one answers. Asking in parallel would count a single wrong
+    /// guess several times.
     fn check_surname<'a>(
         &'a self,
         number: &'a PersonalNumber,

@@ -64,7 +64,7 @@ impl TlsIdentity {
     }
 
     /// Like [`open`](Self::open), but keeps the key encrypted. An existing unencrypted key is encrypted in place, so
-    /// that its pin stays valid.
+    /// that clients that have pinned it can still connect.
     ///
     /// # Errors
     /// [`IdentityError`] if the file cannot be read, written or decrypted.

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use tamga_ledger::ids::RollLeaf;
 
 const MINUTE_MS: u64 = 60_000;
-/// How often a device may guess one voter's surname wrongly.
+/// The maximum number of wrong guesses that a device may make at one voter's surname.
 const MISSES_PER_VOTER_MAX: u8 = 3;
 /// How many wrong guesses a device may make while the server runs. A busy desk makes a few dozen in a day.
 const MISSES_MAX: u32 = 300;
@@ -13,8 +13,8 @@ const MISSES_MAX: u32 = 300;
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
 pub(super) struct RequestBudget {
-    /// The part of the request budget that has been spent. Each request adds `MINUTE_MS` units. Every millisecond, the
-    /// value drops by the per-minute request limit.
+    /// How much of the request budget is in use. One request costs `MINUTE_MS` units, so for a limit of N requests per
+    /// minute, the value drops by N every millisecond.
     used: u64,
     updated_ms: u64,
 }
@@ -35,7 +35,8 @@ impl RequestBudget {
     }
 }
 
-/// One device's wrong guesses of surnames. They never expire, so that waiting does not help to search the register.
+/// The wrong surname guesses of one device. They never expire, so an attacker cannot search the register by waiting
+/// between guesses.
 #[derive(Debug, Default)]
 pub(super) struct GuessLimit {
     by_voter: HashMap<RollLeaf, u8>,
@@ -48,7 +49,7 @@ impl GuessLimit {
         self.total < MISSES_MAX && self.by_voter.get(voter).is_none_or(|misses| *misses < MISSES_PER_VOTER_MAX)
     }
 
-    /// Counts a wrong guess that [`allows`](Self::allows) permitted.
+    /// Records a wrong guess at a voter's surname. Call it only after [`allows`](Self::allows) has permitted the guess.
     pub(super) fn record_miss(&mut self, voter: RollLeaf) {
         *self.by_voter.entry(voter).or_default() += 1;
         self.total += 1;

@@ -34,11 +34,11 @@ pub(super) struct AttestationService<A> {
     pub(super) budgets: Mutex<HashMap<(KeyId, RequestKind), RequestBudget>>,
     /// The stations' voter lists, if the registry offers them and checks surnames.
     pub(super) directory: Option<Arc<VoterDirectory>>,
-    /// Each device's wrong guesses of surnames.
+    /// The number of wrong surname guesses that each device has made.
     pub(super) guesses: Mutex<HashMap<KeyId, GuessLimit>>,
 }
 
-/// The kinds of request, each of which has its own budget.
+/// The kinds of request to the registry. Each has its own rate limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestKind {
     Attestation { is_signed: bool },
@@ -62,7 +62,7 @@ pub(super) enum Rejection {
         wait_s: u64,
     },
     Unavailable,
-    /// The registry has no names, or no list for this station.
+    /// The registry has no voters' names, or no offline voter list for this station.
     NotOffered,
 }
 

@@ -23,7 +23,8 @@ const DOMAIN: &[u8] = b"tamga/registry-request/v1\n";
 pub(super) enum SignatureStatus {
     Absent,
     Invalid,
-    /// The signature is genuine, but its time is too far off. The request is a replay, or the station's clock is wrong.
+    /// The signature is valid, but its timestamp is too far from the current time. Either the request is a replay, or
+    /// the station's clock is wrong.
     Stale,
     Valid,
 }

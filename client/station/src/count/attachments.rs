@@ -160,7 +160,7 @@ impl Count {
         }
     }
 
-    /// Returns the number of protocol notices and cell proofs, which changes whenever a new proof is signed.
+    /// Returns the total number of protocol notices and cell proofs. The number changes whenever a new proof is signed.
     pub(crate) fn attachment_count(&self) -> usize {
         self.attachments().len()
     }

@@ -8,17 +8,17 @@ use crate::{Desk, Field, Figures, Sheet};
 use std::collections::BTreeMap;
 use tamga_words::{Language, say};
 
-/// A difference between the counted ballots and another figure.
+/// A discrepancy between the hand count and a form line, the ballots handed out, or the scanner's count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BallotRemark {
     /// The form's line for the ballots of other constituencies differs from the sum of their votes. The protocol
     /// contradicts itself, so it cannot be signed.
     LineDiffers { field: Field, stated: u32, counted: u64 },
-    /// More ballots were counted than handed out. That can really happen, so members may sign after confirming it.
+    /// More ballots were counted than handed out. This need not be a typo, so members may sign after confirming it.
     AboveHandedOut { constituency: u32, counted: u64, handed_out: u32 },
     /// Fewer ballots were counted than handed out, for example because a voter took one home.
     BelowHandedOut { constituency: u32, counted: u64, handed_out: u32 },
-    /// The scanner counted another number of ballots.
+    /// The scanner's number of ballots differs from the hand count.
     ScannerDiffers { constituency: u32, counted: u64, scanned: u64 },
 }
 
@@ -63,7 +63,7 @@ impl BallotRemark {
         }
     }
 
-    /// Returns the constituency that the remark is about, or 0 if it is about a line of the form.
+    /// Returns the constituency that this discrepancy concerns, or 0 if it concerns a line of the form.
     pub(crate) const fn constituency(&self) -> u32 {
         match *self {
             Self::LineDiffers { .. } => 0,
@@ -84,19 +84,21 @@ pub(crate) struct HandedOut {
 }
 
 impl HandedOut {
-    /// Returns the number of a constituency's ballots, or `None` if this machine cannot know it exactly.
+    /// Returns the number of ballots handed out for a constituency, or `None` if this machine does not know the exact
+    /// number.
     pub(crate) fn exactly(&self, constituency: u32) -> Option<u32> {
         (self.unknown == 0).then(|| self.at_most(constituency))
     }
 
-    /// Returns an upper bound on the number of a constituency's ballots.
+    /// Returns an upper bound on the number of ballots handed out for a constituency.
     pub(crate) fn at_most(&self, constituency: u32) -> u32 {
         self.known.get(&constituency).copied().unwrap_or(0).saturating_add(self.unknown)
     }
 }
 
 impl Desk {
-    /// Returns the ballots handed out in this unit, or `None` if this machine knows nothing about the day.
+    /// Returns the number of ballots handed out in this unit, or `None` if this machine has no record that the day
+    /// began.
     pub(crate) fn handed_out(&self) -> Option<HandedOut> {
         let day = Some(self.day()).filter(|day| day.has_begun())?;
         let [own, other] = day.admitted();

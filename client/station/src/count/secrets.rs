@@ -26,8 +26,8 @@ const PART_FILE_BYTES_MAX: u64 = 16 << 20;
 /// A secret file's name and content.
 pub(crate) type SecretFile = (&'static str, Zeroizing<Vec<u8>>);
 
-/// The names of the files that open a protocol's commitments: one for the current protocol and one for a pending
-/// correction. Encrypted and unencrypted files have different names.
+/// The names of the secret files that can open a protocol's commitments. There is one for the current protocol and one
+/// for a pending correction. Encrypted and unencrypted files have different names.
 struct PartNames {
     current: &'static str,
     next: &'static str,

@@ -27,8 +27,8 @@ impl Desk {
         self.draft_protocol_with_dissent(signers, seals, &[])
     }
 
-    /// Like [`draft_protocol`](Self::draft_protocol), and names the members who have a dissenting opinion. They may or
-    /// may not be among the signers.
+    /// Like [`draft_protocol`](Self::draft_protocol), but also records which members have a dissenting opinion. They
+    /// need not be among the signers.
     pub(crate) fn draft_protocol_with_dissent(
         &self,
         signers: &[PublicKey],

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 /// How the clerk confirms that a number belongs to the person at the desk.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Confirmation {
-    /// Compare this name, from the station's own list, with the document.
+    /// Compare this name, which comes from the station's own voter list, with the voter's identity document.
     Name(String),
     /// Type the first letters of the surname, which the registry checks.
     Surname,
@@ -20,7 +20,7 @@ pub(crate) enum Confirmation {
 }
 
 impl Desk {
-    /// Returns how to confirm the number, or `None` if it cannot admit anyone now.
+    /// Returns how the clerk must confirm a personal number, or `None` if the desk cannot admit that voter now.
     pub(crate) fn confirmation_for(&self, number: &PersonalNumber) -> Option<Confirmation> {
         let day = self.day();
         if !day.is_open() {

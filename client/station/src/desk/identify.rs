@@ -34,7 +34,7 @@ impl Desk {
         self.identify_subject(number, method).await.0
     }
 
-    /// Like [`identify`](Self::identify), and also returns which voter the answer is about, if it is about one.
+    /// Like [`identify`](Self::identify), but also returns the voter that the answer refers to, if any.
     pub(crate) async fn identify_subject(
         &self,
         number: &PersonalNumber,

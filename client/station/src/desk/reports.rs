@@ -17,7 +17,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::sleep;
 
-/// How often the ledger is checked for this unit's reports that were submitted from elsewhere.
+/// How often the desk checks the ledger for reports about this unit that were submitted from another machine.
 const READ_EVERY: Duration = Duration::from_secs(60);
 /// The maximum number of attempts to sign a report if its sequence number turns out to be taken already.
 const SIGNING_ATTEMPTS_MAX: u32 = 3;
@@ -95,8 +95,8 @@ impl Desk {
         Ok((record, self.submit_signed(&submission).await?))
     }
 
-    /// Advances the author's sequence number to one that is not used elsewhere. Members also sign on other machines and
-    /// on the command line.
+    /// Advances the author's sequence number to one that has not been used anywhere else. This is needed because
+    /// members can also sign records on other machines and on the command line.
     pub(crate) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
         if let Some(author) = signers.first().map(PublicKey::id) {
             let day = self.day();
@@ -193,7 +193,8 @@ impl Desk {
         failed.map_or(Ok(()), |error| Err(error.into()))
     }
 
-    /// Delivers records until the program ends, and periodically reads the reports that were submitted from elsewhere.
+    /// Keeps delivering records to the nodes until the program exits. It also periodically fetches the unit's reports
+    /// that were not submitted from this machine.
     pub async fn keep_delivering(&self) {
         let mut read: Option<Instant> = None;
         loop {

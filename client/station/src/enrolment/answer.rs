@@ -57,7 +57,8 @@ impl ElectionData {
     }
 }
 
-/// The servers that a station talks to. The ledger pins the nodes' keys, so their addresses need no trust.
+/// The servers that a station talks to. The nodes' addresses do not have to be trusted, because the ledger pins their
+/// keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Addresses {
     /// Each node's id and `HOST:PORT`.
@@ -99,7 +100,7 @@ pub struct Answer {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct ProvenKeys {
-    /// The keys of every class.
+    /// All proven keys, whatever their class.
     pub all: BTreeSet<PublicKey>,
     /// The keys that may sign an offline voter list, or a registry instance's TLS key.
     pub registry: BTreeSet<PublicKey>,
@@ -175,7 +176,7 @@ impl AnswerFile {
         to_json(self).into_bytes()
     }
 
-    /// Returns the authentic section for one computer.
+    /// Parses an answer file, and returns the section that is addressed to `device` and has a valid MAC under `code`.
     pub(super) fn read(
         bytes: &[u8],
         code: &EnrolmentCode,

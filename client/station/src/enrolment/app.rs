@@ -23,7 +23,7 @@ use tamga_words::Language;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// How long the desk waits for the nodes before it opens. Voters may be queuing.
+/// How long the desk waits to catch up with the nodes before it opens. The wait is short because voters may be queuing.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
 /// How long a desk that has no offline voter list waits for one before it opens.
 const VOTER_LIST_WITHIN: Duration = Duration::from_secs(8);
@@ -121,7 +121,7 @@ impl Computer {
     }
 }
 
-/// How far the computer has got since the program started.
+/// The computer's start-up state: new, locked or unlocked.
 #[derive(Clone)]
 pub(super) enum Stage {
     /// The folder has no keys.
@@ -230,7 +230,7 @@ impl App {
         changed
     }
 
-    /// Applies the file that was carried from the commission.
+    /// Applies the commission's answer file, with which a station enrols without a connection.
     pub(super) fn apply_answer_file(&self, bytes: &[u8]) -> Result<(), EnrolmentError> {
         let Some(session) = self.session() else { return Ok(()) };
         let carried = AnswerFile::read(bytes, &session.settings.code, &session.settings.device)?;
@@ -297,7 +297,7 @@ impl App {
         Ok(())
     }
 
-    /// Returns the saved list. A damaged one counts as missing, so that it is fetched again.
+    /// Returns the saved offline voter list. A damaged list is treated as missing, so that it is fetched again.
     fn saved_voter_list(&self, session: &Session) -> Option<OfflineVoterList> {
         session.open_voter_list(&self.folder.read_voter_list().ok()??).ok()
     }
@@ -349,7 +349,7 @@ fn rotate_for<T>(station: u32, mut servers: Vec<T>) -> Vec<T> {
     servers
 }
 
-/// Offers every member with a registered key as a signer.
+/// Lists every member who has a registered key as a signer on the station's pages.
 fn set_signers(pages: &StationPages, session: &Session) {
     let mut members = Vec::new();
     let mut roles = Vec::new();

@@ -18,7 +18,8 @@ const SECRET: Range<usize> = 0..8;
 const SERVICE: Range<usize> = 8..16;
 const ELECTION: Range<usize> = 16..23;
 const CHECKSUM: Range<usize> = 23..CODE_BYTES;
-/// A form code has 100 bits, so that nobody can make keys that match the form of any of thousands of stations.
+/// The length of a form code. Its 100 bits make it infeasible to generate keys that match an existing key form, even
+/// with thousands of stations to choose from.
 const FORM_CODE_DIGITS: usize = 20;
 const GROUP_DIGITS: usize = 5;
 
@@ -73,7 +74,7 @@ impl EnrolmentCode {
         blake3::Hash::from(self.prove(message).0) == proof.0
     }
 
-    /// Hashes `value` together with all bytes before `part`.
+    /// Hashes `value` together with the bytes of the enrolment code that precede the range `part`.
     fn hash_for(&self, part: &Range<usize>, value: &[u8]) -> [u8; 32] {
         blake3::derive_key("tamga 2025 enrolment code v1", &[&self.0[..part.start], value].concat())
     }

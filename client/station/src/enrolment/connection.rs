@@ -21,10 +21,11 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-/// The maximum size of a response. It fits the waiting requests of a whole country.
+/// The maximum size of a response. It is large enough for the pending enrolment requests of a whole country.
 pub const RESPONSE_BYTES_MAX: usize = 64 << 20;
 const CONNECT_WITHIN: Duration = Duration::from_secs(10);
-/// The timeout for a whole exchange. It allows for a national definition on a slow mobile connection.
+/// The timeout for a request and its response. It is long enough to download a national election's definition over a
+/// slow mobile connection.
 const EXCHANGE_WITHIN: Duration = Duration::from_secs(120);
 
 /// A client for the enrolment service. Each call opens a new connection.
@@ -63,7 +64,7 @@ impl ServiceConnection {
         Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)) })
     }
 
-    /// Asks for the election and the station's members.
+    /// Fetches the election's data and the station's appointed members from the enrolment service.
     ///
     /// # Errors
     /// The same as for [`call`](Self::call).
@@ -90,8 +91,8 @@ impl ServiceConnection {
     /// Posts `json` to `path`, with `token` as the bearer token, and decodes the result.
     ///
     /// # Errors
-    /// [`EnrolmentError::Rejected`] if the service refuses, [`EnrolmentError::OtherService`] if the server has another
-    /// key, and [`EnrolmentError::Unreachable`] if there is no usable response in time.
+    /// [`EnrolmentError::Rejected`] if the service refuses, [`EnrolmentError::OtherService`] if the server's TLS key is
+    /// not the pinned one, and [`EnrolmentError::Unreachable`] if no usable response arrives in time.
     pub async fn call<R: DeserializeOwned>(
         &self,
         path: &str,

@@ -58,7 +58,7 @@ pub enum Rejection {
         /// The station's number.
         station: u32,
     },
-    /// The ledger has no key of the station's computer.
+    /// The key of the station's computer is not in the ledger.
     #[error("the keys of station {station} are not in the ledger yet")]
     NotEnrolled {
         /// The station's number.

@@ -60,7 +60,7 @@ pub(super) struct Registration {
     pub(super) registry_keys: BTreeSet<PublicKey>,
 }
 
-/// A place in the station's commission, and the keys of whoever holds it.
+/// A seat on the station's commission, and the keys of the member who holds it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Member {
     /// The person who was appointed when the computer was enrolled.
@@ -69,7 +69,7 @@ pub(super) struct Member {
     pub(super) is_absent: bool,
     /// The key that signs at the desk.
     pub(super) current: Option<MemberKey>,
-    /// A key that waits for registration. It then takes the place of `current`.
+    /// A key that is awaiting registration. Once registered, it replaces `current`.
     pub(super) pending: Option<MemberKey>,
 }
 
@@ -85,12 +85,14 @@ impl Member {
         Self { appointed, is_absent: false, current: None, pending: None }
     }
 
-    /// Returns the key that belongs in the next request.
+    /// Returns the member's key for the next enrolment request: the pending key if there is one, otherwise the current
+    /// key.
     pub(super) fn newest_key(&self) -> Option<&MemberKey> {
         self.pending.as_ref().or(self.current.as_ref())
     }
 
-    /// Returns the name and role of whoever holds this place now.
+    /// Returns the member's current name and role. These come from their key, or from the appointment if they have no
+    /// key.
     pub(super) fn seat(&self) -> &Seat {
         self.current.as_ref().or(self.pending.as_ref()).map_or(&self.appointed, |key| &key.public.seat)
     }

@@ -30,16 +30,16 @@ pub enum StationCall {
     Hello {
         /// The unit that the computer will serve.
         unit: UnitId,
-        /// The code's MAC of the empty message.
+        /// A MAC of the empty message, keyed with the enrolment code. It proves that the caller knows the code.
         code_proof: Digest,
     },
     /// Submits or revises a request. The response is empty.
     Enrol(SignedMessage<EnrolmentRequest>),
-    /// Sends a heartbeat and asks about the request. The response is a [`Progress`].
+    /// Sends a heartbeat and asks for the status of the enrolment request. The response is a [`Progress`].
     Poll(SignedMessage<Poll>),
 }
 
-/// The response to someone who has a valid code. It has no phone numbers.
+/// The service's response to a caller with a valid enrolment code. It omits the members' phone numbers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Welcome {
     /// The genesis entry and the definition.
@@ -86,7 +86,7 @@ impl Role {
     }
 }
 
-/// A computer's periodic call.
+/// The message that a station's computer periodically sends to the enrolment service.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Poll {
     /// The unit that the computer serves.
@@ -97,7 +97,7 @@ pub struct Poll {
     pub heartbeat: Option<Heartbeat>,
     /// Whether the computer needs an [`Answer`].
     pub wants_answer: bool,
-    /// Whether that answer must include the election, because the computer was set up without a connection.
+    /// Whether the answer must include the election's data, because the computer was set up without a connection.
     pub wants_election: bool,
 }
 
@@ -105,7 +105,7 @@ pub struct Poll {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Progress {
-    /// The service does not have this revision. The computer must send it.
+    /// The service does not have this revision of the request, so the computer must send it.
     Missing,
     /// The computer's key is not in the ledger yet.
     Waiting,
@@ -113,12 +113,12 @@ pub enum Progress {
     Registered(Option<Box<Answer>>),
 }
 
-/// The state of a desk, for the commission's board. It has no figures about voters or ballots.
+/// A desk's state, as shown on the commission's status board. It contains no figures about voters or ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
     /// How far the day has progressed.
     pub stage: DayStage,
-    /// Whether the members have declared that they work offline.
+    /// Whether the members have reported that the unit is working offline.
     pub is_offline: bool,
     /// The number of records that no node has accepted yet.
     pub not_sent: u32,

@@ -13,11 +13,11 @@ use tamga_ledger::kinds::{HolderClass, KeyGrant};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 
-/// The maximum number of members of one station. All keys of a station fit into one record.
+/// The maximum number of members per station. It is low enough for all of a station's keys to fit in one record.
 pub const MEMBERS_MAX: usize = 32;
 /// The maximum length of a member's name.
 pub const NAME_BYTES_MAX: usize = 200;
-/// The maximum size of a station's call or request file.
+/// The maximum size of a station's call to the enrolment service, and of an enrolment request file.
 pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
 /// The public keys of one computer and of the members who sign on it. It states no permissions: the approver derives
@@ -32,7 +32,7 @@ pub struct EnrolmentRequest {
     pub members: Vec<RequestedMember>,
     /// A counter that rises with each change. The service keeps only a computer's highest revision.
     pub revision: u64,
-    /// The code's MAC of the computer's key.
+    /// A MAC of the computer's public key, keyed with the enrolment code.
     pub code_proof: Digest,
 }
 
@@ -43,12 +43,12 @@ pub struct RequestedMember {
     pub seat: Seat,
     /// The member's public key.
     pub key: PublicKey,
-    /// The proof of possession of that key.
+    /// The proof of possession for the member's key.
     pub possession: Signature,
 }
 
 impl RequestedMember {
-    /// Proves possession of a member's key.
+    /// Creates a member's entry in an enrolment request, with a proof of possession for `key`.
     #[must_use]
     pub fn new(seat: Seat, key: &SigningKey, election: &ElectionId, unit: UnitId) -> Self {
         let grant = Grant::new(HolderClass::Member, member_scope(unit)).possess(election, key);
@@ -66,8 +66,8 @@ fn standard_grant(class: HolderClass, scope: Scope, key: PublicKey, possession: 
     KeyGrant { key, class: class as u8, scope, kinds, valid_from_ms: 0, valid_until_ms: codec::INTEGER_MAX, possession }
 }
 
-/// Returns the scope of the members' keys on a unit's computer. In the polling room it is the whole station, because
-/// the members also declare unused mobile boxes there.
+/// Returns the scope of the members' keys on a unit's computer. For the polling room, the scope is the whole station,
+/// because its members also sign the reports that declare mobile boxes unused.
 #[must_use]
 pub const fn member_scope(unit: UnitId) -> Scope {
     if unit.is_mobile() { Scope::Unit(unit) } else { Scope::Station(unit.station) }

@@ -18,23 +18,23 @@ use tamga_ledger::sign;
 /// The number of keys that a computer needs while it does not know the election's quorum.
 const QUORUM_ASSUMED: usize = 2;
 
-/// The details that were typed from the sheet.
+/// The unit, service address and enrolment code, as typed from the enrolment sheet.
 pub(super) struct Invitation {
     pub(super) unit: UnitId,
     pub(super) service: String,
     pub(super) code: EnrolmentCode,
 }
 
-/// An unlocked computer.
+/// The keys and settings of a station's computer, available once it has been unlocked.
 #[derive(Clone)]
 pub(super) struct Session {
     pub(super) folder: Folder,
     pub(super) device: SigningKey,
     pub(super) identity: Arc<TlsIdentity>,
     pub(super) settings: Settings,
-    /// `None` on a computer without a connection, until it has read its answer file.
+    /// The verified election. An offline computer has `None` until it has read its answer file.
     pub(super) election: Option<Arc<VerifiedElection>>,
-    /// Whether someone has compared the genesis digest with the sheet.
+    /// Whether someone has compared the genesis digest with the one on the enrolment sheet.
     pub(super) is_confirmed: bool,
 }
 
@@ -46,7 +46,7 @@ impl Session {
         Ok(Self { folder, device, identity, settings, election, is_confirmed: true })
     }
 
-    /// Starts to enrol with the election and the members that the service sent.
+    /// Starts enrolment, using the election data and the list of members that the service sent.
     pub(super) fn from_welcome(folder: Folder, sheet: Invitation, welcome: Welcome) -> Result<Self, EnrolmentError> {
         let id = welcome.election.id;
         if !sheet.code.names_election(&id) {
@@ -120,7 +120,7 @@ impl Session {
         })
     }
 
-    /// Releases the request, so that it is sent to the service or can be saved as a file.
+    /// Marks the enrolment request as ready, so that it can be sent to the service or saved as a file.
     pub(super) fn send(&mut self) -> Result<(), EnrolmentError> {
         if self.settings.members.iter().filter_map(Member::newest_key).count() < self.quorum() {
             return Err(Rejection::NoQuorum { quorum: self.quorum() as u32 }.into());
@@ -142,7 +142,7 @@ impl Session {
         SignedMessage::new(&self.request(), &self.settings.election, &self.device)
     }
 
-    /// Whether any key of this computer waits for registration.
+    /// Whether the computer's key or any member's key is awaiting registration.
     pub(super) fn is_waiting(&self) -> bool {
         self.settings.registration.is_none() || self.settings.members.iter().any(|member| member.pending.is_some())
     }

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// The interval between the first polls after a request. Approval may take days, so the interval then grows.
 const POLL_EVERY_MIN: Duration = Duration::from_secs(2);
-/// How often the addresses and the registry's keys are fetched again.
+/// How often the station refreshes the server addresses and the registry's keys from the enrolment service.
 const REFRESH_EVERY: Duration = Duration::from_secs(600);
 /// How often the offline voter list is fetched again until the polls open.
 const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
@@ -63,7 +63,7 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
     }
 }
 
-/// Polls the service once, and sends it the request if it does not have the latest revision.
+/// Polls the enrolment service once. If the service lacks the latest revision of the enrolment request, sends it.
 pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), EnrolmentError> {
     let Some(session) = app.session().filter(|session| session.is_sent()) else { return Ok(()) };
     let settings = &session.settings;
@@ -109,10 +109,10 @@ fn read_heartbeat(desk: &Desk) -> Heartbeat {
 /// The outcome of asking every registry instance for the offline voter list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Download {
-    /// No instance offers a list for this station.
+    /// No registry instance offers an offline voter list for this station.
     NotOffered,
     Failed,
-    /// An instance has not read the computer's key from the ledger yet.
+    /// A registry instance has not read the computer's key from the ledger yet.
     TooEarly,
     Installed,
 }

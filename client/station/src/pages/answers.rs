@@ -55,7 +55,7 @@ pub(super) struct LoggedAnswer {
 }
 
 impl LoggedAnswer {
-    /// Returns the voter if the answer is that they have voted already, which they may dispute.
+    /// Returns the voter if the desk answered that they have already voted. The voter may dispute that answer.
     pub(super) fn disputable_voter(&self) -> Option<RollLeaf> {
         let has_voted = matches!(
             self.answer,
@@ -64,7 +64,7 @@ impl LoggedAnswer {
         self.subject.filter(|_| has_voted).map(|subject| subject.voter)
     }
 
-    /// Whether this answer can still be used to say that the ballot was or was not handed out.
+    /// Returns whether staff can still use this answer from the desk to record whether the voter received a ballot.
     pub(super) fn controls_ballot(&self) -> bool {
         matches!(self.state, BallotState::Unconfirmed | BallotState::HandedOut)
             && self.subject.is_some_and(|subject| subject.holds_ballot)

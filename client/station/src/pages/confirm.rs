@@ -23,12 +23,12 @@ use tamga_platform::entropy::random_bytes;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
-/// How many numbers can wait for confirmation at once, in different tabs.
+/// The maximum number of personal numbers that can await confirmation at once, in different browser tabs.
 const PENDING_MAX: usize = 8;
-/// How long a number waits for confirmation.
+/// How long a typed personal number awaits confirmation before it expires.
 const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
 
-/// A typed number that has not been confirmed yet.
+/// A personal number that has been typed but not yet confirmed.
 #[derive(Clone)]
 pub(super) struct PendingVoter {
     id: String,
@@ -49,7 +49,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new().route("/{language}/confirm", get(show).post(confirm))
 }
 
-/// Returns the numbers that wait for confirmation, after dropping the expired ones.
+/// Returns the personal numbers that are awaiting confirmation, after dropping the expired ones.
 fn pending(site: &PageState) -> MutexGuard<'_, VecDeque<PendingVoter>> {
     let now_ms = site.desk().now_ms();
     let mut pending = lock(&site.pending);
@@ -61,7 +61,8 @@ fn find(site: &PageState, form: &FormData) -> Option<PendingVoter> {
     pending(site).iter().find(|voter| voter.id == form.text("voter")).cloned()
 }
 
-/// Redirects to the confirmation of a typed number. Returns `None` if the text cannot admit anyone.
+/// Redirects to the page for confirming a typed personal number. Returns `None` if the number is malformed or the desk
+/// cannot admit that voter now.
 pub(super) fn begin(site: &PageState, typed: &str, language: Language) -> Option<Response> {
     let desk = site.desk();
     let number = PersonalNumber::parse_grouped(typed).ok()?;
@@ -77,7 +78,7 @@ pub(super) fn begin(site: &PageState, typed: &str, language: Language) -> Option
     Some(response)
 }
 
-/// Redirects to the first page, which says that the page was out of date.
+/// Redirects to the home page, with a notice that the submitted page has expired.
 fn show_expired(language: Language) -> Response {
     show_answer(language, "0")
 }
@@ -205,7 +206,7 @@ async fn admit(site: &PageState, voter: &PendingVoter, language: Language) -> Re
     finish(site, voter, &logged.id, language)
 }
 
-/// Forgets the number, and shows the desk's answer with this id.
+/// Discards the pending personal number, and redirects to the desk's answer whose id is `answer`.
 fn finish(site: &PageState, voter: &PendingVoter, answer: &str, language: Language) -> Response {
     pending(site).retain(|waiting| waiting.id != voter.id);
     show_answer(language, answer)

@@ -44,7 +44,7 @@ enum Method {
 
 #[derive(Serialize)]
 struct IdentifyResponse {
-    /// The id of this response. The device quotes it when it reports whether the ballot was handed out.
+    /// The id of this response. The device sends the id back when it reports whether the ballot was handed out.
     id: String,
     answer: &'static str,
     /// Whether a ballot is to be printed and handed out.
@@ -77,8 +77,8 @@ async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Id
 #[serde(deny_unknown_fields)]
 struct Ballot {
     handed_out: bool,
-    /// The id from the identification response for this ballot's voter. If omitted, the request applies to the voter
-    /// whom the device identified last.
+    /// The id that was returned when this ballot's voter was identified. If it is omitted, the request applies to the
+    /// voter whom the device identified last.
     id: Option<String>,
 }
 

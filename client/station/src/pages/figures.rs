@@ -19,7 +19,7 @@ pub(super) fn sheet<'a>(site: &'a PageState, form: &FormData) -> Option<Sheet<'a
     site.desk().sheet(form.get("form"), &also)
 }
 
-/// Returns the numbers of the sheet's other constituencies, as the field `also` holds them.
+/// Returns the numbers of the sheet's other constituencies, separated by spaces, for the form's `also` field.
 pub(super) fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
@@ -59,7 +59,7 @@ pub(super) fn line_title(line: &FormLine, language: Language) -> &str {
     language.select(&line.title.ky, &line.title.ru, &line.title.en)
 }
 
-/// Returns the title above a constituency's votes. A presidential election has only one, so it is not named.
+/// Returns the heading for a constituency's votes. It omits the constituency's number if the election has only one.
 pub(super) fn votes_title(site: &PageState, number: u32, language: Language) -> String {
     match site.desk().definition().constituencies().len() {
         1 => language.say_as("protocol", "Votes").to_owned(),

@@ -116,7 +116,7 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
     }
 }
 
-/// Renders what the program cannot check or complete itself: printouts, and records that were rejected for good.
+/// Renders reminders of what the members must handle themselves: printouts, and permanently rejected records.
 fn render_reminders(site: &PageState, language: Language) -> Markup {
     let desk = site.desk();
     let cases = desk.cases();
@@ -142,7 +142,7 @@ fn render_reminders(site: &PageState, language: Language) -> Markup {
     }
 }
 
-/// Renders the audit code on a sheet of its own, because the protocol is posted in public.
+/// Renders the secret audit code on a separate sheet. It cannot be on the protocol, which is displayed in public.
 async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     if !site.desk().needs_audit_code() {
         return StatusCode::NOT_FOUND.into_response();

@@ -27,8 +27,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/{language}/kept", post(not_handed_out))
 }
 
-/// Returns the id of the desk's answer that the page shows, or an empty string if it shows none. If the form does not
-/// say, the newest answer is assumed.
+/// Returns the id of the desk's answer that the page shows, or an empty string if it shows none. Defaults to the newest
+/// answer if the form has no `answer` field.
 fn answer_id(site: &PageState, form: &FormData) -> String {
     let current = || site.answers().current().map(|logged| logged.id.clone());
     let id = form.get("answer").map(str::to_owned).or_else(current).unwrap_or_default();
@@ -73,7 +73,7 @@ pub(super) fn render_waiting_notice(language: Language) -> Markup {
     }
 }
 
-/// Points to what members should do on the page for the unit's day.
+/// Renders reminders of what members still have to do, each with a link to the "Election day" page.
 fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Markup {
     let day = site.desk().day();
     let due = if is_idle && !day.is_closed() { day.due().len() } else { 0 };
@@ -200,7 +200,7 @@ fn query_for(id: &str) -> String {
     format!("?answer={id}")
 }
 
-/// Redirects to the page that shows the desk's answer `id`. An unknown id is shown as out of date.
+/// Redirects to the page that shows the desk's answer `id`. If the id is unknown, the page says that it is out of date.
 pub(super) fn show_answer(language: Language, id: &str) -> Response {
     redirect(language, &query_for(id))
 }

@@ -13,7 +13,7 @@ use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose}
 use tamga_ledger::ids::PublicKey;
 use tamga_words::{Language, say};
 
-/// The name under which a form holds the error that too few members sign.
+/// The field name under which a form stores the error for too few signers.
 const QUORUM: &str = "quorum";
 
 /// A member who can sign the unit's reports on this machine.
@@ -105,8 +105,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new().route("/{language}/check-passphrase", post(check_passphrase))
 }
 
-/// Returns the error in one member's passphrase, or an empty text if it is right. The page asks as soon as a member has
-/// typed it, because a rejected form loses everybody's passphrases.
+/// Checks one member's passphrase, and returns an error message, or an empty string if it is correct. The page calls
+/// this as soon as a passphrase is typed, because a rejected form would clear every member's passphrase.
 async fn check_passphrase(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,
@@ -156,7 +156,7 @@ fn render_group(site: &PageState, rows: &Markup, sent: &FormData, language: Lang
     }
 }
 
-/// Returns the members who sign, with their indexes. Rejects the form if they are too few.
+/// Returns the members who are signing, with their indexes. Rejects the form if they do not form a quorum.
 fn chosen_signers(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<(usize, SigningMember)>> {
     // A member who has typed a passphrase means to sign, even without a tick.
     let signs =

@@ -67,7 +67,7 @@ pub struct SitePlan {
     pub quorum: usize,
     /// The disk from which the members' keys are read.
     pub disk: Arc<dyn Disk>,
-    /// The language of the first page.
+    /// The language in which the station's pages initially open.
     pub language: Language,
     /// The address of the public site (`http://host:port`), for the QR code on the printed protocol.
     pub site: Option<String>,
@@ -84,7 +84,7 @@ type ExtraLink = (&'static str, fn(Language) -> &'static str);
 
 /// The state that the page handlers share.
 struct PageState {
-    /// The settings. Their list of members has been moved to `members`.
+    /// The settings for the pages. Their member list is unused: the current one is in the `members` field.
     plan: SitePlan,
     members: Mutex<Vec<SigningMember>>,
     /// The members' roles, by the path of their key.
@@ -94,7 +94,7 @@ struct PageState {
     after_finish: OnceLock<fn(Language) -> Markup>,
     notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
-    /// The typed numbers that wait for confirmation, oldest first.
+    /// The personal numbers that have been typed and are awaiting confirmation, oldest first.
     pending: Mutex<VecDeque<PendingVoter>>,
 }
 
@@ -198,8 +198,8 @@ impl StationPages {
         members::render_signature_fields(&self.0, language, form_id, form)
     }
 
-    /// Unlocks the keys of the members who sign in the fields of [`render_signatures`](Self::render_signatures). If a
-    /// passphrase is wrong or too few members sign, adds errors to `form` and returns `None`.
+    /// Unlocks the keys of the members who filled in the fields from [`render_signatures`](Self::render_signatures). If
+    /// a passphrase is wrong or too few members sign, adds errors to `form` and returns `None`.
     pub fn unlock_signers(&self, form: &mut FormData, language: Language) -> Option<Vec<Key>> {
         Some(members::unlock(&self.0, form, language)?.into_iter().map(|(_, key)| key).collect())
     }

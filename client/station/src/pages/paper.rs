@@ -22,7 +22,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/{language}/paper/protocol", get(blank_protocol))
 }
 
-/// Returns the languages of an official printout. A page in English adds English to Kyrgyz and Russian.
+/// Returns the languages of an official printout: Kyrgyz and Russian, plus English if the page is in English.
 pub(super) const fn paper_languages(language: Language) -> &'static [Language] {
     match language {
         Language::En => &Language::ALL,

@@ -192,7 +192,8 @@ async fn post_step(
     if form.has_errors() { render(&site, &form, language) } else { redirect(language, "/scanner") }
 }
 
-/// Parses the typed counts. They are typed only once, so their sum must equal the total that the scanner printed.
+/// Parses the scanner's counts as typed by the members. There is no double entry, so typos are caught by checking the
+/// sum against the total that the scanner printed.
 fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
     let figures = parse_figures(&vote_groups(site, &sheet(site, form)?, language), form, language);
     let total = form.number("total", language)?;

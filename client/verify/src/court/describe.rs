@@ -329,8 +329,8 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
     revocations(verified).into_iter().map(to_row).collect()
 }
 
-/// Returns the rows of the court report's equipment history, one per custody event. Events that were themselves
-/// requested are left out. Each row has the leaf, the time (formatted by `time`) and a description.
+/// Returns the rows of the court report's equipment history, one per custody event. Events that are among the bundle's
+/// requested records are left out. Each row has the leaf, the time (formatted by `time`) and a description.
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;

@@ -56,7 +56,8 @@ impl AuditFinding {
 }
 
 impl CountEntry {
-    /// Returns `None` unless the entry is a unit's accepted protocol, opening or audit count.
+    /// Extracts the counts from an entry. Returns `None` unless it is a unit's accepted protocol, opening or audit
+    /// count.
     pub(super) fn new(leaf: u64, entry: &Entry, record: &Record) -> Option<Self> {
         let Scope::Unit(unit) = record.scope else { return None };
         let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
@@ -155,7 +156,7 @@ impl<'a> Facts<'a> {
         self.acts.iter().filter(|act| self.ledger.is_none_or(|ledger| ledger.acts_in_force.contains(&act.leaf)))
     }
 
-    /// Returns the latest standing act that has this effect on the unit or its station.
+    /// Returns the latest act in `standing_acts` that has the given effect on the unit or its station.
     pub(super) fn latest_act(&self, unit: UnitId, effect: &ActEffect) -> Option<&RecordedAct> {
         let scopes = [Scope::Unit(unit), Scope::Station(unit.station)];
         self.standing_acts().rfind(|act| act.act.effect == *effect && scopes.contains(&act.scope))

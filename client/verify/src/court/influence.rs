@@ -8,7 +8,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results_under};
 
-/// The answer to the question whether a station can change the outcome.
+/// Whether a station can change the outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Answer {
@@ -28,9 +28,10 @@ pub(super) struct Influence {
     pub(super) answer: Answer,
     /// The result in the station's own constituency if all its units were annulled, unless they already are.
     pub(super) if_annulled: Option<CertainResult>,
-    /// The result in the station's own constituency if its annulments were cancelled, if it has any.
+    /// The result in the station's own constituency if the station were reinstated. `None` if it has no annulments.
     pub(super) if_reinstated: Option<CertainResult>,
-    /// Whether the outcome in the station's own constituency holds however its ballots are marked, up to its capacity.
+    /// Whether the outcome in the station's own constituency survives any recount of the station. A recount could find
+    /// any votes, up to the station's capacity.
     pub(super) holds_in_any_recount: bool,
     /// The other constituencies whose outcome could depend on the station's remote ballots.
     pub(super) other_constituencies: Vec<u32>,
@@ -95,13 +96,13 @@ fn find(results: &[CertainResult], constituency: u32) -> Option<&CertainResult> 
     results.iter().find(|result| result.constituency == constituency)
 }
 
-/// Returns whether uncounted ballots cannot change the outcome. Unlike [`CertainResult::is_decided`], this includes a
-/// tie that waits for a lot.
+/// Returns whether the outcome holds regardless of uncounted ballots. Unlike [`CertainResult::is_decided`], this
+/// includes a tie that has yet to be decided by lot.
 fn is_exact(result: &CertainResult) -> bool {
     result.is_decided() || result.outcome == Outcome::Tied
 }
 
-/// Returns whether two results have the same outcome and name the same people, whatever their votes.
+/// Returns whether two results have the same outcome for the same candidates, ignoring vote counts.
 pub(super) fn has_same_outcome(first: &CertainResult, second: &CertainResult) -> bool {
     let positions = |named: &[ElectedCandidate]| {
         let mut positions: Vec<u32> = named.iter().map(|candidate| candidate.position).collect();

@@ -35,7 +35,7 @@ pub struct LedgerFindings {
     pub(super) result: Option<CertainResult>,
     /// Whether the outcome is only advisory, as it is under rules versions 1 to 3.
     pub(super) is_advisory: bool,
-    /// Whether the subject can change the outcome, if it is a station.
+    /// Whether the bundle's station can change the outcome. `None` if the bundle is not about a station.
     pub(super) influence: Option<Influence>,
     /// The acts about the subject, and those that cancel or suspend them, in ledger order.
     #[serde(skip)]
@@ -45,7 +45,7 @@ pub struct LedgerFindings {
     /// The subject's units whose hand protocol is left out of the result because it fails a check.
     #[serde(skip)]
     pub(super) blocked: BTreeSet<UnitId>,
-    /// The whole definition. A bundle's own copy may lack parts.
+    /// The full election definition, from the ledger. The copy in a court bundle may be incomplete.
     #[serde(skip)]
     pub(super) definition: Definition,
 }

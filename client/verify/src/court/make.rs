@@ -62,7 +62,7 @@ impl From<SourceError> for MakeError {
     }
 }
 
-/// An entry that may belong in the bundle.
+/// An entry that may need to be included in the court bundle.
 struct GatheredEntry {
     entry: Vec<u8>,
     asked: bool,
@@ -126,7 +126,7 @@ pub fn make(
     Ok(bundle)
 }
 
-/// Returns the same source as of an earlier checkpoint.
+/// Returns a source that reads the same files as `ledger`, but uses the earlier `checkpoint` as its checkpoint.
 fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> VerifiedSource<'a> {
     let VerifiedSource { files, trust, history, genesis, .. } = ledger;
     let trust = trust.clone();
@@ -135,7 +135,7 @@ fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> Ver
     VerifiedSource { files: files.with_latest(ledger.size()), trust, history, genesis, checkpoint, scratch: None }
 }
 
-/// The gathered entries by leaf, and the leaf of the Archive seal.
+/// The entries collected for a court bundle, by leaf index, and the leaf index of the Archive seal if there is one.
 struct GatheredEntries {
     found: BTreeMap<u64, GatheredEntry>,
     archived: Option<u64>,
@@ -303,8 +303,8 @@ impl BodyLookup<'_> {
 /// Returns a chain of checkpoints, each with a proof that it extends the previous one.
 ///
 /// The chain ends with the latest checkpoint. If the source has an archive, the chain also includes the earliest
-/// checkpoint that covers each of the first 32 requested records. For a station or constituency, only its last entry
-/// gets such a checkpoint.
+/// checkpoint that covers each requested record, for up to 32 records. If a whole station or constituency was
+/// requested, this is done only for its last entry.
 fn checkpoints(ledger: &VerifiedSource<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
     let leaves: Vec<u64> = match subject {
         Subject::Records(_) => asked.iter().copied().take(32).collect(),

@@ -6,14 +6,14 @@ use tamga_ledger::evidence::LedgerCopy;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 
-/// A view of a source that treats its ledger as having a fixed number of entries.
+/// A wrapper around a source that exposes only the first `size` entries of its ledger.
 pub struct SourceCopy<'a> {
     files: LedgerFiles<'a>,
     size: TreeSize,
 }
 
 impl<'a> SourceCopy<'a> {
-    /// Creates a copy that consists of the first `size` entries of a source.
+    /// Creates a copy of the ledger that consists of the first `size` entries in `files`.
     #[must_use]
     pub const fn new(files: LedgerFiles<'a>, size: TreeSize) -> Self {
         Self { files, size }

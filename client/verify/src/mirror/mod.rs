@@ -54,14 +54,14 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, workbook};
 
-/// The current stage of an update.
+/// The current stage of a mirror update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpdateStep {
     /// Fetching files.
     Fetching,
     /// Auditing entries.
     Auditing,
-    /// Moving files into place.
+    /// The mirror is moving the new files into its public folder.
     Publishing,
 }
 
@@ -154,7 +154,7 @@ fn audit_new_entries(
     Err(if refutes { MirrorError::Refuted(report) } else { MirrorError::Incomplete(report) })
 }
 
-/// The result of an update.
+/// The result of updating a mirror.
 #[derive(Debug)]
 pub struct Update {
     /// The checkpoint that the mirror shows now.

@@ -12,8 +12,8 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 
 impl Mirror {
-    /// Copies the files that the audited checkpoint covers into the mirror if they are missing, and then writes the
-    /// files that refer to them, such as the archive index.
+    /// Adds to the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
+    /// them, such as the archive index.
     pub(super) fn publish_files(
         &self,
         ledger: &VerifiedSource<'_>,
@@ -105,7 +105,8 @@ impl Mirror {
         self.disk.replace(&path, bytes).map_err(self.disk_error(&path))
     }
 
-    /// Discards a download that failed verification, and the audit cache. Keeps the checkpoint, which may be evidence.
+    /// Deletes the audit cache and the files of a download that failed verification. Keeps the downloaded checkpoint,
+    /// which may be evidence.
     pub(super) fn discard_download(&self) -> Result<(), MirrorError> {
         if let Some(note) = self.read_incoming(&Resource::Checkpoint)? {
             let path = self.work.join("refused-checkpoint");

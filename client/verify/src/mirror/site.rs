@@ -11,10 +11,10 @@ pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
 /// Generates a mirror's human-readable pages from audited data.
 pub trait SiteGenerator {
-    /// Chooses the checkpoints for which the site needs a snapshot of the ledger's state. Returns a subset of the sizes
-    /// in `published`, in ascending order.
+    /// Chooses the checkpoints for which the site needs a snapshot of the ledger's state. Returns their sizes in
+    /// ascending order, as a subset of `published`.
     ///
-    /// `ledger` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
+    /// This is called before `ledger` is audited. `before` is the mirror's current size, or `None` for a new mirror.
     ///
     /// # Errors
     /// Fails if `ledger` cannot be read.
@@ -44,8 +44,8 @@ pub trait SiteGenerator {
     fn forget(&mut self) {}
 }
 
-/// Generates the basic pages that mirrors originally had. Current mirrors publish the same full site as the nodes
-/// instead.
+/// Generates the minimal set of pages that mirrors used to publish. Mirrors now publish the same full site as the
+/// nodes.
 pub(super) struct PlainSite;
 
 impl SiteGenerator for PlainSite {

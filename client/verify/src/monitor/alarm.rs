@@ -94,7 +94,7 @@ pub enum Event {
         /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,
     },
-    /// A larger checkpoint was verified.
+    /// The monitor verified a new checkpoint that is larger than the previous one.
     Checkpoint {
         /// The checkpoint's size.
         size: u64,

@@ -12,7 +12,7 @@ use tamga_ledger::trust::Trust;
 pub(super) struct Follower {
     auditor: Auditor,
     reported: usize,
-    /// The sources that supplied the entries that no checkpoint has confirmed yet.
+    /// The names of the sources that supplied entries not yet confirmed by any checkpoint.
     shown_by: BTreeSet<String>,
 }
 

@@ -263,7 +263,7 @@ impl Monitor {
         }
     }
 
-    /// Tracks a condition and returns when it began, or `None` if it does not hold now.
+    /// Records whether an alarm condition currently holds. If it does, returns the time at which it started.
     fn since(&mut self, kind: AlarmKind, about: &str, holds: bool, now_ms: u64) -> Option<u64> {
         let key = (kind, about.to_owned());
         if holds {

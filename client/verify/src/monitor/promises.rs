@@ -18,7 +18,7 @@ const FILES_MAX: usize = 100_000;
 /// Whether a promise has been kept.
 #[derive(Debug)]
 pub enum PromiseStatus {
-    /// The promise cannot be proven kept or broken yet.
+    /// There is no proof yet that the promise was either kept or broken.
     Pending,
     /// The promise was kept: the ledger contains the record.
     Kept,

@@ -39,7 +39,7 @@ pub struct Round {
 pub struct SourceView {
     /// The source's name.
     pub name: String,
-    /// The size of the source's checkpoint, if that verifies.
+    /// The size of the source's checkpoint, or `None` if there is no valid checkpoint.
     pub size: Option<u64>,
     /// A description of the problem with this source, if any.
     pub problem: Option<String>,
@@ -197,8 +197,8 @@ impl Monitor {
         }
     }
 
-    /// Compares a checkpoint with a known checkpoint of the same size, or else with the newest one. If this fails, the
-    /// checkpoint must not be adopted.
+    /// Checks a source's checkpoint against the known checkpoint of the same size, or against `newest` if there is
+    /// none. If the check fails, the source's checkpoint must not be adopted.
     fn compare_with(
         &mut self,
         newest: &VerifiedCheckpoint,

@@ -73,7 +73,8 @@ pub fn copies_left_by<'a>(acts: &'a [RecordedAct], effect: &ActEffect) -> Vec<&'
     acts.iter().filter(|recorded| is_left(&recorded.id)).collect()
 }
 
-/// Returns the acts that are in force at `time_ms` although another copy of them has been cancelled or suspended.
+/// Finds legal acts that were recorded more than once, where one copy has been cancelled or suspended but another is
+/// still in force at `time_ms`. Returns the copies that are still in force.
 #[must_use]
 pub fn surviving_copies(acts: &[RecordedAct], time_ms: u64) -> Vec<SurvivingCopy> {
     let first = first_copies(acts);

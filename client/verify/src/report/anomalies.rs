@@ -164,12 +164,12 @@ pub struct AnomalyFinding {
     pub code: &'static str,
     /// A number whose meaning depends on the finding's `code`, or 0 if the code has none.
     pub detail: u64,
-    /// The leaves of the records that account for this finding. They show that another unit had already identified one
-    /// of this unit's voters, so this unit was not at fault.
+    /// The leaf indices of the records that explain this finding. They show that another unit had already identified
+    /// one of this unit's voters, so this unit was not at fault.
     pub explained_by: Vec<u64>,
 }
 
-/// All entries of one kind of irregularity.
+/// All findings for one kind of irregularity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct AnomalyGroup {
     /// The kind of irregularity.
@@ -259,8 +259,8 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
     missing.map(|id| id.to_string()).collect()
 }
 
-/// Returns the leaves of duplicate identifications that account for a unit's flag. A duplicate arises when two units
-/// identify the same voter.
+/// Returns the leaf indexes of the duplicate identifications that explain a flag on a unit. A duplicate arises when two
+/// units identify the same voter.
 fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
     let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {

@@ -106,7 +106,8 @@ fn decode_accepted(bytes: &[u8]) -> Option<(Entry, tamga_ledger::record::Record)
     Some((entry, record))
 }
 
-/// Builds the inventory and compares it with what units report. `entries` must be all entries, in order.
+/// Builds the equipment inventory, and compares it with the equipment that units report using. `entries` must contain
+/// all of the ledger's entries, in order.
 pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item = (u64, E)>) -> Inventory {
     let mut used: BTreeMap<UnitId, Vec<String>> = BTreeMap::new();
     for (_, bytes) in entries {

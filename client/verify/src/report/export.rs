@@ -160,8 +160,8 @@ impl TableBuilder<'_> {
         self.certain?.official(number)
     }
 
-    /// Builds a table whose rows start with the election and checkpoint that they come from. The human-readable version
-    /// moves those columns to the end.
+    /// Builds a table in which each row starts with columns that identify the election and the checkpoint. The
+    /// human-readable version moves those columns to the end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
         let language = self.language;
         let stamped = [
@@ -182,8 +182,8 @@ impl TableBuilder<'_> {
         [Cell::from(&stamp.election), stamp.size.into(), Cell::from(&stamp.sha256), stamp.rehearsal.into()]
     }
 
-    /// Hides a column from people if the election is for a single office, which has no constituencies or seats to
-    /// speak of. Programs always get the same columns.
+    /// Hides a column from human-readable output in a single-office election, where constituencies and seats are
+    /// irrelevant. Machine-readable output always has the same columns.
     fn unless_single_office(&self, column: Column) -> Column {
         if is_single_office(self.definition) { column.for_programs() } else { column }
     }
@@ -330,7 +330,7 @@ impl TableBuilder<'_> {
     }
 
     /// Builds one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
-    /// People also get rows for the remote votes, so that the sheet adds up to the results.
+    /// Human-readable output also has rows for the remote votes, so that the sheet adds up to the results.
     fn units(&self) -> Sheet {
         let language = self.language;
         let columns = vec![

@@ -16,7 +16,7 @@ pub fn is_single_office(definition: &Definition) -> bool {
     matches!(definition.constituencies(), [only] if only.seats == 1)
 }
 
-/// Describes one constituency's outcome and the ballots that it leaves uncounted, one statement per line.
+/// Describes one constituency's outcome and its uncounted ballots, one statement per line.
 #[must_use]
 pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
     let mut lines = winner_lines(known, result, language);
@@ -38,8 +38,8 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
 
 /// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
 ///
-/// If the election has several constituencies, only the winners are listed for those that are decided. Uncounted
-/// ballots can no longer change their outcome.
+/// In an election with several constituencies, a decided constituency is summarised by its winners alone. A
+/// constituency is decided once uncounted ballots can no longer change its outcome.
 #[must_use]
 pub fn summary_lines(certain: &CertainView, definition: &Definition, language: Language) -> Vec<String> {
     let results = &certain.constituencies;
@@ -66,7 +66,7 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     lines
 }
 
-/// Returns the note that marks a certain result as advisory only, which it is under rules versions 1 to 3.
+/// Returns the note that labels a constituency's certain result as advisory. It applies under rules versions 1 to 3.
 #[must_use]
 pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")

@@ -20,8 +20,8 @@ pub struct Program {
     pub leaf: Option<u64>,
 }
 
-/// Returns the reported software of every current node. Empty under rules version 1, which has no statements or
-/// releases.
+/// Returns the software that each current node reports running. The list is empty under rules version 1, which records
+/// neither the nodes' software nor approved releases.
 #[must_use]
 pub fn programs(state: &State) -> Vec<Program> {
     if state.election().is_none_or(|election| election.rules_version < 2) {

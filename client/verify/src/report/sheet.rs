@@ -149,7 +149,7 @@ pub(crate) fn local_time(ms: u64) -> String {
     format!("{}, {}", local.dotted_date(), local.hour_minute_second())
 }
 
-/// Returns the note that names the time zone.
+/// Returns the translated sentence "All times are Bishkek time."
 pub(crate) const fn clock(language: Language) -> &'static str {
     language.say("All times are Bishkek time.")
 }

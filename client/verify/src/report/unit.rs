@@ -145,9 +145,9 @@ impl Serialize for ProtocolFigure {
 pub struct FigureChange {
     /// The figure that changed.
     pub figure: ProtocolFigure,
-    /// The old value, or `None` if the replaced version did not show it.
+    /// The figure's value before the correction, or `None` if the earlier version did not show it.
     pub before: Option<u64>,
-    /// The new value, or `None` if it is no longer shown.
+    /// The figure's value after the correction, or `None` if the corrected version does not show it.
     pub after: Option<u64>,
 }
 
@@ -168,8 +168,8 @@ pub struct CountersignLine {
     pub differing: u64,
 }
 
-/// Returns the figures that a correction changes: form lines, then ballot positions, then constituencies. Figures that
-/// it removes come last.
+/// Returns the figures that a correction changes in a protocol. They are listed in this order: form lines, counts by
+/// ballot position, and ballots by constituency. Figures that the correction removes come last.
 #[must_use]
 pub fn changes(before: &Protocol, after: &Protocol) -> Vec<FigureChange> {
     let figures = |protocol: &Protocol| {
@@ -289,7 +289,7 @@ fn countersign_line(one: &tamga_ledger::state::RecordedCountersign) -> Countersi
     }
 }
 
-/// The result of checking a summary table against the protocols and tables that it adds up, as they are now.
+/// The result of checking a summary table against the current figures of the protocols and tables that it adds up.
 #[derive(Debug, Clone, Serialize)]
 pub struct TableReport {
     /// The record's leaf index.

@@ -92,8 +92,8 @@ impl<'a> Archive<'a> {
         }
     }
 
-    /// Validates a listed page and advances the cursor. Sizes must ascend from `from`, and the next page must start
-    /// after them.
+    /// Validates one page of the checkpoint list and advances the cursor. The checkpoint sizes must be ascending and at
+    /// least `from`. The next page must start after the last of them.
     fn accept_listing(&mut self, from: TreeSize, listed: CheckpointListing) -> Result<ArchivePage, SourceError> {
         let CheckpointListing { mut notes, next } = listed;
         let ascending =
@@ -140,7 +140,8 @@ mod tests {
 
     use super::*;
 
-    /// Uses the test vectors shared by all implementations (FORMAT.md §15).
+    /// Checks the parser for the checkpoint archive's index against the test vectors that all implementations share
+    /// (FORMAT.md §15).
     #[test]
     fn an_index_is_read_as_the_vectors_say() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ledger/tests/vectors/json/copies.json");

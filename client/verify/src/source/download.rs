@@ -51,7 +51,7 @@ pub enum DownloadError {
 /// A summary of a completed download.
 #[derive(Debug, Clone)]
 pub struct DownloadSummary {
-    /// The copy's checkpoint.
+    /// The verified checkpoint of the downloaded copy of the ledger.
     pub checkpoint: VerifiedCheckpoint,
     /// The number of files written.
     pub files: u64,
@@ -143,8 +143,8 @@ pub(crate) fn download_with_base(
     Ok(DownloadSummary { checkpoint, files, kept, bytes, confidential, archived })
 }
 
-/// The number of concurrent requests. A national ledger has 26,000 files, which is slow to fetch one by one over a
-/// high-latency connection.
+/// The number of concurrent requests. A national ledger has 26,000 files, and fetching them one by one would be slow
+/// over a high-latency connection.
 pub(super) const CONCURRENT_REQUESTS: usize = 8;
 
 /// Runs `work` on the items concurrently, and calls `done` after each. No new items are started after a failure.
@@ -218,7 +218,7 @@ struct FileCounts {
     bytes: u64,
     /// The number of files that were already present.
     kept: u64,
-    /// The number of files that the source does not provide, at least not yet.
+    /// The number of files that the source withholds, possibly only for now.
     withheld: u64,
 }
 
@@ -304,8 +304,9 @@ impl Downloader<'_> {
         Ok(Some(sizes))
     }
 
-    /// Returns the sizes of the archived checkpoints that are already on disk. They come from the base copy's index if
-    /// there is a base copy, and otherwise from an earlier download.
+    /// Returns the sizes of the archived checkpoints that are already on disk. If this download extends an existing
+    /// copy of the ledger, they come from that copy's archive index. Otherwise they come from the files left by an
+    /// earlier download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
         let Some(base) = self.base else { return Ok(intact_checkpoints(self.disk, self.folder, self.trust)) };
         let path = base.folder.join(Resource::ArchiveIndex.to_string());
@@ -319,7 +320,7 @@ impl Downloader<'_> {
         Ok(archive::sizes(&bytes).ok_or_else(damaged)?.into_iter().collect())
     }
 
-    /// Writes an archived checkpoint if it is new or adds signatures.
+    /// Writes an archived checkpoint to disk if it is not there yet or has signatures that the stored copy lacks.
     fn write_note(&self, resource: &Resource, bytes: &[u8]) -> Result<FileCounts, DownloadError> {
         let there = self.disk.read(&self.folder.join(resource.to_string()), resource.bytes_max() as u64);
         match there.ok().filter(|there| !there.is_empty()) {

@@ -62,7 +62,7 @@ pub struct DraftQuestion<'a> {
 }
 
 impl DraftQuestion<'_> {
-    /// Returns the request's path, relative to the node's URL, and its JSON body.
+    /// Returns the path and the JSON body of the request. The path is relative to the node's URL.
     pub(super) fn to_request(self) -> Option<(String, serde_json::Value)> {
         let mut body = serde_json::json!({ "record": BASE64.encode(self.record.to_bytes()), "numbers": self.numbers });
         if let Some(signed) = self.reservation {

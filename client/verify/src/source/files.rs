@@ -6,7 +6,7 @@ use tamga_ledger::tree::{
     Hash, LeafHashes, TILE_WIDTH, TileError, TileKind, TilePath, TreeSize, decode_bundle, tile_hashes,
 };
 
-/// Typed access to one ledger's files.
+/// Fetches and parses one ledger's files from a source.
 #[derive(Clone, Copy)]
 pub struct LedgerFiles<'a> {
     source: &'a dyn Source,
@@ -100,8 +100,8 @@ impl<'a> LedgerFiles<'a> {
         Ok(FetchOutcome::Absent)
     }
 
-    /// Returns the files that begin with the contents of this partial tile or bundle: its full version, and its version
-    /// at the source's current size.
+    /// Returns the longer files from which this partial tile or bundle can be obtained by truncation: the full version,
+    /// and the version at the source's current ledger size.
     fn wider(&self, resource: Resource) -> Vec<Resource> {
         let full = resource.to_full();
         if full == resource {

@@ -98,7 +98,7 @@ impl HttpSource {
         }
     }
 
-    /// Returns the status, the body and `Retry-After`.
+    /// Sends one GET request, and returns the response's status code, body and `Retry-After` delay.
     fn get_once(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>, Option<Duration>), SourceError> {
         let place = format!("{}/{path}", self.base);
         let unreadable = |error: ureq::Error| Self::unreadable(&place, &error);

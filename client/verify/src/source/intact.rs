@@ -39,8 +39,8 @@ pub(super) fn bodies_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> bo
         && pairs.all(|(entry, body)| body_matches(entry, body))
 }
 
-/// Returns whether all non-empty confidential bodies match their entries. Nodes erase bodies once the ledger is
-/// archived.
+/// Returns whether the confidential bodies match their entries. Empty bodies are skipped, because nodes erase bodies
+/// once the ledger is archived.
 pub(crate) fn bodies_belong(entries: &[u8], bodies: &[u8]) -> bool {
     let (Ok(bodies), Ok(entries)) = (decode_bundle(bodies), decode_bundle(entries)) else { return false };
     entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || body_matches(entry, body))

@@ -69,8 +69,8 @@ use tamga_ledger::tree::{
     BundleError, ENTRIES_PER_BUNDLE, ENTRY_BYTES_MAX, LeafIndex, TILE_BYTES, TileError, TileKind, TilePath, TreeSize,
 };
 
-/// The maximum size of an archive index. It fits one checkpoint per second for two weeks, at ten digits and a newline
-/// each.
+/// The maximum size of the checkpoint archive's index. At 11 bytes per line, this is enough for one checkpoint per
+/// second for two weeks.
 const ARCHIVE_INDEX_BYTES_MAX: usize = 16 << 20;
 
 /// One of the ledger's two hash trees.
@@ -117,7 +117,8 @@ impl Resource {
         }
     }
 
-    /// Returns the full version of a partial tile or bundle. Any other file is returned unchanged.
+    /// If this resource is a partial tile or bundle, returns the corresponding full one. Otherwise returns the resource
+    /// unchanged.
     #[must_use]
     pub fn to_full(self) -> Self {
         match self {
@@ -129,7 +130,7 @@ impl Resource {
     }
 }
 
-/// Formats the file's path in the static layout.
+/// Formats the resource as its path in a static copy of the ledger.
 impl fmt::Display for Resource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -163,13 +164,13 @@ pub enum FetchOutcome {
 /// One page of a node's list of the records of one kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeafPage {
-    /// The leaves of the records.
+    /// The leaf indexes of the records on this page.
     pub leaves: Vec<u64>,
     /// The leaf index at which the page ends (exclusive).
     pub end: u64,
 }
 
-/// Where a ledger's files come from.
+/// A provider of a ledger's files, such as a node, a mirror or a local copy.
 pub trait Source: Send + Sync {
     /// Fetches one file.
     ///
@@ -225,7 +226,7 @@ pub trait Source: Send + Sync {
         Ok(None)
     }
 
-    /// Tells the source about the verified set of nodes, so that it can recognise a node's own certificate.
+    /// Gives the source the verified list of nodes, so that it can recognise their TLS certificates.
     fn recognise(&self, nodes: &Nodes) {
         let _ = nodes;
     }
@@ -331,7 +332,7 @@ pub enum SourceError {
         /// The underlying error.
         error: TileError,
     },
-    /// The file is not a valid bundle.
+    /// The file is not a valid entry bundle.
     #[error("{place}: {error}")]
     Bundle {
         /// The file or address.

@@ -13,7 +13,8 @@ use std::path::Path;
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_platform::disk::Disk;
 
-/// Returns the partial tile at each level, and the partial bundle, of a tree of this size.
+/// Returns the paths of the incomplete files in a tree of this size: the partial tile at each level, and the partial
+/// entry bundle.
 fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
     let kinds = (0..8).map(TileKind::Hashes).chain([TileKind::Entries]);
     let last = move |kind| {

@@ -42,7 +42,7 @@ pub(super) struct TrustedKeys {
     /// The TLS keys that the organisations have registered for their nodes. Empty until the ledger's list of nodes has
     /// been verified.
     registered: Mutex<BTreeSet<Digest>>,
-    /// The key of a certificate that was trusted by neither the system nor the ledger when it was presented.
+    /// The key of a server certificate that neither the system nor the ledger trusted when the server presented it.
     unknown: Mutex<Option<Digest>>,
 }
 
@@ -59,7 +59,7 @@ impl TrustedKeys {
         self.registered.lock().unwrap_or_else(PoisonError::into_inner).contains(key)
     }
 
-    /// Returns the key that the server presented, if it is still trusted by neither the system nor the ledger.
+    /// Returns the key that the server presented, unless the system or the ledger now trusts that key.
     pub(super) fn unknown(&self) -> Option<Digest> {
         let key = *self.unknown.lock().unwrap_or_else(PoisonError::into_inner);
         key.filter(|key| !self.is_registered(key))

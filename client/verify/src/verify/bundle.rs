@@ -46,7 +46,7 @@ struct BundleBytes2 {
 pub struct ProofBundle {
     /// The genesis entry (entry 0).
     pub genesis: Vec<u8>,
-    /// The receipt.
+    /// The receipt for the entry that this bundle proves.
     pub receipt: Receipt,
     /// The governance decisions with their proofs. Empty if there have been none.
     pub history: History,

@@ -40,8 +40,9 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
     if refuted { FailureKind::Refuted } else { FailureKind::Unchecked }
 }
 
-/// Returns whether a checkpoint error proves that the source served false data. Missing signatures count as proof,
-/// because a source must supply every governance decision needed to verify its checkpoints.
+/// Returns whether a checkpoint error proves that the source served false data. Too few valid signatures count as such
+/// proof. The source cannot blame unknown keys, because it must supply every governance decision needed to verify its
+/// checkpoints.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,

@@ -129,7 +129,7 @@ fn named(title: &Title, rehearsal: bool) -> String {
 }
 
 impl VerifyError {
-    /// Returns whether this error proves the ledger's data false, or only means that the check could not be completed.
+    /// Classifies this error: either it proves the ledger's data false, or the check could not be completed.
     #[must_use]
     pub const fn weight(&self) -> FailureKind {
         super::classify::failure_kind(self)
@@ -147,7 +147,8 @@ impl VerifyError {
         }
     }
 
-    /// Creates the error for data that belongs to the election `other`, whose genesis record is valid in itself.
+    /// Creates the error for data that has a valid genesis record but belongs to the election `other` instead of the
+    /// pinned one.
     #[must_use]
     pub fn other_election(pinned: ElectionId, other: &Trust) -> Self {
         let election = other.election();

@@ -164,7 +164,8 @@ pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<TransitChange>), NoRec
     Err(cause)
 }
 
-/// Returns guesses at the file's original contents, most likely first.
+/// Guesses what the file contained before it was altered in transit, for example by adding a byte order mark. The most
+/// likely guess comes first.
 fn guess_originals(bytes: &[u8]) -> Vec<(Vec<TransitChange>, Vec<u8>)> {
     let (marked, rest) = bytes.strip_prefix(MARK).map_or((false, bytes), |rest| (true, rest));
     let mut found = Vec::new();

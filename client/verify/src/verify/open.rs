@@ -69,7 +69,7 @@ impl<'a> VerifiedSource<'a> {
         Self { scratch: Some(scratch), ..self }
     }
 
-    /// Returns the same source as of the archived checkpoint of exactly this size.
+    /// Returns this source at an earlier point: the archived checkpoint with exactly `size` entries.
     ///
     /// # Errors
     /// Returns [`VerifyError`] if that checkpoint is missing, does not verify or is not a prefix of the latest one.

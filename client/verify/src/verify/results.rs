@@ -14,8 +14,8 @@ use tamga_ledger::tally::{
 /// Cumulative turnout at one official reporting time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct HourTurnout {
-    /// The label of the reporting time. The last row is always labelled `final` and has the total so far, even while
-    /// polls are open.
+    /// The label of the reporting time. The last row of the turnout table is labelled `final` even while the polls are
+    /// open, and gives the total so far.
     pub label: String,
     /// Whether this reporting time is still in the future, in which case the figures are the current ones. Tables omit
     /// such rows.
@@ -124,7 +124,7 @@ pub struct ActView {
 pub enum ActSubject {
     /// Another legal act, identified by its record id.
     Act(RecordId),
-    /// The election, or a constituency, station or unit.
+    /// The act concerns the whole election, a constituency, a station or a unit.
     Place(Scope),
 }
 

@@ -175,7 +175,7 @@ impl Frames<'_> {
 
 type Opened = BTreeMap<u64, Box<dyn DiskFile>>;
 
-/// Loads an entry and verifies its checksum again.
+/// Loads an entry that the repair scan found in the Raft log, and re-verifies its checksum.
 fn load(disk: &dyn Disk, scan: &LogScan, files: &mut Opened, slot: &EntrySlot) -> Result<WalEntry, WalError> {
     let (position, segment, offset, length) = match slot {
         EntrySlot::Held(entry) => return Ok(entry.clone()),

@@ -97,8 +97,8 @@ fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> 
     None
 }
 
-/// Returns the probable type and the length of a corrupt record. The stated length is only trusted if the record then
-/// ends at a valid record or at the known end of the frame's body.
+/// Returns the probable type and the length of a corrupt record. The length in its header is trusted only if it points
+/// to the start of a valid record or to the known end of the frame's body.
 fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(SalvagedRecord, usize)> {
     let header: &Header = rest.first_chunk()?;
     let stated = u32::from_le_bytes(*header.get(4..8)?.first_chunk()?) as usize;

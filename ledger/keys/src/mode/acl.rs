@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-/// Returns whether the ACL of a file that `owner` owns gives other users access, or `None` if the file has no ACL.
+/// Returns whether the file's ACL grants access to other users, or `None` if it has no ACL. `owner` is the uid of the
+/// file's owner.
 pub(super) fn grants_others(path: &Path, owner: u32) -> Option<bool> {
     Some(acl_grants_others(&access_list(path)?, rustix::process::geteuid().as_raw(), owner))
 }

@@ -71,7 +71,7 @@ pub struct InjectedFaults {
     pub damaged: BTreeSet<PathBuf>,
 }
 
-/// The kind of an operation, for computing its latency.
+/// The kind of disk operation, which determines its simulated latency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cost {
     Operation,

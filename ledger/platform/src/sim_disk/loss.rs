@@ -24,11 +24,12 @@ pub enum Loss {
     /// Earlier changes are kept and later ones are lost. The interrupted change may reach any subset of its sectors.
     Prefix(u64),
     /// Power is lost, and the bit mask selects what survives. Each unsynced sector, file length and name has one bit,
-    /// assigned in a fixed order. If the bit is set, the newest version is kept. Anything beyond the 64th item is lost.
+    /// assigned in a fixed order. If the bit is set, the newest version is kept. The mask has only 64 bits, so any
+    /// further changes are lost.
     Chosen(u64),
 }
 
-/// Decides, in a fixed order, which unsynced changes survive one crash.
+/// Decides which unsynced changes survive a crash. It considers the changes in a fixed order.
 pub(super) struct CrashResolver {
     loss: Loss,
     dice: SplitMix,

@@ -95,7 +95,7 @@ impl SimDisk {
         self.crash(Loss::Everything);
     }
 
-    /// Makes every write, name change and sync fail from now on, as on a failed disk. Reads still work.
+    /// Simulates a failed disk. From now on, every write, sync and change to a directory entry fails. Reads still work.
     pub fn break_down(&self) {
         self.state().broken = true;
     }

@@ -94,7 +94,7 @@ impl Volume {
         self.next
     }
 
-    /// Returns the space used by linked or open files.
+    /// Returns the number of bytes used by all files that are open or still have a directory entry.
     pub(super) fn used_bytes(&self, open: &BTreeMap<Ino, u32>) -> u64 {
         let counted = self.files.iter().filter(|(ino, file)| file.links > 0 || open.contains_key(ino));
         counted.map(|(_, file)| file.extents.pages() * PAGE_BYTES).sum()
@@ -258,8 +258,8 @@ impl Volume {
         }
     }
 
-    /// Simulates a crash, with `loss` deciding which unsynced changes survive. After a power loss, no unsynced changes
-    /// remain. If only the process crashed, they all stay pending.
+    /// Simulates a crash, with `loss` deciding which unsynced changes survive. After a power loss, each change is
+    /// either durable or lost. If only the process crashed, all changes stay pending.
     pub(super) fn lose(&mut self, loss: Loss) {
         if loss == Loss::Nothing {
             return;

@@ -141,8 +141,8 @@ impl UnverifiedCheckpoint {
         self.note.merge(other)
     }
 
-    /// Removes signatures that name keys in the policy but verify under none of them. Signatures by unknown keys are
-    /// kept.
+    /// Removes each signature that claims to be from a key in the policy but fails to verify. Signatures by unknown
+    /// keys are kept.
     pub fn drop_bad_signatures(&mut self, policy: &Policy) {
         self.drop_bad_signatures_of(policy, |_| true);
     }

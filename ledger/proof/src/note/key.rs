@@ -84,7 +84,8 @@ impl KeyName {
     }
 }
 
-/// Matches the 25 characters with the `White_Space` property, a set that has not changed since Unicode 6.3.
+/// Returns whether `c` is one of the 25 characters with Unicode's `White_Space` property. That set has not changed
+/// since Unicode 6.3.
 const fn is_unicode_space(c: char) -> bool {
     matches!(c, '\u{09}'..='\u{0d}' | ' ' | '\u{85}' | '\u{a0}' | '\u{1680}' | '\u{2000}'..='\u{200a}'
         | '\u{2028}' | '\u{2029}' | '\u{202f}' | '\u{205f}' | '\u{3000}')
@@ -102,7 +103,7 @@ impl fmt::Display for KeyName {
 pub struct KeyHash([u8; 4]);
 
 impl KeyHash {
-    /// Wraps four raw bytes.
+    /// Creates a key hash from its four raw bytes.
     #[must_use]
     pub const fn new(bytes: [u8; 4]) -> Self {
         Self(bytes)
@@ -134,7 +135,7 @@ impl fmt::Debug for KeyHash {
     }
 }
 
-/// A key's purpose, which corresponds to the signature type byte in signed-note.
+/// A key's purpose. It corresponds to the signature type byte in the signed note format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum KeyRole {
     /// 0x01: Ed25519 over the note text. Used for a node's log key, whose name is the log's origin.

@@ -23,8 +23,9 @@ pub const fn tolerated_liars(organisations: usize) -> usize {
     }
 }
 
-/// Returns the smallest safe quorum size k for n organisations. Any two sets of k organisations then have at least f +
-/// 1 in common, where f is [`tolerated_liars`]. The result is the smallest k > (n + f) / 2, or 0 if n is 0.
+/// Returns the smallest safe quorum size `k` for `n` organisations. Any two sets of `k` organisations then have at
+/// least `f + 1` in common, where `f` is [`tolerated_liars`]. The result is the smallest `k > (n + f) / 2`, or 0 if `n`
+/// is 0.
 #[must_use]
 pub const fn smallest_intersecting_k(organisations: usize) -> usize {
     if organisations == 0 {

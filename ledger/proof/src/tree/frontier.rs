@@ -43,7 +43,7 @@ pub enum FrontierError {
     /// The number of hashes does not match the size. A tree of size n has one complete subtree per set bit of n.
     #[error("a frontier of size {size} has {expected} subtree hashes, but {actual} were given")]
     WrongHashCount {
-        /// The tree size that was stated.
+        /// The tree size that the caller supplied.
         size: TreeSize,
         /// The number of hashes required, which is the number of set bits in the tree size.
         expected: u32,
@@ -53,7 +53,7 @@ pub enum FrontierError {
     /// The input has an invalid length. It must consist of an 8-byte tree size and a whole number of 32-byte hashes.
     #[error("{0} bytes are not a stored frontier: 8 bytes of size and 32 bytes a hash were expected")]
     WrongLength(usize),
-    /// The stated size is too large.
+    /// The encoded tree size exceeds the maximum.
     #[error(transparent)]
     Position(#[from] PositionError),
 }

@@ -261,16 +261,17 @@ fn expect_old_root<H: TreeHash>(computed: Hash, stated: &Hash) -> Result<(), Pro
     Err(ProofError::OldRootMismatch { tree: H::NAME, computed, stated: *stated })
 }
 
-/// Returns the number of hashes in an inclusion proof. Below the level where the paths to `index` and `last` diverge,
-/// every level has a sibling. Above it, only levels with a complete subtree on the left have one.
+/// Returns the number of hashes in an inclusion proof. Each level below the point where the paths to `index` and `last`
+/// diverge contributes one sibling hash. A higher level contributes one only if there is a complete subtree to the left
+/// of the path.
 fn inclusion_length(index: LeafIndex, last: LeafIndex) -> usize {
     let parting = bits(index.get() ^ last.get());
     let above = index.get().checked_shr(parting).unwrap_or(0).count_ones();
     (parting + above) as usize
 }
 
-/// Returns the number of hashes in a consistency proof, for 0 < old < new. The proof starts from the rightmost complete
-/// subtree of the old tree. That subtree's own hash is omitted if the subtree is the entire old tree.
+/// Returns the number of hashes in a consistency proof, given that `0 < old < new`. The proof starts from the rightmost
+/// complete subtree of the old tree. That subtree's own hash is omitted if the subtree is the entire old tree.
 fn consistency_length(old: TreeSize, new: TreeSize) -> usize {
     let level = old.get().trailing_zeros();
     let last_old = LeafIndex::new((old.get() - 1) >> level).unwrap_or(LeafIndex::ZERO);

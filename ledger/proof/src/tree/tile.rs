@@ -87,7 +87,8 @@ impl TileWidth {
     }
 }
 
-/// Identifies a tile or entry bundle by kind, index and width. It displays as a path relative to its tree's prefix.
+/// Identifies a tile or entry bundle by kind, index and width. Its `Display` output is the file's path, relative to the
+/// prefix for its Merkle tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TilePath {
     kind: TileKind,
@@ -112,8 +113,8 @@ impl TilePath {
         Ok(Self { kind, index, width })
     }
 
-    /// Returns the tile with this kind and index in a tree of the given size, full or partial, or `None` if the tree
-    /// does not reach it.
+    /// Returns the path of the full or partial tile with this kind and index in a tree of `size` leaves. Returns `None`
+    /// if the tree is too small to have that tile.
     #[must_use]
     pub fn in_tree(kind: TileKind, index: u64, size: TreeSize) -> Option<Self> {
         let level = match kind {

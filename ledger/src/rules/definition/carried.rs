@@ -86,13 +86,13 @@ impl CarriedKeys {
         }
     }
 
-    /// Returns whether this key had been revoked in the first round when the carried keys were listed.
+    /// Returns whether this key was already revoked in the first round at the time the list of carried keys was made.
     #[must_use]
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.revoked.binary_search(id).is_ok()
     }
 
-    /// Returns a copy in which `keys` and `revoked` are empty.
+    /// Returns a copy of the header fields only, leaving the lists `keys` and `revoked` empty.
     pub(super) const fn header(&self) -> Self {
         let mut header = Self::new(self.election, self.size, self.blake3_root);
         header.valid_from_ms = self.valid_from_ms;
@@ -100,8 +100,8 @@ impl CarriedKeys {
         header
     }
 
-    /// Checks every key's permissions against the complete definition, and that no key is listed as both carried and
-    /// revoked.
+    /// Checks that every carried key's permissions are allowed by the complete definition, and that no key is listed as
+    /// both carried and revoked.
     pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
         let is_allowed = |key: &&CarriedKey| {
             may_have(key.class, key.scope, &key.kinds, CARRIED_KEYS_RULES, Some(definition)).is_ok()
@@ -135,7 +135,7 @@ impl Definition {
         Ok(())
     }
 
-    /// Returns the keys taken over from a first round, if the definition lists any.
+    /// Returns the keys carried over from the first round, if the definition lists any.
     #[must_use]
     pub fn carried_keys(&self) -> Option<&CarriedKeys> {
         self.carried_keys.as_deref()

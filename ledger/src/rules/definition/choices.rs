@@ -33,7 +33,7 @@ choice! {
     Visitors {
         /// Only the voters on the station's own roll may vote there.
         Nobody = 1,
-        /// Voters of other constituencies are admitted.
+        /// A station also admits voters from other constituencies.
         #[default]
         OtherConstituencies = 2,
         /// Every voter may vote at any station.
@@ -48,8 +48,8 @@ choice! {
         /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
         #[default]
         Hidden = 1,
-        /// All voters get the same ballot, so every station, including those abroad, shows the counts of all its
-        /// ballots together.
+        /// All voters get the same ballot. Every station, even one abroad, therefore publishes a single set of counts
+        /// that covers all its ballots.
         Joined = 2,
     }
 }
@@ -81,7 +81,7 @@ choice! {
     /// Whether the votes for a disqualified candidate count as cancelled votes. The election fails if too many votes
     /// are cancelled.
     StruckVotes {
-        /// Only the votes of annulled units count as cancelled. Votes for disqualified candidates do not.
+        /// Votes for disqualified candidates do not count as cancelled votes. Only votes from annulled units do.
         #[default]
         Ignored = 1,
         /// Votes for disqualified candidates count as cancelled, in addition to the votes of annulled units.
@@ -203,7 +203,7 @@ pub enum Base {
     /// The base is the number of voters on the roll. Turnout cannot use this base, because it would divide the roll by
     /// itself.
     Roll,
-    /// The base is the number of voters whom the ledger admitted. This is only allowed for turnout.
+    /// The figure is the number of voters whom the ledger admitted. This base may only be used to calculate turnout.
     IdentifiedVoters,
 }
 
@@ -310,7 +310,7 @@ pub struct Deadlines {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct ChoiceSource {
-    /// The legal choice that this source is cited for.
+    /// The legal choice that this citation of the law applies to.
     #[n(0)]
     pub choice: Choice,
     /// The article of law on which the choice is based, or empty if none is known.
@@ -329,13 +329,13 @@ pub struct ChoiceSource {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct LegalChoices {
-    /// Which voters of other stations an ordinary station admits.
+    /// The rule for which voters from other stations may vote at an ordinary station.
     #[n(0)]
     pub visitors: Visitors,
     /// Whether stations that belong to no constituency, such as those abroad, publish their counts.
     #[n(1)]
     pub visitor_counts: VisitorCounts,
-    /// When a unit may show its counts.
+    /// The rule that decides when a unit may publish its counts.
     #[n(2)]
     pub embargo: EmbargoRule,
     /// The vote total against which a majority is measured. If a majority is required, the winner needs more than half
@@ -371,11 +371,11 @@ pub struct LegalChoices {
     /// The rules of the second round. The definitions of both rounds include them.
     #[n(12)]
     pub second_round: SecondRoundRule,
-    /// Legal deadlines.
+    /// The deadlines that election law sets, such as for deciding complaints.
     #[n(13)]
     pub deadlines: Deadlines,
-    /// The allowance for wrongly issued ballots. For each constituency other than its own, a unit may count this many
-    /// more ballots than it admitted voters.
+    /// The allowance for wrongly issued ballots. For each constituency other than its own, a unit's ballots may exceed
+    /// its admitted voters by this number.
     #[n(14)]
     pub wrong_ballots_max: u32,
     /// How long a quorum of organisations must wait after the last station's closing time before it may act without the
@@ -412,7 +412,8 @@ impl Default for LegalChoices {
 }
 
 impl LegalChoices {
-    /// Returns the limit on cancelled votes, or `None` if cancelled votes never make the election fail.
+    /// Returns the maximum fraction of votes that may be cancelled (for example by annulling units) before the election
+    /// fails. Returns `None` if there is no limit.
     #[must_use]
     pub fn cancelled_limit(&self) -> Option<CancelledLimit> {
         (self.cancelled.denominator != 0).then_some(self.cancelled)

@@ -30,9 +30,9 @@ pub struct ExtraParts {
     pub choices: Option<LegalChoices>,
     /// The territories, ascending by number.
     pub territories: Vec<Territory>,
-    /// The units that count by hand only, ascending.
+    /// The units that have no scanner and count only by hand, in ascending order.
     pub without_scanner: Vec<UnitId>,
-    /// The keys taken over from a first round.
+    /// The first round's keys that are carried over to this election.
     pub carried_keys: Option<CarriedKeys>,
 }
 

@@ -37,7 +37,7 @@ pub(in crate::rules) fn decide(
     accept(flag.into_iter().collect(), move |state, leaf| state.insert_keys(entries, leaf))
 }
 
-/// Checks that a key has no role in this election, and was not revoked in its first round.
+/// Checks that a key has no role in this election. In a second round, also checks that it was not revoked in the first.
 pub(super) fn check_unregistered(state: &State, key: &PublicKey) -> Result<(), Refusal> {
     let id = key.id();
     if state.keys.contains_key(&id) || state.nodes.holds_key(key) {
@@ -59,8 +59,8 @@ pub(super) fn late_members_flag<'k>(state: &State, keys: impl Iterator<Item = &'
     (state.has_rules_4() && late > 0).then(|| Flag::with(FlagCode::LateMemberKeys, late as u64))
 }
 
-/// Checks who signed for new keys with these `scopes` under rules version 4: the commission or one territorial
-/// commission, and a second organisation if `needs_second` is set.
+/// Checks the signers of a record that registers keys with these `scopes` under rules version 4. The commission or one
+/// territorial commission must sign. If `needs_second` is set, a second organisation must also sign.
 ///
 /// The second organisation matters because a commission that could register members' keys alone could forge any
 /// station's protocol. The commission and its territorial commissions count as one organisation, so neither can supply
@@ -122,8 +122,8 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
     })
 }
 
-/// Checks that a key with this role may be given permission to sign these record kinds in this scope. Pass `None` as
-/// the definition while it is incomplete: every station, unit and constituency is then assumed to exist.
+/// Checks that a key with this role may be given permission to sign these record kinds in this scope. If the election's
+/// definition is still incomplete, pass `None` for it. Every station, unit and constituency is then assumed to exist.
 pub(crate) fn may_have(
     class: HolderClass,
     scope: Scope,

@@ -69,7 +69,7 @@ impl KeyReplacement {
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct Replacements {
-    /// The new key of each replaced key.
+    /// Maps each replaced key to its replacement.
     #[n(0)]
     successors: BTreeMap<KeyId, KeyId>,
     /// The number of keys that each station's own members have replaced.

@@ -31,7 +31,7 @@ pub struct CarriedRevocation {
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub genesis: Vec<u8>,
-    /// The first round's governance decisions that are needed to verify the receipt for the revocation.
+    /// Governance decisions from the first round. They are needed to verify the revocation's receipt.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub history: Vec<u8>,

@@ -112,7 +112,8 @@ pub(in crate::rules) fn decide_count(
     })
 }
 
-/// Checks that a count has the shape of the frozen protocol, and so publishes nothing that the protocol hides.
+/// Checks that an audit count has the same structure as the protocol frozen by the audit plan. This ensures that the
+/// count publishes nothing that the protocol hides.
 fn check_figures(state: &State, audit: &PaperAudit, frozen: &FrozenUnit, body: &AuditCount) -> Result<(), Denial> {
     let is_in_range = |figure: &u64| *figure <= u64::from(u32::MAX);
     require(body.counts.len() == frozen.counts.len() && body.counts.iter().all(is_in_range), "counts")?;

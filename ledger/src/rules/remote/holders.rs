@@ -138,7 +138,8 @@ impl State {
         numbered.find(|(holder, _)| holder.signing_key.id() == *key).map(|(_, number)| number)
     }
 
-    /// Returns the numbers of the holders whose latest statement on [`Topic::Probe`] is not a valid key test.
+    /// Returns the numbers of the holders who have not passed the key test. Only a holder's latest statement on
+    /// [`Topic::Probe`] counts.
     #[must_use]
     pub fn untested_holders(&self) -> Vec<u8> {
         let (Some(recorded), Some(set)) = (self.holders(), self.holder_set()) else { return Vec::new() };

@@ -88,7 +88,8 @@ impl Content {
     }
 }
 
-/// Rejects a record, naming the field from `error` as the invalid one. If `error` names no field, `otherwise` is used.
+/// Rejects a record because of an invalid field. The field's name is taken from `error`, or from `otherwise` if `error`
+/// names none.
 const fn deny_field(error: HiddenError, otherwise: &'static str) -> Denial {
     match error {
         HiddenError::Malformed(field) => Denial::field(field),

@@ -24,7 +24,8 @@ pub struct Release {
     /// A [`ReleaseStep`], as a number.
     #[n(0)]
     pub step: u8,
-    /// One item for each constituency that the step concerns, in ascending order. There must be at least one.
+    /// One item for each constituency that this record covers, sorted by constituency number. The list must not be
+    /// empty.
     #[n(1)]
     pub items: Vec<ReleaseItem>,
 }
@@ -32,7 +33,7 @@ pub struct Release {
 body!(Release, Release);
 
 tamga_proof::numbered! {
-    /// The steps of a release.
+    /// A step in the release of hidden cells, such as proposing which cells to add up.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum ReleaseStep: u8 {
@@ -205,10 +206,10 @@ impl State {
         releases.find_map(|release| Some((&release.set, release.opened.as_ref()?)))
     }
 
-    /// Checks that voting is sealed and that every embargo has ended at `time_ms`.
+    /// Checks that the Voting seal has been recorded and that every embargo has ended by `time_ms`.
     ///
     /// # Errors
-    /// [`Refusal::ReleasePremature`] if not.
+    /// [`Refusal::ReleasePremature`] if either condition does not hold.
     pub fn may_release(&self, time_ms: u64) -> Result<(), Refusal> {
         let is_over = self.seal(Stage::Voting).is_some() && !self.is_embargoed(Scope::Election, time_ms);
         if is_over { Ok(()) } else { Err(Refusal::ReleasePremature) }
@@ -363,8 +364,8 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     })
 }
 
-/// Opens a release's total and returns its counts, if `sum` brings the number of holders' sums up to the threshold.
-/// Otherwise returns `None`.
+/// Opens a release's total and returns its counts if `sum` is the last of the holders' sums needed to reach the
+/// threshold. Otherwise returns `None`.
 fn complete_total(
     release: &TotalRelease,
     sum: &SummedShare,

@@ -108,7 +108,7 @@ struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
     /// Whether any unit's cell has different counts in the two sets. Such a corrected cell counts as neither added nor
-    /// removed. The correction may be as small as one ballot, so it does nothing to protect ballot secrecy.
+    /// removed. A correction may change just one ballot, so it cannot be relied on to conceal how anyone voted.
     has_corrections: bool,
 }
 
@@ -216,13 +216,15 @@ impl State {
         if differences.iter().all(is_safe) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Compares two sets, ignoring the cells of units that have been proved to give a holder an invalid share.
+    /// Compares two release sets. It ignores a unit's cells if the unit is proven to have sent a holder an invalid
+    /// share.
     fn undisputed_difference(&self, earlier: &ReleaseSet, later: &ReleaseSet) -> SetDifference {
         let is_undisputed = |cell: &ReleasedCell| !self.is_cell_disputed(cell.unit, later.constituency);
         SetDifference::new(&earlier.filter(is_undisputed), &later.filter(is_undisputed))
     }
 
-    /// Returns whether two totals with this difference may both be public.
+    /// Returns whether two totals can both be published without compromising secrecy, given the cells in which they
+    /// differ.
     fn is_safe_difference(&self, constituency: u32, difference: &SetDifference) -> bool {
         let is_safe_group = |group: &[ReleasedCell]| {
             (group.is_empty() && !difference.has_corrections) || self.is_large_group(constituency, group)
@@ -258,8 +260,9 @@ impl State {
         if covered >= stations.len().min(CHANGED_STATIONS_MIN) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Returns the proven cells of the units that are neither annulled nor blocked. A cell that is unchanged since the
-    /// `first` release is included even after a share complaint, because its counts are still valid.
+    /// Returns the proven cells of all units that are not annulled and whose hand protocol is not blocked. A cell that
+    /// is unchanged since the `first` release is included even after a share complaint, because its counts are still
+    /// valid.
     fn countable_cells(&self, constituency: u32, legal: &Legal, first: Option<&ReleaseSet>) -> ReleaseSet {
         let is_counted = |unit: &UnitId| {
             !legal.is_annulled(*unit) && self.hand_protocol(*unit).is_some_and(|protocol| !protocol.blocked)
@@ -296,8 +299,9 @@ impl State {
         if ballots > 0 && self.may_show(ballots) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Returns whether `cells` cover enough stations and ballots to be added or removed between two releases.
-    /// Subtracting one release from the other reveals their sum. `cells` must be sorted by unit.
+    /// Returns whether `cells` cover enough stations and ballots to be added or removed between two releases. A minimum
+    /// is needed because subtracting one release from the other reveals the sum of these cells. `cells` must be sorted
+    /// by unit.
     fn is_large_group(&self, constituency: u32, cells: &[ReleasedCell]) -> bool {
         let unknown = || self.unknown_cells(constituency, cells);
         unknown().map(|cell| cell.unit.station).dedup().count() >= CHANGED_STATIONS_MIN

@@ -37,7 +37,8 @@ impl Area {
         }
     }
 
-    /// Returns whether a summary table for this area may add up a table for the smaller area `source`.
+    /// Returns whether a summary table for this area may use a table for the smaller area `source` as one of its
+    /// sources.
     fn may_sum(self, definition: &Definition, source: Self) -> bool {
         match (self, source) {
             (Self::Election, source) => source != Self::Election,

@@ -47,7 +47,7 @@ impl TerritorialTable {
     }
 }
 
-/// A territorial table in force.
+/// A territorial commission's summary table that is currently in force.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -67,7 +67,7 @@ pub struct TerritorialTableInForce {
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct TerritorialState {
-    /// The tables in force, by territory and constituency.
+    /// The territorial commissions' summary tables that are in force, keyed by territory and constituency number.
     #[n(0)]
     tables: BTreeMap<(u32, u32), TerritorialTableInForce>,
     /// The cases (complaints) that have been appealed. Only the central commission can decide them.

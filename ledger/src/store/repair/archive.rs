@@ -150,8 +150,8 @@ pub(super) fn repair(
     Ok(Some((folders.archive(), describe(rebuilt_count, dropped_after))))
 }
 
-/// Describes the repair for the operator. If the archive's tail was lost, `dropped_after` is the size of the last
-/// checkpoint before it.
+/// Describes the repair of the checkpoint archive for the operator. If the end of the archive was lost, `dropped_after`
+/// is the size of the last checkpoint that survived.
 fn describe(rebuilt_count: u64, dropped_after: Option<u64>) -> String {
     let mut words = match rebuilt_count {
         0 => "written anew".to_owned(),

@@ -26,7 +26,7 @@ pub(super) fn correct_one_bit(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool
 
 /// The known facts about a frame whose header is lost.
 pub(super) struct LostHeaderClues<'a> {
-    /// The header, complete except for `position` and `synced`, which must be recovered.
+    /// The frame's reconstructed header. Only its `position` and `synced` fields still have to be recovered.
     pub(super) header: FrameHeader,
     /// The Raft log position of the previous frame.
     pub(super) before: Option<LogPosition>,
@@ -40,7 +40,8 @@ pub(super) struct LostHeaderClues<'a> {
     pub(super) raw: Option<&'a [u8]>,
 }
 
-/// Reconstructs the header, and reports whether it is certain to equal the original.
+/// Reconstructs a lost frame header. The returned flag is `true` if the result is known to be identical to the
+/// original.
 pub(super) fn reconstruct(clues: &LostHeaderClues<'_>) -> (FrameHeader, bool) {
     if let Some(header) = clues.raw.and_then(|raw| search(clues, raw)) {
         return (header, true);

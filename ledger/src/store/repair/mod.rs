@@ -117,7 +117,8 @@ pub trait Peers {
     /// A human-readable reason if the request fails.
     fn entries(&self, peer: usize, first: LeafIndex, count: u64) -> Result<Vec<PeerEntry>, String>;
 
-    /// Fetches published checkpoints from the start of the range `sizes`, as many as the peer returns in one response.
+    /// Fetches the published checkpoints whose sizes are in `sizes`, smallest first. Only one request is made, so the
+    /// result may cover just the start of the range.
     ///
     /// # Errors
     /// A human-readable reason if the request fails.
@@ -225,7 +226,7 @@ pub struct Job<'a> {
     pub quarantine: &'a Path,
     /// The peers to fetch data from.
     pub peers: &'a dyn Peers,
-    /// The verifier for checkpoints and bodies.
+    /// Verifies the checkpoints and confidential bodies that the repair uses.
     pub proofs: &'a dyn Proofs,
     /// A callback that checks whether the Raft log can be replayed from just after the given position (`None` means
     /// from the start). It returns an error message if that part of the log is incomplete or damaged.
@@ -276,7 +277,7 @@ pub struct RepairSummary {
     /// The ledger's new size if the repair truncated it, or else `None`. The removed entries are later replayed from
     /// the Raft log.
     pub cut_to: Option<u64>,
-    /// The peer responses that were not used.
+    /// The responses from peers that the repair discarded.
     pub refusals: Vec<Refusal>,
     /// The report of the final check, which found no faults.
     pub report: FsckReport,
@@ -367,8 +368,8 @@ fn first(report: &FsckReport) -> String {
     report.faults.first().map(ToString::to_string).unwrap_or_default()
 }
 
-/// Finds the newest verified checkpoint in this node's archive or on any peer. Also returns the peer responses that
-/// were not used.
+/// Finds the newest verified checkpoint in this node's archive or on any peer. Also returns the reasons why any peer
+/// responses were discarded.
 ///
 /// # Errors
 /// [`RepairError::Store`] if the archive cannot be read.

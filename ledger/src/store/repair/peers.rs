@@ -21,13 +21,13 @@ const CHECKPOINTS_MAX: usize = 4096;
 pub(super) enum ResponseError {
     /// The peer did not respond or does not have the data.
     Missing(String),
-    /// The response might be valid under governance decisions that this node has not seen.
+    /// The response could not be verified, but might be valid under governance decisions that this node has not seen.
     Unjudged(String),
     /// The response is provably false.
     Forged(String),
 }
 
-/// The available peers and the outcome of the requests so far.
+/// Fetches data from peers during a repair, and remembers how each peer has responded so far.
 pub(super) struct PeerFetcher<'a> {
     peers: &'a dyn Peers,
     names: Vec<String>,
@@ -77,9 +77,9 @@ impl<'a> PeerFetcher<'a> {
         refusal
     }
 
-    /// Makes a fatal error about damaged entries retryable if a peer offered a checkpoint that this node cannot verify
-    /// yet. That checkpoint might cover the damaged entries. A fatal error would force the operator to rebuild the
-    /// node, although it may only lack the current list of cosigners.
+    /// Turns a fatal error about damaged entries into a retryable one if a peer offered a checkpoint that this node
+    /// cannot verify yet. That checkpoint might cover the damaged entries, and the node may just be missing the current
+    /// list of cosigners. A fatal error would make the operator rebuild the node unnecessarily.
     pub(super) fn make_retryable(&self, error: RepairError) -> RepairError {
         match error {
             RepairError::NothingPublished | RepairError::BeyondProof { .. } if !self.unjudged.is_empty() => {

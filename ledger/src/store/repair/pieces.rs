@@ -86,8 +86,8 @@ fn is_whole(start: &[u8], header: &FrameHeader) -> bool {
     frame.is_some_and(|frame| frame.entries().is_some() && frame.bodies().is_some())
 }
 
-/// Returns the damaged region from an unreadable frame header to the next valid one. A header only counts as valid if
-/// it is at the offset recorded in it.
+/// Returns the damaged region from an unreadable frame header to the next valid header. Each header stores its own
+/// offset, and is only valid if it is found at that offset.
 fn lost(bytes: &[u8], segment: u32, at: usize, (leaf, next_leaf): (u64, Option<u64>)) -> Piece {
     let follows = |header: &FrameHeader| {
         header.segment == segment

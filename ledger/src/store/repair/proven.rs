@@ -29,7 +29,7 @@ pub(super) struct VerifiedTiles<H> {
 }
 
 impl<H: TreeHash> VerifiedTiles<H> {
-    /// Fetches the tree's right edge and verifies it against the root.
+    /// Fetches the tiles along the Merkle tree's right edge from peers, and verifies them against `root`.
     pub(super) fn new(
         tree: TreeName,
         (size, root): (TreeSize, Hash),

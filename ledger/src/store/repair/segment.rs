@@ -47,7 +47,7 @@ pub(super) struct EntryRepairer<'w, 'a> {
     size: u64,
     sha256: VerifiedTiles<Sha256Tree>,
     blake3: VerifiedTiles<Blake3Tree>,
-    /// Whether to compare intact frames with the published leaf hashes too.
+    /// Whether to check all frames against the published leaf hashes, including those that look intact.
     all: bool,
     erased: Erased,
     mark: Mark,
@@ -303,7 +303,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(draft.cut)
     }
 
-    /// Starts the segment's repaired contents with its header, which is either kept or rebuilt.
+    /// Starts building the repaired segment, beginning with its header. The header is either rebuilt or kept from the
+    /// old segment.
     fn draft(&mut self, number: u32, old: &[u8]) -> Result<SegmentDraft, RepairError> {
         let first_leaf = self.next_leaf;
         let position = self.position;
@@ -509,7 +510,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(())
     }
 
-    /// Encodes a frame, first obtaining the confidential bodies that its entries declare.
+    /// Obtains the confidential bodies that `entries` refer to, and then encodes the entries as a frame.
     fn lay_out(
         &mut self,
         header: FrameHeader,
@@ -582,8 +583,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(true)
     }
 
-    /// Removes everything after the truncation point: later segments, and checkpoints for sizes that the ledger no
-    /// longer reaches. The originals go to quarantine, and peers have copies.
+    /// Removes everything after the truncation point: later segments, and checkpoints that are larger than the
+    /// truncated ledger. The original files are moved to quarantine, and peers still have copies of the data.
     fn drop_later_data(&mut self, number: u32, count: u32) -> Result<(), RepairError> {
         for later in number + 1..count {
             for path in [self.folders.segment(later), self.folders.index(later)] {

@@ -148,7 +148,7 @@ impl Trees<'_, '_> {
     }
 }
 
-/// Writes tiles that differ or are missing; returns how many.
+/// Rewrites the Merkle tiles that are missing on disk or differ from `tiles`. Returns the number of tiles written.
 fn rewrite_tiles(
     job: &Job<'_>,
     folders: &Folders,

@@ -19,7 +19,7 @@ pub enum BaseKind {
     AllBallots,
     /// The value of one line of the protocol form, summed over all protocols.
     ProtocolLine,
-    /// The voters on the roll.
+    /// The denominator is the number of voters on the roll.
     Roll,
 }
 
@@ -40,14 +40,14 @@ impl BaseKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ShareBase {
-    /// Which figure the votes are divided by.
+    /// The kind of total that candidates' votes are divided by to get their percentages.
     pub kind: BaseKind,
-    /// The divisor's value, from the results so far.
+    /// The number that the votes are divided by, based on the results so far.
     pub value: u64,
 }
 
 impl ShareBase {
-    /// Returns the shares of the candidates and of "against all".
+    /// Returns each candidate's vote share, followed by the share of votes "against all".
     pub(super) fn shares(self, counts: &[u64], struck: &[u32]) -> Shares {
         let mut votes = without(counts, struck);
         votes.pop();
@@ -59,9 +59,9 @@ impl ShareBase {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Turnout {
-    /// The voters who took part, counted as the definition prescribes.
+    /// The number of voters who took part. The election's definition specifies how they are counted.
     pub voters: u64,
-    /// The voters on the roll.
+    /// The number of voters on the roll.
     pub roll: u64,
     /// The share in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`.
     pub hundredths: Option<u32>,
@@ -77,8 +77,8 @@ pub(super) struct Participation {
     /// The denominator of vote shares: the value of one protocol line, summed over the units. The election's definition
     /// names that line. This is zero if it chooses another kind of denominator.
     pub(super) share_line: Interval,
-    /// The number of voters who took part: the value of one protocol line, summed over the units. The election's
-    /// definition names that line. This is zero if it measures turnout another way.
+    /// The number of voters who took part, computed by summing one protocol line over all units. The election's
+    /// definition names that line. This is zero if the definition measures turnout another way.
     pub(super) turnout_line: u64,
 }
 
@@ -114,8 +114,8 @@ impl Participation {
         ShareBase { kind, value }
     }
 
-    /// Returns the total of which a winner needs more than half. The return value also says how uncounted ballots can
-    /// change that total.
+    /// Returns the denominator for the majority test: a winner needs more than half of it. The result also says how
+    /// uncounted ballots could change that denominator.
     pub(super) const fn majority_base(&self, base: ShareBase) -> MajorityBase {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
@@ -184,8 +184,9 @@ mod tests {
     use crate::codec;
     use crate::definition::{DefinitionPart, MAJORITY_PART_KIND, MajorityRule};
 
-    /// The final figures of the presidential election of 2021, as the Kyrgyz Ministry of Foreign Affairs published them
-    /// (mfa.gov.kg, news 10523): the first two candidates, all other valid votes together, and the invalid ballots.
+    /// Uses the final results of the 2021 presidential election, as published by the Kyrgyz Ministry of Foreign Affairs
+    /// (mfa.gov.kg, news 10523). The four counts are the top two candidates, all other valid votes, and the invalid
+    /// ballots.
     #[test]
     fn the_figures_of_2021_give_the_published_share_and_turnout() {
         let counts = [1_105_248, 94_741, 184_477, 11_047];

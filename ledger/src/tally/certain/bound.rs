@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Bound {
-    /// The maximum number of ballots that may be missing from the counts (`M`).
+    /// The maximum number of ballots that may be missing from the counts. Formulas call this number `M`.
     pub missing: u64,
     /// The number of ballots that the counts wrongly include, or that a recount may remove (`X`).
     pub excess: u64,
@@ -32,7 +32,7 @@ impl Bound {
     }
 }
 
-/// The units whose ballots are uncertain for the same reason.
+/// One reason why ballots are uncertain, with the units that it affects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Cause {
@@ -47,7 +47,7 @@ pub struct Cause {
     pub ballots: u64,
     /// The number of units with this cause, including any that were cut from `units`.
     pub unit_count: u64,
-    /// The units with this cause, ordered by their number of ballots, largest first.
+    /// The units whose ballots are uncertain for this reason, in descending order of ballot count.
     pub units: Vec<UnitBallots>,
 }
 
@@ -57,7 +57,7 @@ pub struct Cause {
 pub struct UnitBallots {
     /// The unit whose ballots are uncertain.
     pub unit: UnitId,
-    /// The unit's ballots, or its capacity if it has no usable protocol.
+    /// The number of ballots at the unit. If the unit has no usable protocol, its capacity is used instead.
     pub ballots: u64,
 }
 
@@ -115,8 +115,8 @@ pub enum Effect {
     Missing,
     /// The ballots may be wrongly included in the counts ([`Bound::excess`]).
     Excess,
-    /// The ballots may count as cancelled votes, as those of an annulled unit do. This is only reported if the election
-    /// fails when too many votes are cancelled.
+    /// The ballots may turn out to count as cancelled votes, like the ballots of an annulled unit. This is reported
+    /// only if the election has a limit on cancelled votes, above which it fails.
     Cancelled,
 }
 
@@ -132,18 +132,19 @@ impl Effect {
     }
 }
 
-/// The record that would resolve a [`Cause`].
+/// The kind of record that would remove a [`Cause`] of uncertainty from a result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Remedy {
     /// The unit's hand protocol, filed by its members or transcribed.
     Protocol,
-    /// A corrected protocol, a recount, or an act that raises the unit's capacity.
+    /// The uncertainty can be resolved by a corrected protocol, a recount, or a legal act that raises the unit's
+    /// capacity.
     Correction,
-    /// The protocol of the ordered recount.
+    /// The protocol from a recount that has been ordered.
     Recount,
-    /// A new proof of the unit's cells.
+    /// The uncertainty can be resolved by a new cell proof from the unit.
     CellProof,
     /// A release, in which the holders open the total of the hidden cells.
     Release,
@@ -172,7 +173,7 @@ pub(super) struct Count {
     pub(super) remote_counts: Vec<u64>,
     pub(super) coverage: Coverage,
     pub(super) bound: Bound,
-    /// The ballots of annulled units.
+    /// The lower and upper bounds on the number of ballots in annulled units.
     pub(super) annulled: Interval,
 }
 

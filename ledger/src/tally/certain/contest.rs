@@ -59,8 +59,8 @@ pub(super) struct Majority {
     pub(super) advancing: u32,
 }
 
-/// The largest fraction of all ballots that may be cancelled without making the election fail. This rule is taken from
-/// press reports.
+/// The largest fraction of all ballots that may be cancelled without making the election fail. Our source for this rule
+/// is press reports.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CancellationLimit {
     pub(super) numerator: u32,
@@ -74,13 +74,13 @@ pub(super) struct CancellationLimit {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BoundedContest<'a> {
     pub(super) candidates: &'a [Candidate],
-    /// Votes by ballot position, followed by votes against all and invalid ballots.
+    /// The counts in ballot order: each candidate's votes, then the votes for "against all", then the invalid ballots.
     pub(super) counts: &'a [u64],
     /// The maximum number of ballots that may be missing from `counts` (`M`).
     pub(super) missing: u64,
     /// The maximum number of ballots that may have been wrongly included in `counts`, written `X` in the formulas.
     pub(super) excess: u64,
-    /// The ballots of annulled units.
+    /// The lower and upper bounds on the number of ballots in annulled units.
     pub(super) annulled: Interval,
     pub(super) struck: &'a [u32],
     /// Candidates who cannot win, because they were disqualified or withdrew.
@@ -112,7 +112,8 @@ impl Conclusion {
         Self { outcome, elected: Vec::new(), second_round: false, advancing: Vec::new(), contenders: Vec::new() }
     }
 
-    /// Demotes the elected and advancing candidates to contenders, because the election might still fail.
+    /// Marks the candidates who would be elected or reach the second round as merely possible winners, because the
+    /// election might still fail.
     fn withhold(self) -> Self {
         if self.outcome == Outcome::Undecided && self.elected.is_empty() && !self.second_round {
             // The counts decide nothing yet, so a warning about failure would only reflect how few of them are in.
@@ -315,8 +316,8 @@ impl<'a> BoundedContest<'a> {
     }
 }
 
-/// Returns whether the seat rule elects `candidate` when exactly the candidates in `above` rank higher. Their order
-/// does not matter, and adding to `above` never helps `candidate`.
+/// Returns whether `candidate` wins a seat if the candidates in `above`, and no others, rank higher. The order of
+/// `above` does not matter, and adding to it never helps `candidate`.
 fn leaves_a_seat<'a>(
     above: impl Iterator<Item = Runner<'a>>,
     candidate: &Candidate,

@@ -69,10 +69,10 @@ pub struct FrozenContest {
     /// The shown counts plus the opened total of hidden cells ([`CertainResult::counts`]).
     #[n(6)]
     pub counts: Vec<u64>,
-    /// The most ballots that `counts` may lack.
+    /// The maximum number of ballots that may be missing from `counts`.
     #[n(7)]
     pub missing: u64,
-    /// The most ballots that `counts` may wrongly include.
+    /// The maximum number of ballots that may be wrongly included in `counts`.
     #[n(8)]
     pub excess: u64,
     /// The figure against which a majority is measured ([`CertainResult::base`]).
@@ -81,10 +81,10 @@ pub struct FrozenContest {
     /// If the base is a protocol line, the highest value that missing protocols could give it. Otherwise `base`.
     #[n(10)]
     pub base_max: u64,
-    /// The fewest ballots that the annulled units can hold.
+    /// A lower bound on the number of ballots in the annulled units.
     #[n(11)]
     pub annulled_min: u64,
-    /// The most ballots that the annulled units can hold.
+    /// An upper bound on the number of ballots in the annulled units.
     #[n(12)]
     pub annulled_max: u64,
 }
@@ -123,16 +123,18 @@ pub struct FrozenUnit {
     /// The constituency that `counts` belong to, or 0 if `counts` is empty.
     #[n(2)]
     pub shown: u32,
-    /// The shown counts by ballot position. Empty if the protocol shows none for a frozen constituency.
+    /// The published counts by ballot position. Empty if the protocol publishes no counts for any of the frozen
+    /// constituencies.
     #[n(3)]
     pub counts: Vec<u64>,
     /// The number of voters of the constituency `shown` whom the unit admitted.
     #[n(4)]
     pub admitted: u64,
-    /// The hidden cells of the frozen constituencies that have ballots or admitted voters, in ascending order.
+    /// The unit's hidden cells in the frozen constituencies, in ascending order. Cells with neither ballots nor
+    /// admitted voters are omitted.
     #[n(5)]
     pub cells: Vec<FrozenCell>,
-    /// The unit's contribution to the base of the majority if that base is a protocol line, and otherwise 0.
+    /// The unit's figure on the protocol line against which a majority is measured, or 0 if there is no such line.
     #[n(6)]
     pub line: u64,
 }

@@ -41,7 +41,7 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use units::TallyUnits;
 
-/// The state of a constituency's election, as far as it is certain.
+/// The outcome of a constituency's election, to the extent that it is already certain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(rename_all = "kebab-case")]
 #[cbor(index_only)]
@@ -50,7 +50,7 @@ pub enum Outcome {
     /// The Voting seal has not been recorded, so there is no limit on the ballots that may still be cast.
     #[n(0)]
     Voting,
-    /// Uncounted ballots could change who takes at least one seat or place in the second round.
+    /// Uncounted ballots could change who wins a seat or who advances to the second round.
     #[n(1)]
     Undecided,
     /// The counts are exact, and a lot must decide a tie.
@@ -71,7 +71,7 @@ pub enum Outcome {
     /// The election has failed: too many votes were cancelled.
     #[n(7)]
     FailedCancelled,
-    /// The election has failed: a second round that requires a majority produced none.
+    /// The election has failed, because the second round required a majority and no candidate won one.
     #[n(8)]
     FailedNoMajority,
     /// An act in force annuls the vote in the constituency.
@@ -114,8 +114,8 @@ pub struct CertainResult {
     /// Whether `counts` includes a total of hidden cells that were never proven valid. Always false under rules version
     /// 4.
     pub remote_unproven: bool,
-    /// The published counts plus the opened total of hidden cells, by ballot position, followed by "against all" and
-    /// invalid ballots.
+    /// The sum of the published counts and the opened total of hidden cells, by ballot position: first the candidates,
+    /// then "against all", then invalid ballots.
     pub counts: Vec<u64>,
     /// The part of `counts` that comes from the opened total of hidden cells. Empty if no total is open.
     pub remote_counts: Vec<u64>,
@@ -133,12 +133,12 @@ pub struct CertainResult {
     /// The candidates who are certain to be in the second round, in order of votes.
     pub advancing: Vec<ElectedCandidate>,
     /// Ballot positions of the candidates who may still take an undecided seat or a place in the second round. For
-    /// [`Outcome::Tied`], these are the candidates whom the lot must include.
+    /// [`Outcome::Tied`], these are the candidates between whom lots must be drawn.
     pub contenders: Vec<u32>,
-    /// The figure that votes are divided by to give `shares`. If a majority is needed, it is measured against this
-    /// figure.
+    /// The denominator of the percentages in `shares`. Any required majority is also measured against it.
     pub base: ShareBase,
-    /// The vote share of each candidate, followed by that of "against all". Disqualified candidates have zero.
+    /// The vote share of each candidate, followed by the share of "against all". A disqualified candidate's share is
+    /// zero.
     pub shares: Shares,
     /// The turnout, counted as the election's definition prescribes.
     pub turnout: Turnout,
@@ -155,8 +155,8 @@ impl CertainResult {
         !matches!(self.outcome, Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail)
     }
 
-    /// Shortens the list of units under each cause of uncertainty to the `max` with the most ballots. The totals and
-    /// [`Cause::unit_count`] do not change.
+    /// Truncates the list of units under each cause of uncertainty, keeping the `max` units that have the most ballots.
+    /// The totals and [`Cause::unit_count`] do not change.
     pub fn truncate_units(&mut self, max: usize) {
         for cause in &mut self.bound.causes {
             cause.units.truncate(max);
@@ -176,7 +176,7 @@ impl CertainResult {
         }
     }
 
-    /// Converts the outcome to the form that [`super::ConstituencyResult`] uses.
+    /// Converts this certain result to the seat allocation and second round that [`super::ConstituencyResult`] stores.
     pub(super) fn seats(&self) -> (Seats, Option<SecondRound>) {
         let conclusion = Conclusion {
             outcome: self.outcome,
@@ -192,9 +192,9 @@ impl CertainResult {
 }
 
 impl Conclusion {
-    /// Converts to [`Seats`], which names either all winners or none and does not say why an election is void.
-    /// `uncertain` is the maximum number of uncertain ballots, or `None` while protocols or the total of hidden cells
-    /// are outstanding.
+    /// Converts this conclusion to [`Seats`]. That type lists either all winners or none, and omits the reason why an
+    /// election is void. `uncertain` is the maximum number of uncertain ballots. It is `None` if any protocol, or the
+    /// total of hidden cells, is still missing.
     fn into_seats(self, uncertain: Option<u64>, base: u64) -> (Seats, Option<SecondRound>) {
         let Self { outcome, elected, second_round, advancing, contenders } = self;
         let seats = match outcome {

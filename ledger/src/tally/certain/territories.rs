@@ -40,7 +40,7 @@ pub struct TerritoryResult {
 pub struct TerritoryCounts {
     /// The constituency's number.
     pub constituency: u32,
-    /// Votes by ballot position, followed by "against all" and invalid ballots.
+    /// The counts by ballot position: first the candidates, then "against all", then invalid ballots.
     pub counts: Vec<u64>,
     /// The figure that votes are divided by to give `shares`.
     pub base: ShareBase,
@@ -72,8 +72,8 @@ struct TerritorySums {
     protocols: Coverage,
     hidden_ballots: u64,
     participation: Participation,
-    /// Maps a constituency's number to its published vote counts in this territory, and to the voter and ballot totals
-    /// of the stations that published them.
+    /// For each constituency, by number: its published vote counts in this territory, and the voter and ballot totals
+    /// of the stations that published those counts.
     shown: BTreeMap<u32, (Vec<u64>, Participation)>,
 }
 

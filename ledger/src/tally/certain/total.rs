@@ -14,11 +14,11 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct CellInTotal {
     pub(super) ballots: u64,
-    /// Whether the unit's protocol still has exactly this cell.
+    /// Whether the cell in the unit's current protocol is still the one that was included in the total.
     pub(super) is_current: bool,
 }
 
-/// A constituency's opened total of hidden cells. If no total has been opened, it has no counts and no cells.
+/// The total of a constituency's hidden cells that is currently in force. It is empty if no total has been opened.
 pub(super) struct TotalInForce<'a> {
     units: &'a TallyUnits<'a>,
     constituency: u32,
@@ -95,8 +95,8 @@ impl<'a> TotalInForce<'a> {
         })
     }
 
-    /// Returns whether the constituency's hidden cells could hold enough ballots for a first release. A unit without a
-    /// usable protocol is assumed to have as many ballots as its capacity.
+    /// Returns whether the constituency's hidden cells might contain enough ballots to open their total without
+    /// breaking ballot secrecy. For a unit without a usable protocol, its capacity is used as the number of ballots.
     fn may_reach_the_minimum(&self) -> bool {
         let ballots = |unit: &TallyUnit<'_>| match unit.protocol {
             Ok(protocol) => hidden_ballots(protocol, self.constituency),
@@ -107,11 +107,11 @@ impl<'a> TotalInForce<'a> {
     }
 }
 
-/// Infers which hidden cells an opened total includes. This is needed under rules versions 1 to 3, which do not record
-/// them.
+/// Infers which hidden cells an opened total includes. Rules versions 1 to 3 do not record this.
 ///
-/// A protocol filed before the opening is included unchanged. The remaining ballots came from protocols that have since
-/// been replaced. Their total is exact, but the number for each unit is an estimate.
+/// If a unit's protocol was filed before the total was opened, its cell is included as it is. The remaining ballots
+/// came from protocols that have since been replaced. Their total is exact, but the number for each unit is an
+/// estimate.
 fn infer_cells(units: &TallyUnits<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
     let mut cells = BTreeMap::new();
     let mut replaced = Vec::new();

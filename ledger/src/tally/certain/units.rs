@@ -83,14 +83,15 @@ impl<'a> TallyUnit<'a> {
         self.protocol.ok().filter(|_| !self.is_annulled)
     }
 
-    /// Returns the ballots that `protocol` states for a constituency, whether shown or hidden.
+    /// Returns the number of ballots that `protocol` reports for a constituency, whether their counts are public or
+    /// hidden.
     pub(super) fn ballots(&self, protocol: &ProtocolInForce, constituency: u32) -> u64 {
         let shown: u64 = if self.shown == constituency { protocol.counts.iter().sum() } else { 0 };
         shown + hidden_ballots(protocol, constituency)
     }
 }
 
-/// Returns the ballots in a protocol's hidden cell for a constituency.
+/// Returns the number of ballots in a protocol's hidden cell for a constituency.
 pub(super) fn hidden_ballots(protocol: &ProtocolInForce, constituency: u32) -> u64 {
     protocol.cells.get(&constituency).map_or(0, |(ballots, _)| u64::from(*ballots))
 }

@@ -39,8 +39,8 @@ fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
     matches!(attribute(element, name).as_deref(), Some("1" | "true"))
 }
 
-/// Finds a file in the workbook's ZIP archive whose name ends with `path`. Some programs change the case of names or
-/// use backslashes.
+/// Finds a file whose name ends with `path` in the workbook's ZIP archive. Matching ignores case and treats `\` as `/`,
+/// because some programs write names differently.
 pub(super) fn find_part(parts: &Archive<'_>, path: &str) -> Result<usize, TableError> {
     let path = format!("/{}", path.trim_start_matches(['/', '.']).to_lowercase());
     let matches = |name: &str| format!("/{}", name.replace('\\', "/").to_lowercase()).ends_with(&path);

@@ -212,7 +212,7 @@ fn wide_string(data: &[u8]) -> Option<(String, &[u8])> {
     Some((encoding_rs::UTF_16LE.decode_without_bom_handling(text).0.into_owned(), rest))
 }
 
-/// Scans the appearance of one sheet of an `.xlsb` file.
+/// Scans one sheet of an `.xlsb` file for formatting that affects the import, such as struck-out text.
 pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
     let mut id = String::new();
     for_each_xlsb_record(parts, find_part(parts, "xl/workbook.bin")?, |kind, data| {

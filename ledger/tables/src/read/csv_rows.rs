@@ -59,7 +59,8 @@ enum QuoteState {
     Closed,
 }
 
-/// A separator that splits the first rows into more cells than the specified one does.
+/// A CSV separator that seems to fit the file better than the one that the user specified, because it splits the first
+/// rows into more cells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BetterSeparator {
     /// The suggested separator.
@@ -85,7 +86,8 @@ impl<R: Read> FileHead<R> {
 }
 
 impl<R: Read> CsvRows<R> {
-    /// Starts reading, and returns the encoding if `format` or the start of the file already determines it.
+    /// Creates a reader for the file's rows. Also returns the text encoding, if it is known from `format` or from the
+    /// start of the file.
     pub(super) fn new(head: FileHead<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
         let FileHead { reader, bytes } = head;
         let mut input = Input::new(reader);
@@ -255,7 +257,7 @@ impl<R: Read> CsvRows<R> {
         Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
     }
 
-    /// Detects several rows that were read as one quoted cell, and returns the number of line breaks in that cell.
+    /// Detects a quoted cell that has swallowed several rows, and returns the number of line breaks in that cell.
     ///
     /// This happens when a stray quotation mark opens a cell and another one closes it several rows later.
     fn joined_lines(&self, ends: &[usize]) -> Option<u64> {
@@ -332,7 +334,8 @@ fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
     commonest.map_or((0, 0), |width| (alike(width) * 100 / widths.len(), width))
 }
 
-/// Returns the number of cells in each of the first complete rows.
+/// Returns the number of cells in each row of `head`, the start of the file. Only the first 50 complete rows are
+/// examined.
 fn widths(head: &[u8], separator: u8, quote: Option<u8>) -> Vec<usize> {
     const ROWS: usize = 50;
     let mut parser = parser(separator, quote);

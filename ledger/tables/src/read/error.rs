@@ -7,19 +7,19 @@ use std::io;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_limit")]
 pub enum Measure {
-    /// The size of the file.
+    /// The limit on the workbook's file size.
     #[error("MiB")]
     Size,
     /// The size of the file's unpacked contents.
     #[error("MiB when it is unpacked")]
     Unpacked,
-    /// The number of cells, including empty ones between others.
+    /// The number of cells, including empty cells that lie between filled ones.
     #[error("cells")]
     Cells,
     /// The number of columns in one sheet.
     #[error("columns")]
     Columns,
-    /// The number of strings or styles.
+    /// The limit on the number of strings or styles in a workbook.
     #[error("texts")]
     Texts,
 }
@@ -49,7 +49,7 @@ pub enum Defect {
     /// A stray quotation mark has joined several rows into one cell.
     #[error("a quotation mark joins all rows up to line {last} into one cell: remove it or close it")]
     JoinedRows {
-        /// The last line of the joined rows.
+        /// The number of the last line that the stray quotation mark has joined into the cell.
         last: u64,
     },
     /// The row is hidden or filtered out, so someone viewing the spreadsheet would not see it.
@@ -73,7 +73,7 @@ pub enum Defect {
     /// A totals row states a number of rows that does not match the table.
     #[error("the total says {stated}, which does not match its rows (the table has {rows}): rows may be missing")]
     WrongCount {
-        /// The number of rows that the totals row states.
+        /// The number of data rows that the table should have, according to its totals row.
         stated: u32,
         /// The actual number of data rows in the whole table.
         rows: u64,
@@ -151,7 +151,7 @@ pub enum TableError {
     TooLarge {
         /// The limit that the workbook exceeds.
         max: u64,
-        /// The quantity that is limited.
+        /// Which limit was exceeded, such as file size or number of cells.
         what: Measure,
     },
     /// Required columns are missing.

@@ -30,7 +30,7 @@ pub enum NotWhole {
     /// The cell is a date, such as `01.апр` or `2025-04-01`.
     #[error("a spreadsheet has made a date of it")]
     Date,
-    /// The number is ambiguous, like `1,000`, and no other cell in the column resolves it.
+    /// The number is ambiguous, like `1,000`, and no other cell in the column shows what the separator means.
     #[error("it may be {small} or {large}: write it without a mark")]
     Either {
         /// The value if the comma or point is a decimal separator.
@@ -61,7 +61,8 @@ struct Pieces<'a> {
 }
 
 impl<'a> Pieces<'a> {
-    /// Splits `text`, or returns `None` unless it consists of digit groups with single separators between them.
+    /// Splits `text` into groups of digits and the separators between them. Returns `None` if it contains anything
+    /// else, or if a separator is not between two digits.
     fn split(text: &'a str) -> Option<Self> {
         let marks: Vec<char> =
             text.chars().filter(|letter| !letter.is_ascii_digit()).map(mark).collect::<Option<_>>()?;
@@ -76,7 +77,7 @@ impl<'a> Pieces<'a> {
     }
 }
 
-/// Normalises a digit separator: every kind of space becomes one character, and so does every kind of apostrophe.
+/// Normalises a digit separator: any whitespace becomes a plain space, and any apostrophe becomes `'`.
 fn mark(letter: char) -> Option<char> {
     match letter {
         '.' | ',' => Some(letter),

@@ -20,7 +20,8 @@ pub(super) const fn too_large(max: u64, what: Measure) -> TableError {
     TableError::TooLarge { max, what }
 }
 
-/// How a sheet looks on screen, beyond its values. Rows and columns are counted from 0.
+/// The properties of a sheet that affect how it looks, such as hidden or struck-through rows. Rows and columns are
+/// counted from 0.
 #[derive(Debug, Default)]
 pub(super) struct Appearance {
     pub(super) hidden_rows: BTreeSet<u32>,
@@ -54,11 +55,11 @@ fn column_letters(column: usize) -> String {
 #[derive(Default)]
 pub(super) struct Grid {
     text: String,
-    /// Where each cell ends in `text`.
+    /// Each cell's end offset in `text`, and the cell's type.
     cells: Vec<(u32, Kind)>,
     /// For each row, its 1-based row number and the index in `cells` at which it ends.
     rows: Vec<(u32, u32)>,
-    /// The number of cells in the widest row. All rows are padded to it, as in a CSV file that a spreadsheet saves.
+    /// The number of cells in the widest row. All rows are padded to this width, as when a spreadsheet exports CSV.
     width: usize,
     next: usize,
     /// The end offset of each cell in the current row.
@@ -186,7 +187,7 @@ impl Grid {
         cell.checked_sub(1).map_or(0, |last| self.cells[last].0) as usize
     }
 
-    /// Returns the next row that has a cell.
+    /// Returns the next non-empty row.
     pub(super) fn next(&mut self) -> Option<Row<'_>> {
         let (line, end) = *self.rows.get(self.next)?;
         let begin = self.next.checked_sub(1).map_or(0, |last| self.rows[last].1) as usize;

@@ -8,7 +8,8 @@ use std::io::Read;
 
 /// The number of leading rows that are searched for the heading.
 const ROWS_MAX: usize = 50;
-/// The maximum number of rows in one heading: a title above the column groups, the groups, and the column names.
+/// The maximum number of rows that a table's heading can span: one for a title, one for column groups and one for
+/// column names.
 const MERGED_MAX: usize = 3;
 
 /// A column that an importer looks for.
@@ -167,7 +168,7 @@ fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Optio
     (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX), Vec::new()))
 }
 
-/// Finds the first row that has all required columns, alone or merged with the rows above it.
+/// Finds the table's heading: the first row that names all required columns. The names may also span the rows above it.
 fn find_by_columns(rows: &[RowText], columns: &[Column<'_>]) -> Result<HeadingMatch, TableError> {
     let mut best = (0, 0, 1);
     for at in 0..rows.len() {
@@ -223,8 +224,8 @@ fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
 }
 
-/// Returns whether `row` continues a heading that has merged cells. It does if it contains only words, and each of them
-/// is below an empty heading cell or below the start of a merged one.
+/// Returns whether `row` is a further row of a heading that has merged cells. This is the case if the row contains only
+/// words, and each word is below an empty heading cell or the first column of a merged cell.
 fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;
@@ -242,7 +243,7 @@ fn matching(names: &[String], column: &Column<'_>) -> Vec<usize> {
     places_of(names, column.names)
 }
 
-/// Returns the indices of the `names` that match one of `patterns`. If there is no exact match, it tries again while
+/// Returns the indices of the `names` that match one of `patterns`. If there is no exact match, it tries again,
 /// ignoring case, punctuation and the difference between look-alike letters.
 #[must_use]
 pub fn places_of(names: &[String], patterns: &[&str]) -> Vec<usize> {

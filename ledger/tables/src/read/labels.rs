@@ -52,7 +52,7 @@ const STATUS: &[&str] = &[
     "closed",
 ];
 
-/// The meaning of a number in a cell, such as a station number or a number of seats.
+/// The kind of number that a cell holds, such as a station number or a number of seats.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Noun {
@@ -154,7 +154,7 @@ pub fn is_garbled(text: &str) -> bool {
     letters.windows(2).filter(is_split_letter).count() >= 3 || letters.windows(4).any(|run| run.iter().all(is_accented))
 }
 
-/// Returns whether a text has the letters that old Kyrgyz fonts put in place of `ң`, `ү` and `ө`.
+/// Returns whether `text` contains any of the letters that legacy Kyrgyz fonts substitute for `ң`, `ү` and `ө`.
 #[must_use]
 pub fn has_old_font_letters(text: &str) -> bool {
     text.contains(['ў', 'Ў', 'ї', 'Ї', 'є', 'Є', 'њ', 'Њ', 'ђ', 'Ђ', 'ѓ', 'Ѓ', 'ќ', 'Ќ'])

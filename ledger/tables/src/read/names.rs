@@ -20,8 +20,8 @@ pub(super) fn trimmed(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// Composes `й` and `ё` from a letter and a combining mark, as macOS and some PDF files write them. No other Kyrgyz or
-/// Russian letter has such a form.
+/// Replaces the decomposed forms of `й` and `ё` (a letter plus a combining mark) with single characters. macOS and some
+/// PDF files use the decomposed forms. No other Kyrgyz or Russian letter has one.
 fn compose_letters(text: &str) -> Cow<'_, str> {
     const LETTERS: [(&str, &str); 4] = [("и\u{306}", "й"), ("И\u{306}", "Й"), ("е\u{308}", "ё"), ("Е\u{308}", "Ё")];
     if !text.contains(['\u{306}', '\u{308}']) {

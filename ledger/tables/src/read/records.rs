@@ -9,7 +9,7 @@ use super::screen::{Omissions, Role, Screen, Usage};
 use super::table::{Kind, Table};
 use std::io::Read;
 
-/// One cell.
+/// A single table cell, with its text and type.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Cell {
     /// The cell's text, trimmed and with whitespace collapsed.
@@ -78,7 +78,7 @@ pub struct Records {
     pub empty: u64,
 }
 
-/// A table that has been read: its data rows, and its subheadings, omitted parts and defects.
+/// The result of reading a table: its data rows, subheadings, skipped rows and columns, and defects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TableContents {

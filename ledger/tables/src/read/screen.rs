@@ -42,7 +42,7 @@ const STATUS_HEADINGS: &[&str] = &[
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Usage {
-    /// Columns that every row needs. The first one identifies the row by a number.
+    /// The columns that must be filled in on every row. The first of them holds a number that identifies the row.
     pub required: Vec<usize>,
     /// The indices of the columns that are imported but not required.
     pub optional: Vec<usize>,
@@ -59,7 +59,7 @@ pub struct UnreadColumn {
     pub number: usize,
     /// The column's heading, which may be empty.
     pub name: String,
-    /// Whether a cell in the column has a word such as "withdrawn" or "deceased".
+    /// Whether any cell in the column contains a word such as "withdrawn" or "deceased".
     pub mentions_removal: bool,
 }
 
@@ -90,8 +90,9 @@ pub struct Omissions {
 impl Omissions {
     /// Checks that the user has confirmed every unread column that could change the result.
     ///
-    /// Such a column looks like a status, or has one of the `significant` words in its heading (see [`is_one_of`]).
-    /// `ignored` has the headings or numbers of the confirmed columns.
+    /// A column could change the result if it seems to hold a status, or if its heading has one of the `significant`
+    /// words (see [`is_one_of`]). `ignored` lists the headings or numbers of the columns that the user has agreed to
+    /// ignore.
     ///
     /// # Errors
     /// [`TableError::Unconfirmed`], with all such columns.
@@ -143,17 +144,19 @@ struct UnreadColumnScan {
     mentions_removal: bool,
 }
 
-/// Classifies the rows below a heading, one at a time and in bounded memory.
+/// Classifies a table's rows (as data, totals or subheadings, for example). It processes one row at a time, in bounded
+/// memory.
 #[derive(Debug)]
 pub struct Screen {
     names: Vec<String>,
     usage: Usage,
     /// The number of cells that each data row must have.
     width: usize,
-    /// The number of columns up to the last one that has a heading or is imported. A value further right is treated as
-    /// misplaced.
+    /// The number of columns in use, counted up to the last column that has a heading or is imported. Any value to the
+    /// right of that column is treated as misplaced.
     labelled: usize,
-    /// Whether each column contains only numbers. A totals row may add up such a column instead of counting rows.
+    /// Whether each column contains only numbers. A figure in a totals row may be the sum of such a column rather than
+    /// a count of rows.
     numeric: Vec<bool>,
     unread: Vec<UnreadColumnScan>,
     totals: Totals,
@@ -218,10 +221,11 @@ impl Screen {
         })
     }
 
-    /// Returns the row's role, and records the row if it is not imported.
+    /// Classifies a row, for example as data or as a total. Totals, subheadings and repeated headings are recorded as
+    /// skipped.
     ///
     /// # Errors
-    /// The [`Defect`] of a data row that cannot be trusted.
+    /// Returns a [`Defect`] if the row holds data that cannot be trusted.
     pub fn inspect(&mut self, row: &Row<'_>) -> Result<Role, Defect> {
         let role = self.role(row);
         let lines = match role {

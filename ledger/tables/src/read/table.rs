@@ -134,8 +134,8 @@ impl<'a> Row<'a> {
         matches!(&*self.text(place), "" | "-" | "–" | "—" | "x" | "X" | "х" | "Х")
     }
 
-    /// Returns the row's defect, if any. The row may be hidden, struck through, or merged with other rows by a stray
-    /// quotation mark.
+    /// Returns the row's defect, if any. A row is defective if it is hidden, struck through, or merged with other rows
+    /// by a stray quotation mark.
     #[must_use]
     pub const fn defect(&self) -> Option<Defect> {
         self.defect
@@ -228,9 +228,9 @@ enum RowSource<R> {
     Workbook(Box<Grid>),
 }
 
-/// The row counts at which spreadsheets cut off a longer file: the limit before Excel 2007, and the current one.
+/// The row limits of Excel before 2007 and of current versions. A spreadsheet program truncates any longer file.
 const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
-/// The limit on the memory used for reading ahead.
+/// The maximum number of bytes that may be buffered when reading ahead in a table.
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
 impl<R: Read> Table<R> {

@@ -6,8 +6,8 @@
 /// The maximum number of running sums that are saved for checking a table's totals rows. Totals rows beyond this limit
 /// are not checked.
 const FIGURES_SAVED_MAX: usize = 4_000_000;
-/// Limits the search for the rows that a total covers. The range can end at any totals row or subheading, and several
-/// of those can have the same running sum. At most this many of them are tried.
+/// The maximum number of end points to try when searching for the range of rows that a total covers. The range can end
+/// at any totals row or subheading, and several of those can have the same running sum.
 const TIES_MAX: usize = 64;
 
 /// The position of a totals row or a subheading among a table's rows.

@@ -97,8 +97,8 @@ impl<R: Read> Table<R> {
     }
 }
 
-/// Recognises a heading row with one station per column. Also returns whether the cells are labelled as stations
-/// (`УИК № 5`) rather than bare numbers.
+/// Parses a heading row that has one station per column, or returns `None` for any other row. The flag says whether the
+/// cells label the stations (`УИК № 5`) or hold only their numbers.
 fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
     let number = |place: usize| Marks::default().read_as(Noun::Station, &row.text(place)).ok();
     let first = (1..row.width()).find(|place| number(*place).is_some() || is_total(&row.text(*place)))?;

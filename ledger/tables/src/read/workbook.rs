@@ -18,8 +18,8 @@ use zip::ZipArchive;
 
 /// The maximum size of a workbook file.
 pub const BOOK_BYTES_MAX: u64 = 64 << 20;
-/// The maximum number of XML tags in one file inside a workbook, such as the shared strings or styles. Each takes a few
-/// bytes in the file but about thirty in memory.
+/// The maximum number of XML tags in one of a workbook's internal files, such as the shared strings or styles. A tag
+/// takes only a few bytes in the file, but about 30 bytes in memory.
 const MARKS_MAX: u64 = 16_000_000;
 /// The maximum number of sheets that are searched for the one that contains data.
 const SHEETS_MAX: usize = 64;

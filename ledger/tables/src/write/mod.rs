@@ -76,7 +76,7 @@ pub enum Cell {
     Number(i64),
     /// A share in hundredths of a per cent: 3334 is 33.34 %.
     Share(u32),
-    /// Yes or no.
+    /// A yes/no value.
     Flag(bool),
     /// A time in Unix milliseconds. Human-readable formats show it in Bishkek time.
     Time(u64),
@@ -130,8 +130,8 @@ impl Table {
         self.rows.push(row);
     }
 
-    /// Adds a row that [`Form::Plain`] omits. Use it for a row of another kind than the rest, such as a subtotal, which
-    /// would surprise a program that reads the file.
+    /// Adds a row that [`Form::Plain`] omits. Use it for a row that is unlike the others, such as a subtotal, and that
+    /// a program reading the file would not expect.
     pub fn push_for_people(&mut self, row: impl IntoIterator<Item = impl Into<Cell>>) {
         self.rows_for_people.push(self.rows.len());
         self.push(row);
@@ -162,8 +162,8 @@ impl Table {
         }
     }
 
-    /// Returns the columns of the human-readable formats, each with its index. Identifying columns come first, and
-    /// columns that prove the row's source come last.
+    /// Returns the columns to include in human-readable output, each with its index. Columns that identify the row come
+    /// first, and columns that trace it back to the ledger come last.
     fn for_people(&self) -> Vec<(usize, &Column)> {
         let mut columns: Vec<_> = self.columns.iter().enumerate().filter(|(_, column)| column.people).collect();
         columns.sort_by_key(|(_, column)| column.group);

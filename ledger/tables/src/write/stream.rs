@@ -55,7 +55,8 @@ enum Style {
 const UNIX_EPOCH_DAYS: f64 = 25_569.0;
 
 impl Table {
-    /// Like [`write`](Self::write), with further rows that are produced on demand and never held all at once.
+    /// Like [`write`](Self::write), but also appends `rows`. They are read on demand, so they are never all in memory
+    /// at once.
     ///
     /// # Errors
     /// Returns the same errors as [`write`](Self::write).
@@ -141,7 +142,7 @@ fn fixed_parts() -> [(&'static str, String); 4] {
     ]
 }
 
-/// Writes the sheet, and returns the absolute range of its cells.
+/// Writes the worksheet's XML, and returns the range of its cells as an absolute cell reference.
 fn write_sheet(out: &mut impl Write, table: &Table, rows: impl Iterator<Item = Vec<Cell>>) -> io::Result<String> {
     let columns = table.for_people();
     let letters: Vec<String> = (0_u16..).take(columns.len()).map(column_number_to_name).collect();

@@ -13,7 +13,7 @@ pub const CELL_MAX: usize = 32_767;
 
 /// The maximum length of a sheet name.
 const SHEET_NAME_MAX: usize = 31;
-/// The range of column widths, measured in digits.
+/// The minimum and maximum column width, in characters.
 pub(super) const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
 /// The number of leading rows that determine a column's width.
 pub(super) const ROWS_MEASURED: usize = 1_000;

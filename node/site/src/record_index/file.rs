@@ -36,8 +36,8 @@ impl RecordIndex {
         disk.replace(path, &bytes)
     }
 
-    /// Loads the saved record index if it matches `store`, covers only published entries and is ahead of the one in
-    /// memory. May block on I/O.
+    /// Loads the saved record index. It is used only if it matches `store`, covers only published entries, and has more
+    /// entries than the index in memory. May block on I/O.
     pub fn load(&self, disk: &dyn Disk, path: &Path, store: &Store, published: TreeSize) {
         let read = || {
             let bytes = disk.read(path, BYTES_MAX).ok()?;

@@ -28,8 +28,8 @@ const STEP_BYTES: usize = 4 << 20;
 /// The maximum number of record summaries in the index, at about 40 bytes each. Further records are only counted. A
 /// national election has about 150,000.
 const LINES_MAX: usize = 2_000_000;
-/// How many entries the record index may lag behind the checkpoint, or one node behind another, in normal operation. It
-/// is more than a few seconds' worth of entries at peak load.
+/// The largest lag, in entries, that counts as normal. It applies to the record index lagging behind the checkpoint,
+/// and to one node lagging behind another. It is more than a few seconds' worth of entries at peak load.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// The summary of one record in a list.
@@ -92,14 +92,14 @@ pub struct Lists {
     /// Maps each protocol's printed short code to its leaf.
     #[n(6)]
     by_code: BTreeMap<String, u64>,
-    /// The number of records for each pair of record kind and flag or rejection code.
+    /// The number of flagged or rejected records, keyed by (record kind, flag or rejection code).
     #[n(7)]
     remarks: BTreeMap<(u16, u16), u64>,
     #[n(8)]
     kept: usize,
     #[n(9)]
     dropped: u64,
-    /// The flags that do not fit into [`Line::flags`], by leaf.
+    /// The flag codes that are too large for [`Line::flags`], keyed by the entry's leaf index.
     #[n(10)]
     high_flags: BTreeMap<u64, Vec<u16>>,
 }
@@ -117,8 +117,8 @@ impl Lists {
         self.size
     }
 
-    /// Returns whether the index has finished catching up with `published` after startup. Until it has, a failed lookup
-    /// does not prove that the record is absent from the ledger.
+    /// Returns whether the record index has caught up with the published ledger size since startup. Until then, a
+    /// failed lookup does not prove that the record is absent from the ledger.
     pub const fn has_read(&self, published: TreeSize) -> bool {
         // The lists always lag slightly. Only after startup do they lag by more than a few seconds' worth of entries.
         self.size.saturating_add(MOMENT_ENTRIES) >= published.get()
@@ -155,7 +155,7 @@ impl Lists {
         self.by_serial.get(serial).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the leaf of the protocol with this short code, whether it is in force or replaced.
+    /// Returns the leaf index of the protocol with this printed short code, even if that protocol has been replaced.
     pub fn coded(&self, code: &str) -> Option<u64> {
         self.by_code.get(code).copied()
     }
@@ -277,7 +277,7 @@ fn detail(record: &Record) -> u8 {
 pub struct RecordIndex(RwLock<Lists>);
 
 impl RecordIndex {
-    /// Returns a read guard on the current lists.
+    /// Returns a read guard on the index's current lists of records.
     pub fn now(&self) -> RwLockReadGuard<'_, Lists> {
         self.0.read()
     }

@@ -103,7 +103,8 @@ fn define_presidential() -> (Election, Vec<DefinitionPart>) {
     (election, parts)
 }
 
-/// Submits a record without the test world's second judgement from disk, which is slow with thousands of voters.
+/// Submits a record, but skips the test world's usual check of judging it again from disk. That check is slow with
+/// thousands of voters.
 fn submit_quickly(world: &mut World, submission: &Submission) {
     let authentic = authenticate(&submission.to_bytes(), &world.state.election_id(), &world.state).unwrap();
     world.state.advance_time(world.time_ms);
@@ -148,7 +149,7 @@ fn report(world: &mut World, station: u32, phase: Phase, counters: Counters) {
     assert!(world.by_members(station, &body).is_accepted());
 }
 
-/// Admits the voters who come in these two-hour periods of the day, of which there are six.
+/// Admits the voters who arrive in `periods`. The day is divided into six two-hour periods.
 fn admit_voters(world: &mut World, periods: std::ops::Range<u32>) {
     for period in periods {
         world.time_ms = OPENS_MS + u64::from(2 * period + 1) * HOUR_MS;

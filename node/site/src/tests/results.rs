@@ -13,8 +13,8 @@ use super::{ask, counted, protocol, read, site_for};
 use crate::moments::{COUNTING_INTERVAL_MS, Moments};
 use crate::view::ProtocolView;
 
-/// Returns a fully counted parliamentary election. In constituency 1, the stations have 4, 33 and 3 votes, and ten
-/// remote voters add 1, 0 and 9.
+/// Returns a fully counted parliamentary election. In constituency 1, the three candidates get 4, 33 and 3 votes at the
+/// stations, and another 1, 0 and 9 from ten remote voters.
 pub(super) fn counted_parliament() -> Election {
     let mut election = parliamentary_evening();
     assert!(election.world.count_4(4, &[], &REMOTE).is_accepted());
@@ -22,7 +22,7 @@ pub(super) fn counted_parliament() -> Election {
     election
 }
 
-/// Returns the figures in each row of the last table of sums on a page, with `None` for a dash or a percentage.
+/// Returns the figures in each row of the page's last `<table class="sums">`. A dash or a percentage becomes `None`.
 pub(super) fn table_rows(page: &str) -> Vec<Vec<Option<u64>>> {
     let (_, table) = page.rsplit_once("<table class=\"sums\">").unwrap();
     let (_, body) = table.split_once("</table>").unwrap().0.split_once("<tbody>").unwrap();
@@ -41,7 +41,7 @@ pub(super) fn assert_adds_up(page: &str) -> Vec<u64> {
     totals.into_iter().flatten().collect()
 }
 
-/// Sums a column of a downloaded table over the rows for candidates that are not annulled or left out.
+/// Sums a column of a downloaded table, skipping the rows that are marked as annulled or left out.
 fn sum_column(table: &str, heading: &str) -> u64 {
     let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split(';').collect()).collect();
     let column = rows[0].iter().position(|title| *title == heading).unwrap();

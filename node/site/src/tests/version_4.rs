@@ -24,7 +24,7 @@ use crate::{OPENAPI, PublishedState, Site, json};
 
 pub(super) const NO_BALLOTS: [(u32, [u64; 5]); 1] = [(2, [0; 5])];
 
-/// A test election whose figures are computed incrementally, as on a node, so that stale caches are detected.
+/// A test election whose figures are updated incrementally, as they are on a node. This lets tests detect stale caches.
 pub(super) struct Election {
     plan: Plan4,
     pub(super) world: World,

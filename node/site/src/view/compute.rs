@@ -35,12 +35,12 @@ pub struct Views {
 struct ViewCache {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
-    /// The cached results and decisions. The cache key is the number of entries of each relevant kind, plus the legal
-    /// acts in force, because an act can take effect later without any new entry.
+    /// The cached results and decisions. The cache key has two parts: the number of entries of each relevant kind, and
+    /// the legal acts in force. The acts are needed because an act can take effect without any new entry.
     results: Option<([u64; 15], Vec<u64>, Results)>,
     /// The last view whose figures were computed successfully.
     whole: Option<Arc<View>>,
-    /// The additional figures, such as certain results, of the last view that was computed successfully.
+    /// The supplementary figures for the last successfully computed view, such as each constituency's certain result.
     supplement: Arc<Supplement>,
     /// The ledger time at which to retry after a failure to compute the figures, in Unix milliseconds.
     rests_until_ms: u64,
@@ -49,19 +49,20 @@ struct ViewCache {
 type Results = (Arc<Tally>, Arc<Decisions>);
 
 impl Views {
-    /// Creates an instance that registers each view's additional figures in `supplements`.
+    /// Creates an instance that stores each view's supplementary figures, such as certain results, in `supplements`.
     #[must_use]
     pub fn with_supplements(supplements: Arc<Supplements>) -> Self {
         Self { last: Mutex::default(), supplements }
     }
 
-    /// Returns the registry that holds the additional figures of each view computed by this instance.
+    /// Returns the map from each computed view to its supplementary figures, such as certain results and territory
+    /// totals.
     #[must_use]
     pub const fn supplements(&self) -> &Arc<Supplements> {
         &self.supplements
     }
 
-    /// Computes the public figures for `state`, and registers the additional figures (`Supplement`) that go with them.
+    /// Computes the view (the public figures) for `state`, and attaches the view's additional figures (`Supplement`).
     pub fn compute(&self, state: &State) -> Arc<View> {
         self.compute_with(state, ViewCache::figures)
     }
@@ -115,7 +116,8 @@ impl Views {
     }
 }
 
-/// Builds a view with only the fields that are read directly from the state.
+/// Builds a view without computed figures such as turnout and results. Only the fields that are copied directly from
+/// the state are set.
 fn view_without_figures(state: &State) -> View {
     View {
         head: state.head(),
@@ -197,7 +199,8 @@ impl ViewCache {
     }
 }
 
-/// Returns when the first polling station opens, if the rules require a Roll seal by then and there is none yet.
+/// Returns the deadline for the Roll seal, which is the time at which the first polling station opens. Returns `None`
+/// if the seal is already recorded or the rules set no such deadline.
 fn roll_due_ms(state: &State) -> Option<u64> {
     let due = state.election().is_some_and(|election| election.rules_version >= 2) && state.seal(Stage::Roll).is_none();
     state.definition().stations().values().map(|station| station.opens_ms).min().filter(|_| due)

@@ -10,7 +10,7 @@ use tamga_ledger::state::{CustodyStatus, Piece, State, UnitState, UnitStatus};
 
 use super::DecisionSubject;
 
-/// An inventory item at a given ledger size.
+/// The state of one piece of equipment at a given ledger size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PieceView {
     /// The leaf index of the record that added the item to the inventory.

@@ -65,7 +65,7 @@ pub struct View {
     /// Whether the ledger includes the Voting seal. After that seal, the confidential bodies that contain voters' tags
     /// are public.
     pub voting_sealed: bool,
-    /// The deadline for the Roll seal, in Unix milliseconds, which is when the first polling station opens. `None` if
+    /// The deadline for the Roll seal, in Unix milliseconds. This is when the first polling station opens. `None` if
     /// the roll is already sealed or the rules set no such deadline (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
@@ -76,11 +76,12 @@ pub struct View {
     pub figures_of: Option<TreeSize>,
 }
 
-/// How early the warning about a missing Roll seal appears, in milliseconds before the first station opens.
+/// How long before the first station opens the site starts to warn about a missing Roll seal, in milliseconds.
 const ROLL_DUE_SHOWN_MS: u64 = 48 * 3_600_000;
 
 impl View {
-    /// Returns whether the Roll seal is missing and due soon or overdue. No polling station can open without it.
+    /// Returns whether the Roll seal is still missing although its deadline is near or has passed. No polling station
+    /// can open without that seal.
     #[must_use]
     pub fn is_roll_due(&self, now_ms: u64) -> bool {
         self.roll_due_ms.is_some_and(|opens_ms| now_ms.saturating_add(ROLL_DUE_SHOWN_MS) >= opens_ms)
@@ -133,16 +134,17 @@ pub struct Turnout {
     pub hours: Vec<Hour>,
     /// The nationwide number of identifications in the interval that ends at each reporting hour.
     pub nation: Vec<HourCount>,
-    /// The turnout grouped by the *station's* constituency, in ascending order. Number 0 groups stations without one.
+    /// The turnout per constituency, sorted by constituency number. Voters count towards the constituency of the
+    /// *station* where they voted. Stations without a constituency are grouped under number 0.
     pub constituencies: Vec<ConstituencyTurnout>,
 }
 
 /// An official hour at which turnout is reported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hour {
-    /// The hour's display label.
+    /// The display label of this official hour.
     pub label: String,
-    /// The time of the reporting hour, in Unix milliseconds.
+    /// The time at which turnout is announced, in Unix milliseconds.
     pub at_ms: u64,
 }
 
@@ -220,7 +222,7 @@ pub struct UnitView {
     /// The statements that observers and others made about the unit's protocols.
     #[serde(default)]
     pub countersigned: CountersignedView,
-    /// The unit's equipment in the inventory, compared with what it reports using.
+    /// A comparison of the unit's equipment in the inventory with the equipment that the unit reports using.
     #[serde(default)]
     pub equipment: UnitEquipment,
 }
@@ -274,7 +276,8 @@ pub struct CountersignedView {
     pub copies_same: u32,
     /// The number of reported paper copies whose figures differ from the protocol in the ledger.
     pub copies_differing: u32,
-    /// The number of reported paper copies for which the ledger had no protocol to compare.
+    /// The number of reported paper copies that could not be compared, because the ledger had no corresponding
+    /// protocol.
     pub copies_uncompared: u32,
     /// The number of reports that someone was refused a copy of the protocol.
     pub copies_refused: u32,

@@ -28,11 +28,11 @@ pub struct Supplement {
     /// Each constituency's certain result, in ascending order. Under rules versions 1 to 3 these are advisory, and the
     /// list is empty until the first hand protocol or the Voting seal.
     pub certain: Vec<CertainResult>,
-    /// The published counts and the turnout of each territory, in ascending order.
+    /// The published counts and the turnout of each territory, sorted by territory.
     pub territories: Vec<TerritoryResult>,
     /// The territorial summary tables in force, each with the number of its territory.
     pub territorial_tables: Vec<(u32, TableView)>,
-    /// The holders of shares, once they are appointed.
+    /// The holders who open the totals of hidden cells, or `None` until they are appointed.
     pub holders: Option<HoldersView>,
     /// The releases of each constituency's hidden cells. Empty before rules version 4.
     pub totals: Vec<TotalView>,
@@ -45,7 +45,7 @@ pub struct Supplement {
     pub home_turnout: Vec<HomeTurnout>,
     /// The status of the paper audit, once one is planned.
     pub paper_audit: Option<Arc<AuditStatus>>,
-    /// The number of entries about the paper audit, which tells whether `paper_audit` has to be computed again.
+    /// The number of entries about the paper audit. When it changes, `paper_audit` is recomputed.
     audit_entries: u64,
 }
 
@@ -57,7 +57,7 @@ pub struct HomeTurnout {
     pub constituency: u32,
     /// The number of voters identified at their own polling station.
     pub local: u64,
-    /// The number of voters identified at any other station.
+    /// The number of voters identified at a polling station other than their own.
     pub remote: u64,
 }
 
@@ -73,7 +73,7 @@ pub struct HoldersView {
     pub holders: Vec<HolderView>,
 }
 
-/// One holder of shares.
+/// One of the holders who open the totals of hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HolderView {
@@ -95,7 +95,7 @@ pub struct TotalView {
     pub releases: Vec<ReleaseView>,
 }
 
-/// How far a release has progressed.
+/// How far a release of hidden cells has progressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -108,7 +108,7 @@ pub enum ReleaseStage {
     Opened,
 }
 
-/// A release or a pending proposal.
+/// A release of hidden cells, or a proposed release that still lacks approvals.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReleaseView {
@@ -192,8 +192,8 @@ impl Supplement {
         !self.certain.is_empty() && self.certain.iter().all(|result| !result.advisory && result.is_decided())
     }
 
-    /// Returns whether counting is complete. In addition to [`View::is_counted`], this requires that no official
-    /// certain result has missing or wrongly included ballots.
+    /// Returns whether counting is complete. [`View::is_counted`] must be true, and no constituency's certain result
+    /// may have missing or wrongly included ballots. Advisory results are ignored.
     pub(crate) fn is_counted(&self, view: &View) -> bool {
         let is_inexact = |result: &CertainResult| match result.outcome {
             Outcome::Voting => true,

@@ -21,8 +21,8 @@ impl Supplements {
         entries.push((Arc::downgrade(view), supplement));
     }
 
-    /// Returns the additional figures for `view`, which are empty if none were registered. A clone of a view does not
-    /// inherit them.
+    /// Returns the figures that were registered alongside `view`, such as certain results and territory totals. They
+    /// are empty if none were registered. A clone of a view does not inherit them.
     #[must_use]
     pub fn get(&self, view: &Arc<View>) -> Arc<Supplement> {
         // A `Weak` keeps its allocation alive, so no other view can have the same address.

@@ -85,7 +85,7 @@ pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement
     state.definition().units().map(describe).collect()
 }
 
-/// Builds the details of each unit, caching the values that would otherwise be recomputed for every one.
+/// Builds the details of each unit. It caches the values that would otherwise be recomputed for every unit.
 struct DetailsBuilder<'a> {
     state: &'a State,
     last_embargo_ms: u64,

@@ -189,7 +189,7 @@ impl CatchUp {
         self.transfer(position, target).await.map_err(failed)
     }
 
-    /// Waits until the catch-up is not writing to the ledger. If shutdown has already begun, it will not write again.
+    /// Waits for any catch-up write to the ledger to finish. Once shutdown has begun, no further write will start.
     pub(crate) async fn catch_up_has_stopped(self: &Arc<Self>) {
         let this = Arc::clone(self);
         self.context.deps.blocking.run(move || drop(this.transfers.writing.lock())).await;

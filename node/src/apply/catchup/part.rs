@@ -57,7 +57,8 @@ pub(super) enum InvalidPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
-    /// The root hashes that the published ledger really has at the size of the contradicting checkpoint.
+    /// The root hashes that the published ledger actually had when it was the same size as the contradicting
+    /// checkpoint.
     pub(super) roots: Roots,
     /// The root hashes that the contradicting checkpoint claims.
     pub(super) claimed: Roots,
@@ -145,7 +146,7 @@ fn verify_checkpoints(
 }
 
 /// Appends received entries to both Merkle trees, and compares the resulting roots with those of each checkpoint. A
-/// mismatch implicates the checkpoint only if the entries are later proven to belong to the published ledger.
+/// mismatch is only evidence against the checkpoint once the entries are proven to belong to the published ledger.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],

@@ -28,7 +28,7 @@ const REST: Duration = Duration::from_secs(1);
 pub(super) struct ReceivedPart {
     pub(super) peer: u32,
     pub(super) part: EntriesPart,
-    /// The leaf index at which the request that produced this chunk ends.
+    /// The end of the leaf range that was requested from the peer. This chunk is part of the reply.
     pub(super) upto: u64,
 }
 

@@ -166,7 +166,7 @@ fn entries_that_nobody_published_do_not_reach_the_target() {
     assert_eq!(source.prove(other.part(first, 24), first, 24).unwrap_err(), InvalidPart::OtherRoots);
 }
 
-/// Builds a ledger with the same records but different timestamps.
+/// Builds a ledger that has the same records as the usual test ledger, but different timestamps.
 fn source_of_another_history() -> TestSource {
     let mut other = source();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
@@ -205,8 +205,8 @@ fn checkpoints_on_the_way_are_verified_and_compared() {
     assert_eq!(contradiction.size, 9);
 }
 
-/// In this scenario, one of five organisations has left. A second organisation's node was down when the checkpoint was
-/// published.
+/// Scenario: one of five organisations has left the trust policy, and another organisation's node was down when the
+/// checkpoint was published.
 #[test]
 fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_is_known() {
     let election = TestElection::new(5, 2, 20, NOW_MS);

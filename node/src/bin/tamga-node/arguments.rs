@@ -274,7 +274,7 @@ pub(crate) struct InitArguments {
     pub(crate) protection: ProtectionArguments,
 }
 
-/// The configuration file of the current folder.
+/// The default configuration file, relative to the current folder.
 const CONFIG: &str = "node.toml";
 
 /// Whether `host` is a host name or an IP address, rather than a part of a URL.

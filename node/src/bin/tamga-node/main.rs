@@ -263,7 +263,7 @@ const fn code_of(error: &RunError) -> u8 {
     }
 }
 
-/// Returns the real dependencies, backed by the operating system.
+/// Returns the production implementations of the node's dependencies, such as the real disk, clock and network.
 fn deps(passphrases: Passphrases, metrics: Option<PrometheusHandle>) -> NodeDeps {
     NodeDeps {
         disk: Arc::new(OsDisk),

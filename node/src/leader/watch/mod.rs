@@ -42,19 +42,22 @@ use crate::shared::stall::Stall;
 const TICK: Duration = Duration::from_millis(250);
 /// The maximum number of leaders that may be blamed for delaying the same record.
 const LEADERS_MAX: usize = 2;
-/// The maximum number of delayed records for which this node remembers which leaders it suspected of the delay.
+/// The maximum number of delayed records to track. For each one, this node remembers which leaders it suspected of
+/// delaying it.
 const ACCUSERS_MAX: usize = 1_024;
 /// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. It is 2
 /// because a record may have to wait for a full queue to drain before it can join the queue itself.
 const QUEUES: u64 = 2;
-/// If a leader stays in office after this node has blocked it, the time that it may delay a record is divided by this
-/// factor. Each node then blocks it again sooner, so that the nodes' blocks overlap.
+/// The divisor applied to the time that a leader may delay a record, once this node has blocked that leader and it has
+/// stayed in office. Each node then blocks it again sooner, so that the nodes' blocking periods overlap.
 const SOONER: u32 = 4;
-/// The leader may delay a record this many times longer if this node cannot determine the cause. That happens when the
-/// leader does not report its commit position, or its last batch has not been applied yet.
+/// The factor by which the leader's time limit for sequencing a record is extended if this node cannot tell why the
+/// record is delayed. That happens when the leader does not report its commit position, or its last batch has not been
+/// applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
-/// Tracks how long the leader has kept this node's records waiting, for `/status`, and how much the Raft log has grown.
+/// Tracks how long the leader has kept this node's records waiting, which `/status` reports. Also tracks the growth of
+/// the Raft log.
 #[derive(Debug, Default)]
 pub(crate) struct Starvation {
     /// How long this node's oldest unsequenced record has waited, in ms, or 0 if the wait is still normal.
@@ -76,11 +79,11 @@ impl Starvation {
     }
 }
 
-/// The leaders that this node has blocked, and the delayed records for which it blocked them.
+/// The leaders whose messages this node has blocked because they delayed a record, and the records concerned.
 #[derive(Debug, Default)]
 struct Accusations {
     by_record: BTreeMap<RecordId, Vec<u64>>,
-    /// The leader that this node blocked most recently, its term, and when the block ends.
+    /// The most recently blocked leader, as (node id, Raft term, time at which the block expires).
     last: Option<(u64, u64, Instant)>,
 }
 
@@ -160,7 +163,8 @@ impl LeaderWatch {
         Growth { leaves: self.ledger.store.size().get(), log: *self.starvation.log.lock() }
     }
 
-    /// Returns the outbox's oldest record, provided that another node is the leader and could sequence it.
+    /// Returns the oldest record in the outbox. Returns `None` unless another node is the leader and is in a position
+    /// to add the record to the Raft log.
     fn oldest_waiting(&self, status: &Status, before: Option<WaitingRecord>) -> Option<WaitingRecord> {
         let leader = status.leader.as_ref()?.id;
         let hangs = self.context.stall().is_some_and(Stall::is_storage);
@@ -184,8 +188,8 @@ impl LeaderWatch {
         }
     }
 
-    /// Returns whether this node has applied every committed Raft entry. It asks the leader what is committed. If the
-    /// leader still does not answer after a long wait, it relies on its own commit position.
+    /// Returns whether this node has applied every committed Raft entry. The commit position comes from the leader. If
+    /// the leader has not answered after a long wait, this node's own commit position is used instead.
     async fn has_applied_all(&self, consensus: &Consensus, one: &WaitingRecord, limits: Limits) -> bool {
         let read = tokio::select! {
             read = consensus.read_barrier() => read,

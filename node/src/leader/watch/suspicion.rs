@@ -12,8 +12,9 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
-/// The leader is suspected once this many batches with spare room have omitted a waiting record. Two are tolerated: one
-/// may already have been in flight, and another may have served only to create a pending checkpoint.
+/// The number of batches with spare capacity that must omit a waiting record before the leader is suspected. Two
+/// omissions are tolerated: one batch may already have been in flight, and another may have been proposed only to
+/// create a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
@@ -48,10 +49,10 @@ impl LogGrowth {
 /// How long a leader may delay a record before it is suspected of withholding it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
-    /// How long a record may wait while the leader is evidently able to sequence it.
+    /// How long a record may wait when the leader is clearly able to add it to a batch.
     pub(super) wait: Duration,
-    /// How long a record may wait if there may be a cause that this node cannot see, such as a slow disk or a silent
-    /// leader.
+    /// The longer limit on a record's wait. It applies when the delay might have a cause that this node cannot see,
+    /// such as a slow disk or an unresponsive leader.
     pub(super) wait_max: Duration,
     /// How many bytes of other records the leader may sequence ahead of a waiting record before it is suspected.
     pub(super) queue_bytes: u64,
@@ -66,12 +67,12 @@ pub(super) struct WaitingRecord {
     pub(super) since: Instant,
     /// The ledger's size, and the time at which it last changed.
     leaves: (u64, Instant),
-    /// How far the ledger and the Raft log had grown when this node started to watch the leader closely. At that time,
-    /// this node had applied all committed entries.
+    /// The sizes of the ledger and the Raft log when this node began watching the leader closely. At that point, this
+    /// node had applied every committed entry.
     closer: Option<Growth>,
 }
 
-/// The next action for a waiting record.
+/// What this node should do next about a record that the leader has not yet added to the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum WatchAction {
     /// There is no reason to suspect the leader.
@@ -87,8 +88,8 @@ impl WaitingRecord {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
-    /// Starts watching the leader closely. Call this only after applying all committed entries, because every later
-    /// batch is counted as one that omitted the waiting record.
+    /// Starts counting the batches in which the leader omits the waiting record. Every batch from now on counts as an
+    /// omission, so call this only after applying all committed entries.
     pub(super) const fn start_close_watch(&mut self, now: Growth) {
         self.closer = Some(now);
     }
@@ -140,7 +141,7 @@ mod tests {
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
     /// The batch size that these tests use to simulate a leader that sends no batches.
     const NONE: usize = 0;
-    /// The maximum size of a batch without records.
+    /// The maximum size of an empty batch, in bytes.
     const EMPTY_BYTES_MAX: usize = 192;
 
     /// Simulates a leader that sequences a batch of `bytes` at intervals of `every`, each delayed on disk by `held_up`.
@@ -149,7 +150,7 @@ mod tests {
         suspected_with_leaves(every, held_up, bytes, u64::from(bytes > EMPTY_BYTES_MAX)).await
     }
 
-    /// Like [`suspected`], for batches that each add `leaves` new leaves.
+    /// Like [`suspected`], but each simulated batch also adds `leaves` entries to the ledger.
     async fn suspected_with_leaves(
         every: Duration,
         held_up: Duration,
@@ -208,7 +209,8 @@ mod tests {
         assert!(matches!(waiting.step(growth, false, LIMITS), WatchAction::Suspect(_)));
     }
 
-    /// A leader running an earlier version keeps repeating one full batch while its disk hangs.
+    /// Checks that a leader is suspected if it keeps repeating one full batch. Earlier software versions do this while
+    /// their disk hangs.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_repeats_one_full_batch_is_suspected() {
         let (after_s, why) = suspected_with_leaves(10 * SECOND, Duration::ZERO, FULL, 0).await.unwrap();

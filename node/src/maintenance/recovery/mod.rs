@@ -112,12 +112,13 @@ pub struct RecoveryReport {
     pub entries_given_up: u64,
     /// The number of records to be resubmitted, from dropped entries and from batches that were only in the log.
     pub resubmitted: u64,
-    /// The number of dropped entries with no record to resubmit, such as stubs of records submitted too early.
+    /// The number of dropped entries that contain no record to resubmit. An example is the stub of a record that was
+    /// submitted too early.
     pub not_resubmitted: u64,
     /// This node's cosigner keys that have signed a checkpoint beyond the recovery point. They will not sign again and
     /// must be replaced.
     pub silenced: Vec<CosignedSize>,
-    /// The folder that holds the old ledger and log.
+    /// The folder in which the recovery kept the old ledger and Raft log.
     pub kept_in: PathBuf,
 }
 
@@ -131,7 +132,7 @@ pub async fn recover(config: Config, deps: NodeDeps, decision: Vec<u8>) -> Resul
     blocking.run(move || Recovery::begin(config, deps, &decision)?.run()).await
 }
 
-/// The inputs of a recovery, and the lock on the data folder.
+/// Holds the inputs to a cluster recovery, and keeps the data folder locked while it runs.
 struct Recovery {
     config: Config,
     deps: NodeDeps,
@@ -273,7 +274,7 @@ impl Recovery {
     }
 }
 
-/// Rebuilds the node registry as of `size` by reading every entry up to there.
+/// Rebuilds the node registry as it was at ledger size `size`, by reading the first `size` entries.
 fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, RecoverError> {
     let refused = |error: &dyn std::fmt::Display| RecoverError::Refused(error.to_string());
     let mut nodes = Nodes::of_genesis(genesis.election());

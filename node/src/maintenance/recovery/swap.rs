@@ -25,7 +25,7 @@ pub(super) struct RecoveryFolders {
     number: u32,
 }
 
-/// Returns whether a recovery was interrupted after its commit point.
+/// Returns whether a cluster recovery was interrupted after it had been committed, so that it still has to be finished.
 pub(crate) fn is_unfinished(disk: &dyn Disk, data: &Path) -> io::Result<bool> {
     exists(disk, &data.join(BUILDING).join(EPOCH_FILE))
 }
@@ -58,8 +58,8 @@ impl RecoveryFolders {
         disk.replace(&path, &epoch.bytes).map_err(io("write", &path))
     }
 
-    /// Completes an interrupted recovery, which must be for the same decision. Returns `None` if there is nothing to
-    /// complete.
+    /// Completes an interrupted recovery. That recovery must have been started with the same governance decision as
+    /// `epoch`. Returns `None` if there is nothing to complete.
     pub(super) fn finish(&self, disk: &dyn Disk, epoch: &NewEpoch) -> Result<Option<PathBuf>, RecoverError> {
         let path = self.building().join(EPOCH_FILE);
         if !is_unfinished(disk, &self.data).map_err(io("look for", &path))? {

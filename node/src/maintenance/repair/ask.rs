@@ -32,7 +32,7 @@ pub struct PeerAnswer {
 /// A peer's id and address, with its answer or an error message.
 pub type AskedPeer = (u32, String, Result<PeerAnswer, String>);
 
-/// Queries every known peer. This node is not running, so it sends no status of its own.
+/// Asks every known peer for its status. The local node is stopped, so the requests carry no status of its own.
 ///
 /// # Errors
 /// Returns a [`RunError`] if the genesis record or the keys cannot be read.

@@ -37,7 +37,7 @@ pub(super) struct KnownNodes {
 }
 
 impl KnownNodes {
-    /// Loads the nodes and addresses that this node's own files list. Blocks.
+    /// Loads the known nodes and their addresses from this node's own files. May block on I/O.
     pub(super) fn load_local(config: &Config, trust: &Trust, disk: &dyn Disk) -> Self {
         let mut roster = Roster::of_genesis(trust);
         let (folder, election): (&Path, &ElectionId) = (&config.data_dir.join("state"), trust.election_id());

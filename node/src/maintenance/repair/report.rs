@@ -73,7 +73,7 @@ pub struct FileView {
     pub done: String,
 }
 
-/// The ledger section of the report.
+/// The part of the repair report that describes the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct LedgerView {
     /// The damaged locations found in the ledger before the repair. The list may be truncated.
@@ -92,7 +92,7 @@ pub struct LedgerView {
     pub bodies_fetched: u64,
     /// The number of Merkle tree tiles that were recomputed.
     pub tiles: u64,
-    /// The size to which the ledger was truncated, if it was. The rest is reapplied from the log.
+    /// The ledger's new size if the repair truncated it. The removed entries are later replayed from the Raft log.
     pub cut_to: Option<u64>,
     /// The peer responses that were rejected, with reasons.
     pub refusals: Vec<String>,

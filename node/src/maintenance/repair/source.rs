@@ -39,7 +39,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum reply size: the server's target size, plus one more entry with its body, plus framing.
 const REPLY_BYTES_MAX: usize = REPLY_BYTES + (1 << 20);
 
-/// Repair clients for the other nodes.
+/// The gRPC clients that a repair uses to fetch data from the other nodes.
 #[derive(Debug)]
 pub(super) struct GrpcPeers {
     runtime: Handle,
@@ -94,7 +94,8 @@ async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dial
     }
 }
 
-/// Asks a node what it knows about the others. This node is not running, so it sends no status of its own.
+/// Asks a peer what it knows about the cluster's other nodes. The local node is stopped for repair, so the request
+/// carries no status of its own.
 async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<AnnounceReply> {
     let channel = channel(NodeId(u64::from(id)), address, dialer);
     let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);

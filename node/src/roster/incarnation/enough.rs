@@ -24,7 +24,8 @@ pub(super) struct Answers {
     voters: BTreeSet<u32>,
     /// The number of governance decisions that `voters` reflects.
     decisions: usize,
-    /// The nodes that confirmed this node's data folder, and whether each already takes part in consensus itself.
+    /// The nodes that have confirmed this node's incarnation. Each value says whether the confirming node already takes
+    /// part in consensus.
     yes: BTreeMap<u32, bool>,
 }
 
@@ -34,7 +35,7 @@ impl Answers {
         Self { own, voters, decisions: 0, yes: BTreeMap::new() }
     }
 
-    /// Records a node's confirmation.
+    /// Records that node `from` has confirmed this node's incarnation.
     pub(super) fn yes(&mut self, from: u32, takes_part: bool) {
         self.yes.insert(from, takes_part);
     }
@@ -47,8 +48,9 @@ impl Answers {
         }
     }
 
-    /// Returns whether enough Raft voters have confirmed this node's incarnation. A majority of the other voters
-    /// suffices if they already take part in consensus. In a new cluster, `at_the_beginning` gives the number required.
+    /// Returns whether enough Raft voters have confirmed this node's incarnation. It is enough if a majority of the
+    /// other voters have confirmed it and already take part in consensus. For a new cluster, `at_the_beginning` returns
+    /// the required number of confirmations.
     pub(super) fn is_enough(&self) -> bool {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);
@@ -65,8 +67,8 @@ impl Answers {
     }
 }
 
-/// Returns how many of the other Raft voters must confirm this node's incarnation when a new cluster starts. In that
-/// case, confirmations also count from nodes that have not joined consensus yet.
+/// Returns how many of the other Raft voters must confirm this node's incarnation when a new cluster starts. At that
+/// stage, even nodes that have not joined consensus yet can confirm it.
 const fn at_the_beginning(others: usize) -> usize {
     let minority_max = others / 2;
     (others + minority_max).div_ceil(2)

@@ -74,7 +74,8 @@ pub(crate) struct Incarnations {
     table: Mutex<IncarnationTable>,
     /// A description of what this node is waiting for, until peers have confirmed its data folder.
     waits: Mutex<Option<String>>,
-    /// Notified when a peer asks this node for a confirmation, which shows that the peer is reachable.
+    /// Notified when a peer asks this node to confirm the peer's incarnation. Such a request shows that the peer is
+    /// reachable.
     asked: Notify,
     stale: AtomicBool,
 }
@@ -227,8 +228,8 @@ impl Incarnation {
         }
     }
 
-    /// Asks the peers until enough have confirmed this node's data folder, then joins consensus. `first` holds the
-    /// members to initialise the Raft log with.
+    /// Polls the peers until enough of them have confirmed this node's incarnation, then joins consensus. `first` lists
+    /// the members with which to initialise the Raft log.
     pub(crate) async fn confirm(self: Arc<Self>, consensus: Consensus, first: Option<Vec<Member>>) {
         let mut heard = Answers::nothing(self.context.node, voters_after(&self.ledger.genesis_nodes, &[]));
         while !heard.is_enough() {

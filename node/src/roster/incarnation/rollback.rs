@@ -24,13 +24,14 @@ use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 
-/// How up to date a data folder was at startup: the size of its ledger and of the last checkpoint that it records as
-/// cosigned.
+/// How up to date a data folder was at startup. It holds the size of the ledger and the size of the last cosigned
+/// checkpoint.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
     /// The number of entries in the ledger at startup.
     pub(crate) ledger_size: u64,
-    /// The largest checkpoint size that the key being checked had cosigned, according to the data folder.
+    /// The size of the largest checkpoint that the data folder records as cosigned by the key. It is used to detect a
+    /// rollback of the folder.
     pub(crate) last_signed: u64,
 }
 
@@ -52,14 +53,14 @@ impl FolderProgress {
     }
 }
 
-/// Returns the error with which a rolled-back node stops.
+/// Returns the fatal error for a node whose data folder is an outdated copy, such as a restored backup.
 pub(crate) fn rollback_error(node: u32) -> CoreError {
     let what =
         "its key has cosigned a larger ledger than its data folder holds, so the folder is an older copy (a backup)";
     CoreError::LivedBefore { node, what: what.to_owned() }
 }
 
-/// Marks the folder as rolled back, durably.
+/// Durably marks the node's data folder as rolled back, meaning that it is an older copy.
 pub(crate) fn mark(disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
     disk.replace(&data_dir.join(MARKER), b"This folder is an older copy. Replace the node under a new id.\n")
 }

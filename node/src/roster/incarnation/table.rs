@@ -30,7 +30,7 @@ impl IncarnationId {
         Self(bytes)
     }
 
-    /// Parses an id from a message. Returns `None` unless it has exactly 16 bytes.
+    /// Parses an incarnation id from the bytes in a message. Returns `None` unless there are exactly 16 bytes.
     #[must_use]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(Self)
@@ -55,7 +55,7 @@ impl fmt::Debug for IncarnationId {
     }
 }
 
-/// The known incarnations (data folder ids), by node id. This node's own is always present.
+/// The known incarnations (data folder ids), by node id. The table always includes this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct IncarnationTable {
     own: u32,
@@ -68,8 +68,8 @@ impl IncarnationTable {
         Self { own, confirmed: false, incarnations: BTreeMap::from([(own, incarnation)]) }
     }
 
-    /// Returns whether this node's incarnation is confirmed. It is once enough peers have confirmed it, or if the node
-    /// already took part in consensus before incarnations were introduced.
+    /// Returns whether this node's incarnation is confirmed. That is the case if enough peers have confirmed it, or if
+    /// the node took part in consensus before incarnations were introduced.
     pub(super) const fn is_confirmed(&self) -> bool {
         self.confirmed
     }

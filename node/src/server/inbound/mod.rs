@@ -25,7 +25,8 @@ use tokio::time::Instant;
 use super::gate::caller_network;
 pub(super) use request::meter_request;
 
-/// The size to which a client can grow the TLS and HTTP read buffers of one connection. They do not shrink again.
+/// The maximum size that a client can cause one connection's TLS and HTTP read buffers to reach. The buffers never
+/// shrink afterwards.
 const BUFFER_BYTES_MAX: usize = 64 * 1024;
 /// When memory is short, idle connections whose buffers have grown to this size are closed first.
 const ENLARGED_BUFFER_BYTES: usize = 16 * 1024;
@@ -58,7 +59,8 @@ struct Account {
 struct ConnectionUsage {
     /// Bytes received since the node last wrote to the socket.
     unanswered: usize,
-    /// The most bytes ever received between two writes to the socket. The read buffers may have grown to this size.
+    /// The largest number of bytes received between two writes to the socket. The read buffers may have grown to this
+    /// size.
     buffers: usize,
     /// The number of received bytes that no handler has read yet. It includes HTTP framing, which handlers never read,
     /// so it is reset when the last open request body ends.

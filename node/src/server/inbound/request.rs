@@ -19,7 +19,7 @@ const REQUEST_BYTES: usize = 4 * 1024;
 const ITEM_BYTES: usize = 64;
 /// A gRPC message starts with a compression flag and a big-endian u32 length.
 const GRPC_PREFIX_BYTES: usize = 5;
-/// The largest gRPC message that any service decodes, and so the largest that is allocated.
+/// The maximum size of a gRPC message that any service decodes. No larger message buffer is ever allocated.
 const GRPC_MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
 /// Memory that counts against a connection until this value is dropped.
@@ -40,7 +40,8 @@ impl Meter {
 }
 
 impl Reservation {
-    /// Reserves `bytes` more, after a handler has taken `read` bytes out of the connection's buffers.
+    /// Grows this memory reservation by `bytes`. `read` is the number of bytes that the request handler has just
+    /// consumed from the connection's buffers.
     fn grow(&self, bytes: usize, read: usize) {
         self.bytes.fetch_add(bytes, Ordering::Relaxed);
         self.meter.update(|usage| {
@@ -63,8 +64,8 @@ impl Drop for Reservation {
     }
 }
 
-/// Starts counting a request if its connection has a [`Meter`]. Keep the reservation until the handler returns. A body
-/// that outlives the handler keeps it alive for longer.
+/// Starts tracking a request's memory use if its connection has a [`Meter`]. Keep the returned reservation until the
+/// handler returns. If the request body outlives the handler, the body keeps the reservation alive.
 pub(in crate::server) fn meter_request(request: Request<Incoming>) -> (Request<Body>, Option<Arc<Reservation>>) {
     let Some(meter) = request.extensions().get::<Meter>() else { return (request.map(Body::new), None) };
     let reservation = Arc::new(meter.reserve(REQUEST_BYTES + head_bytes(&request)));
@@ -104,8 +105,8 @@ impl GrpcBuffer {
         self.largest.min(GRPC_MESSAGE_BYTES_MAX) * self.messages.min(2)
     }
 
-    /// Processes the next bytes of the gRPC body, and returns the number of bytes by which the estimated buffer has
-    /// grown.
+    /// Processes the next bytes of the gRPC body. Returns the increase in the estimated size of tonic's buffer, in
+    /// bytes.
     fn feed(&mut self, mut data: &[u8]) -> usize {
         let before = self.bytes();
         loop {
@@ -125,7 +126,7 @@ impl GrpcBuffer {
     }
 }
 
-/// A request body that counts what its handler reads.
+/// A request body that tracks how many bytes the request handler has read from it.
 struct MeteredBody {
     inner: Incoming,
     reservation: Arc<Reservation>,

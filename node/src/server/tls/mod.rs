@@ -89,13 +89,13 @@ impl FromIterator<(Digest, NodeId)> for Pins {
 pub struct LivePins(Arc<watch::Sender<Pins>>);
 
 impl LivePins {
-    /// Creates the set with initial pins, which [`set`](Self::set) can replace.
+    /// Creates a shared set of pinned certificate keys. Call [`set`](Self::set) to replace them later.
     #[must_use]
     pub fn new(pins: Pins) -> Self {
         Self(Arc::new(watch::Sender::new(pins)))
     }
 
-    /// Replaces the pins. Connections whose pin is no longer included are closed.
+    /// Replaces the set of pinned TLS keys. Connections to peers whose keys are no longer pinned are closed.
     pub fn set(&self, pins: Pins) {
         self.0.send_if_modified(|now| {
             let changed = *now != pins;
@@ -114,7 +114,7 @@ impl LivePins {
         self.0.borrow().0.values().any(|held| *held == node)
     }
 
-    /// Like [`node`](Self::node), but also returns the matching pin.
+    /// Like [`node`](Self::node), but also returns the pinned key digest that the certificate matched.
     pub(crate) fn node_and_pin(&self, certificate: &CertificateDer<'_>) -> Option<(NodeId, Digest)> {
         let pin = pin_of(certificate)?;
         self.0.borrow().0.get(&pin).map(|node| (*node, pin))
@@ -211,7 +211,8 @@ impl TlsDialer {
         Ok(dialer)
     }
 
-    /// Builds a connector for one connection. Connections are few, and the allowed peers can change.
+    /// Builds a TLS connector for one connection. Connectors are not reused, because there are few connections and the
+    /// set of allowed peers can change.
     fn connector(&self, wanted: NodeId) -> Result<TlsConnector, TlsError> {
         let verifier = PinVerifier { allowed: self.pins.clone(), wanted: Some(wanted), provider: provider() };
         let mut config = ClientConfig::builder_with_provider(provider())

@@ -32,7 +32,7 @@ pub(super) fn remove(disk: &dyn Disk, outbox: &Path, number: u64) -> io::Result<
     removed.and_then(|()| disk.sync_dir(&folder)).or_else(ignore_not_found)
 }
 
-/// Returns the numbers of the segments that are missing, although a marker file says that they exist.
+/// Returns the numbers of the outbox segments that have a marker file but whose segment file is missing.
 pub(super) fn missing_segments(disk: &dyn Disk, outbox: &Path) -> io::Result<Vec<u64>> {
     let list = |folder: &Path| segment::numbers(disk, folder).or_else(ignore_not_found);
     let present = list(outbox)?;

@@ -45,8 +45,8 @@ use self::segment::{FRAME_BYTES, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
 /// The maximum number of segment files. It bounds the disk space taken up by records that are never applied.
 const SEGMENTS_MAX: usize = 64;
-/// A record that is still unapplied after this long is written to disk even if no promise depends on it, so that it is
-/// still forwarded to the leader after a restart.
+/// How long a record may stay unapplied before it is written to disk, even if no promise depends on it. Writing it
+/// ensures that it is still forwarded to the leader after a restart.
 const WRITE_AFTER: Duration = Duration::from_millis(500);
 /// The maximum size of one write.
 const WRITE_BYTES_MAX: usize = 1 << 20;
@@ -74,8 +74,8 @@ struct OutboxState {
     bytes: u64,
     next: u64,
     unwritten: VecDeque<u64>,
-    /// Records with an outbox number below this one must be written to disk, because a promise cannot be issued until
-    /// they are.
+    /// Every record whose outbox number is below this value must be written to disk, because a promise is waiting for
+    /// those writes.
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
@@ -304,7 +304,8 @@ impl Outbox {
         inner.ready = inner.live.keys().copied().collect();
     }
 
-    /// Marks unapplied records that were forwarded before `before` for forwarding again, and returns how many.
+    /// Queues records to be forwarded again if they were forwarded before the instant `before` and are still not
+    /// applied. Returns the number of records queued.
     pub(crate) fn ready_stale(&self, before: Instant) -> usize {
         let mut inner = self.inner.lock();
         let mut count = 0;
@@ -375,8 +376,8 @@ impl Outbox {
         OutboxUsage { records: inner.live.len() as u64, bytes: inner.bytes, oldest_ms }
     }
 
-    /// Takes the records for the next write, up to its size limit, or returns `None` if none is due. A record is due if
-    /// its number is below `end` or a promise is waiting for it.
+    /// Takes as many due records as fit into one disk write, or returns `None` if none is due. A record is due if its
+    /// number is below `end` or a promise is waiting for it to be written.
     fn next_write(&self, end: u64) -> Option<PendingWrite> {
         let mut inner = self.inner.lock();
         let end = end.max(inner.wanted).min(inner.next);

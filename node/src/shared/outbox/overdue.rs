@@ -10,14 +10,14 @@ const SIGNING_MS: u64 = 5_000;
 /// The longest that one overdue record may hold up checkpoints. After that, the record is assumed to be stuck and
 /// publication resumes without it.
 const HELD_BACK_MS_MAX: u64 = 600_000;
-/// A cap on how much the gap between two checks adds to an overdue record's waiting time. A longer gap indicates an
-/// outage, during which no record could have entered the ledger.
+/// The maximum time that one interval between checks can add to an overdue record's waiting time. A longer interval
+/// indicates an outage, during which no record could have entered the ledger.
 const CHECK_GAP_MS_MAX: u64 = 100_000;
 
 /// Tracks promises whose deadline has passed.
 #[derive(Debug)]
 pub(super) struct Overdue {
-    /// The time from accepting a record to its deadline.
+    /// The time allowed for a promised record to enter the ledger after the node accepts it, in milliseconds.
     deadline_ms: u64,
     /// Whether any promised record has entered the ledger late. Reset each time a checkpoint is checked.
     came_late: bool,
@@ -32,7 +32,7 @@ struct OverdueRecord {
     /// When the record was accepted.
     since_ms: u64,
     checked_ms: u64,
-    /// The time that checkpoints have been held back for this overdue record.
+    /// How long checkpoints have been held back while waiting for this overdue record.
     waited_ms: u64,
 }
 

@@ -78,7 +78,7 @@ pub(super) fn numbers(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<u64>> {
 }
 
 impl OutboxSegment {
-    /// Creates segment `number`, durable and empty.
+    /// Creates an empty outbox segment with this number, and syncs it to disk.
     pub(super) fn create(disk: &dyn Disk, folder: &Path, number: u64, salt: u64) -> io::Result<Self> {
         let file = disk.open(&path(folder, number), Open::ReadWrite)?;
         file.set_len(0)?;
@@ -217,8 +217,8 @@ fn written_bytes(bytes: &[u8]) -> usize {
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the segment's header is intact. A damaged header's salt may still be correct, which one valid frame is
-    /// enough to confirm.
+    /// Whether the segment's header is intact. Even in a damaged header, the salt may be correct. One frame that
+    /// validates with that salt confirms it.
     is_whole: bool,
 }
 
@@ -244,7 +244,7 @@ impl Format {
         if self.has_durable { FRAME_BYTES } else { FRAME_BYTES_1 }
     }
 
-    /// Returns the length stated by the frame at `at`, if it is in the valid range.
+    /// Reads the length field of the frame at offset `at`. Returns `None` if the length is out of range.
     fn length(&self, bytes: &[u8], at: usize) -> Option<usize> {
         let length = u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?) as usize;
         (1..=LARGE_SUBMISSION_BYTES_MAX).contains(&length).then_some(length)
@@ -291,8 +291,8 @@ mod tests {
 
     const FOLDER: &str = "/outbox";
 
-    /// Writes groups of records with the given lengths to a new segment, syncing after each group. Returns the
-    /// segment's first 8 KiB.
+    /// Writes records to a new segment and returns its first 8 KiB. Each element of `groups` lists the lengths of
+    /// records that are synced together.
     fn written(groups: &[&[usize]]) -> Vec<u8> {
         let disk = MemDisk::default();
         let mut segment = OutboxSegment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();

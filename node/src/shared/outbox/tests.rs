@@ -137,7 +137,8 @@ fn a_record_is_kept_once_and_a_full_outbox_says_so() {
     assert!(outbox.usage().records > 1_000);
 }
 
-/// A record's id covers neither its signatures nor its confidential body: a leader could alter them.
+/// Checks that a record leaves the outbox only if the applied bytes are identical. Matching ids are not enough: an id
+/// covers neither the signatures nor the confidential body, so a leader could alter those.
 #[test]
 fn only_a_record_with_the_same_bytes_is_struck_out() {
     let (outbox, _) = open(&MemDisk::default(), |_| false);
@@ -223,7 +224,8 @@ fn after_a_long_outage_the_segments_of_applied_records_leave_room() {
     assert_ne!(outbox.put(id, bytes, 7), Put::Full);
 }
 
-/// The times at which a record was added, made durable and applied, counted in operations on the simulated disk.
+/// When a record was added, made durable and applied. Time is measured as the number of simulated disk operations so
+/// far.
 struct RecordTimeline {
     id: RecordId,
     put: usize,
@@ -232,7 +234,7 @@ struct RecordTimeline {
 }
 
 /// Simulates two runs of the outbox with a restart in between, and returns the timeline of each record. Records arrive
-/// singly and in groups. Some are applied before the restart, which replaces a segment.
+/// singly and in groups. Some are applied before the restart, and the restart replaces a segment.
 fn life(disk: &SimDisk) -> Vec<RecordTimeline> {
     let mut told: Vec<RecordTimeline> = Vec::new();
     for life in 0..2 {

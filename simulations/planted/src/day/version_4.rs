@@ -75,8 +75,8 @@ impl Day {
         day
     }
 
-    /// Returns whether to plant `forgery` now, which happens at most once per run. If so, saves the next leaf index as
-    /// its location.
+    /// Returns whether to plant `forgery` in the next entry, and if so, remembers that entry's leaf index. This happens
+    /// at most once per run.
     fn forges(&mut self, forgery: Forgery) -> bool {
         self.begin_lie(Lie::Version4(forgery))
     }

@@ -4,8 +4,8 @@ use super::{Error, lie, say};
 use crate::day::{Forgery, Lie};
 use tamga_ledger::audit::Check;
 
-/// Builds the planted error for a forgery. All organisations sign each forgery, so an audit can only find it by judging
-/// the record again.
+/// Builds the planted error for a forged record. All organisations cosign the ledger that contains it, so an audit can
+/// find it only by judging the record again.
 const fn forgery(name: &'static str, class: &'static str, forgery: Forgery, said: &'static str) -> Error {
     lie(name, class, Lie::Version4(forgery), Check::VerdictDiffers, said)
 }

@@ -6,7 +6,7 @@ use tamga_node::testing::successor;
 
 use super::{Invariant, InvariantContext};
 
-/// Compares each node's last-signed state with its known signatures.
+/// Checks each node's last-signed state against the checkpoints that the node is known to have signed.
 #[derive(Debug, Default)]
 pub(super) struct CosigningMemory {
     /// The largest checkpoint size that each node has signed, according to its own report or a published signature.

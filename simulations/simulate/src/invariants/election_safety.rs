@@ -12,7 +12,7 @@ use super::{Invariant, InvariantContext};
 /// Tracks which node led each Raft term, and each node's Raft vote.
 #[derive(Debug, Default)]
 pub(super) struct ElectionSafety {
-    /// For each (term, node) pair, the incarnation of the node's process that first led that term.
+    /// For each (term, node) pair, the run of the node's process that first became leader in that term.
     led: BTreeMap<(u64, u32), u64>,
     /// The highest Raft vote, as (term, candidate), of each running process.
     ballots: BTreeMap<u32, (u64, u64)>,

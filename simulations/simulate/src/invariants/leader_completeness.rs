@@ -12,8 +12,8 @@ use super::{Invariant, InvariantContext};
 /// Checks each new leader's log against the committed entries.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCompleteness {
-    /// The committed log positions by index, each with the term and leader at the time when the commit was first
-    /// observed.
+    /// The committed log positions, by index. Each is stored with the term and leader that were current when the commit
+    /// was first observed.
     committed: BTreeMap<u64, (LogPosition, (u64, u64))>,
     /// The (term, leader) pairs that have already been checked.
     led: BTreeSet<(u64, u32)>,

@@ -29,13 +29,13 @@ pub use crate::compat::invariants::Look;
 pub struct InvariantContext<'a> {
     /// The nodes, as observed after the step.
     pub seen: &'a ClusterObservation,
-    /// The nodes themselves, for data that is rarely needed.
+    /// Direct access to the nodes, for rarely needed data that `seen` does not include.
     pub nodes: &'a Nodes,
     /// The answers that clients received.
     pub model: &'a Model,
     /// Nodes whose disk was damaged. Their stored data is not expected to be intact.
     pub damaged: &'a std::collections::BTreeSet<u32>,
-    /// Nodes whose disks were wiped after the nodes had participated in consensus.
+    /// The nodes whose disks were wiped after they had joined consensus.
     pub wiped: &'a std::collections::BTreeSet<u32>,
     /// Nodes that join later, each mapped to the node that it replaces.
     pub newcomers: &'a std::collections::BTreeMap<u32, u32>,

@@ -32,7 +32,7 @@ pub enum CeremonyError {
     OtherCount {
         /// The number of organisations in the draft.
         drafted: usize,
-        /// The number of cards that the reviewer holds.
+        /// The number of organisations' cards that the person reviewing the draft has.
         held: usize,
     },
     /// The draft lists definition parts that differ from the reviewer's own copies.
@@ -51,7 +51,7 @@ pub enum CeremonyError {
         embargo: String,
         /// The station that closes last.
         station: u32,
-        /// When the last station closes, in UTC.
+        /// The closing time of the station that closes last, in UTC.
         closes: String,
     },
     /// A value in the draft differs from the election's definition.

@@ -14,7 +14,7 @@ const CANDIDATE: &[&str] =
 /// ballot position.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
-/// Why a row's counts do not fit the ballot of constituency `number`.
+/// The reason why a row's counts cannot be matched to the ballot positions of a constituency.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counts_columns")]
 pub(super) enum ArrangeError {
@@ -32,7 +32,7 @@ pub(super) enum ArrangeError {
 /// The meaning of a column, according to its heading.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum ColumnLabel {
-    /// The column has no label, so its index determines its ballot position.
+    /// The column has no label, so the ballot position is inferred from the column's index.
     None,
     /// A bare number: the position on the ballot, from 1.
     Position(usize),
@@ -119,7 +119,7 @@ impl CountsHeading {
         self.is_reordered = !definition.constituencies().iter().any(follows);
     }
 
-    /// Puts a row's counts into ballot order. `None` is a blank cell.
+    /// Sorts a row's counts by ballot position. In `cells`, `None` stands for a blank cell.
     pub(super) fn arrange(&self, cells: &[Option<u64>], ballot: &Constituency) -> Result<Vec<u64>, ArrangeError> {
         let number = ballot.number;
         let due = ballot.positions();

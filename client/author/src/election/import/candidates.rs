@@ -224,8 +224,9 @@ pub fn read_candidates(
     read_candidates_for(table, known, seats, ignored, &ImportTarget::default())
 }
 
-/// Like [`read_candidates`], for a particular definition. With a single constituency the table needs no column for it,
-/// and under rules version 4 the candidates' order of registration is read.
+/// Like [`read_candidates`], but adapts to the election's definition. If there is only one constituency, the
+/// constituency column is optional. Under rules version 4, the order in which the candidates were registered is read
+/// too.
 ///
 /// # Errors
 /// Same as [`candidates`].

@@ -54,7 +54,7 @@ pub enum ImportError {
     /// The table as a whole is unusable.
     #[error(transparent)]
     Table(#[from] TableError),
-    /// Individual rows are invalid.
+    /// Some of the table's rows are invalid.
     #[error("{0}")]
     Rows(RowFaults),
 }

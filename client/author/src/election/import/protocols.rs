@@ -74,8 +74,8 @@ pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Resul
     read_protocols(table, known, form, true).map(|(typed, _)| typed)
 }
 
-/// Like [`copies`] if `several` is true, and otherwise like [`protocols`]. Also returns the rows and columns that were
-/// skipped.
+/// Reads a table of protocols, and also returns the rows and columns that were skipped. If `several` is true, a unit
+/// may appear more than once, as in [`copies`]. Otherwise this behaves like [`protocols`].
 ///
 /// # Errors
 /// Same as [`protocols`].
@@ -306,7 +306,7 @@ impl VoteColumns<'_> {
     }
 }
 
-/// Returns the column of the form line that must equal the number of invalid ballots.
+/// Finds the form line whose value must equal the number of invalid ballots, and returns the index of its column.
 fn invalid_line(form: &Form) -> Option<usize> {
     let equal = form.relations.iter().filter(|relation| relation.comparator == 0);
     let mut codes = equal.filter_map(|relation| match (&relation.left[..], &relation.right[..]) {

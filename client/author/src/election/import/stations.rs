@@ -210,7 +210,8 @@ pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(Sta
     read_stations_for(table, ignored, &ImportTarget::default()).map(|(list, _, omitted)| (list, omitted))
 }
 
-/// Like [`read_stations`], for a particular definition. With a single constituency the table needs no column for it.
+/// Like [`read_stations`], for a particular definition. If the election has only one constituency, the table does not
+/// need a constituency column.
 ///
 /// Under rules version 4, the regions, territorial commissions and scanners are read too. The table's territories are
 /// returned whenever they replace the definition's. That includes an empty list, if the definition has territories and
@@ -332,7 +333,8 @@ fn kind_of(row: &Record) -> Option<&'static str> {
     known.into_iter().find(|(_, words)| matches_phrase(row.text(KIND), words, FILLER)).map(|(name, _)| name)
 }
 
-/// Writes one station. `implied` is the constituency of all ordinary stations, if the table has no column for it.
+/// Appends one station's TOML entry to `file`. If the imported table has no constituency column, `implied` gives the
+/// constituency of all ordinary stations.
 fn write_station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaults, file: &mut String) {
     let _ = writeln!(file, "\n[[stations]]\nnumber = {number}");
     let kind = row.text(KIND);

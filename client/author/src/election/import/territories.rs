@@ -19,8 +19,8 @@ impl<'a> TerritoryList<'a> {
         Self { known, list: Vec::new() }
     }
 
-    /// Returns the territory number of `district`, or of `region` if there is no district, adding either if it is new.
-    /// Either name may be empty. A district without a region becomes a region itself.
+    /// Returns the territory number of `district`, or of `region` if there is no district. Territories that are not in
+    /// the list yet are added. Either name may be empty. A district without a region becomes a region itself.
     pub(super) fn find_or_add(&mut self, region: &str, district: &str) -> u32 {
         let mut parent = 0;
         let mut known_parent = Some(0);

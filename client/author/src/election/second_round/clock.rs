@@ -23,7 +23,8 @@ pub(super) struct LocalHours {
     pub(super) closes: i64,
 }
 
-/// Maps times from the first round's day to the second round's. Each day is stored as its midnight in UTC.
+/// Shifts times from the day of the first round to the day of the second. Each day is stored as the timestamp of 00:00
+/// UTC on that date.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Clock {
     first_ms: i64,
@@ -33,8 +34,8 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// Creates the mapping from the first round's day to `day`. The first round's day is taken from the stations' most
-    /// common opening time.
+    /// Creates a mapping that shifts times from the day of the first round to `day`. The day of the first round is
+    /// inferred from the stations' most common opening time.
     pub(super) fn new(stations: &BTreeMap<u32, Station>, day: Date) -> Option<Self> {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);
@@ -48,7 +49,7 @@ impl Clock {
         Some(Self { home: clock.hours_at_offset(BISHKEK_OFFSET_MINUTES, opens_ms, closes_ms)?, ..clock })
     }
 
-    /// Returns a station's local hours, or `None` if they do not fall within one day.
+    /// Returns a station's opening and closing times in local time, or `None` if they are not on the same day.
     pub(super) fn voting(&self, station: &Station) -> Option<LocalHours> {
         let opens = station.opens_ms;
         let closes = station.closes_ms;

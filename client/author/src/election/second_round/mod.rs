@@ -36,7 +36,7 @@ use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest, tall
 use tamga_verify::evidence::Language;
 use toml::value::Date;
 
-/// The name of the file that lists the keys to register again, before rules version 4.
+/// The name of the file that lists the keys to register again in the second round. Only used before rules version 4.
 const KEYS_FILE: &str = "keys.csv";
 /// The name of the file with the keys that are carried over under rules version 4.
 const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
@@ -80,7 +80,7 @@ pub struct SecondRound {
     pub constituencies: Vec<u32>,
     /// The Russian names of the candidates who advance to the second round.
     pub candidates: Vec<String>,
-    /// The number of stations that vote again.
+    /// The number of stations that take part in the second round.
     pub stations: usize,
     /// The number of voters on the first-round rolls of the stations that vote again.
     pub voters: u64,
@@ -127,7 +127,7 @@ pub enum SecondRoundError {
     /// The first round's ledger has a setting that cannot be written in a definition file.
     #[error("the first round cannot be written as a definition: {0}")]
     Unwritable(&'static str),
-    /// The generated definition is invalid, because of the day of voting or the legal act that the caller gave.
+    /// The generated definition is invalid because of the election date or the legal act that the caller supplied.
     #[error("{0}")]
     Unsound(Problems),
 }

@@ -138,7 +138,8 @@ struct StationGroup {
 struct StationUnits {
     rooms: usize,
     boxes: usize,
-    /// Whether the polling rooms and the mobile boxes have scanners, or `None` before rules version 4.
+    /// Two flags: whether the station's polling rooms have scanners, and whether its mobile boxes do. `None` before
+    /// rules version 4.
     scanners: Option<(bool, bool)>,
 }
 

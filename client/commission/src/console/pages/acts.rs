@@ -17,7 +17,7 @@ use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
 use tamga_words::{Language, say};
 
-/// The most candidates that the form for a lot offers to put in order.
+/// The maximum number of candidates that can be ranked in the form for recording a drawing of lots.
 const LOT_CANDIDATES_MAX: usize = 12;
 
 /// An act's effect, without its details.
@@ -216,7 +216,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
     }
 }
 
-/// Lists every candidate with their option's value, their constituency and position, and their name.
+/// Lists every candidate as `(drop-down value, (constituency, ballot position), name)`.
 fn candidates(page: &Page) -> impl Iterator<Item = (String, (u32, u32), String)> {
     let definition = page.definition();
     definition.constituencies().iter().flat_map(move |constituency| {

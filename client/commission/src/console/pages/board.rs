@@ -18,14 +18,14 @@ use tokio::time::timeout;
 
 /// The number of rows that are shown unless the user asks for all.
 const ROWS_SHOWN: usize = 100;
-/// How long the board waits for the enrolment service before it shows the ledger's facts alone.
+/// How long the status board waits for the enrolment service. After that, it shows only the data from the ledger.
 const SERVICE_WITHIN: Duration = Duration::from_secs(5);
 
 pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}", get(show))
 }
 
-/// Renders the central commission's board with all its rows, for measuring how long that takes.
+/// Renders the central commission's status board with all its rows. This is used to measure the rendering time.
 #[must_use]
 pub fn render_board(state: &State, board: &Board, language: Language) -> String {
     let rows = rank_stations(state, &BTreeMap::new(), Some(board), board.now_ms);
@@ -33,7 +33,7 @@ pub fn render_board(state: &State, board: &Board, language: Language) -> String 
     html! { (render_summary(&all, "", "", language)) (render_rows(state, &all, board.now_ms, language)) }.into_string()
 }
 
-/// Asks the enrolment service about the stations. The error is a warning for the page.
+/// Fetches the stations' live status from the enrolment service. On failure, returns a warning to show on the page.
 pub(super) async fn fetch_live(page: &Page) -> Result<Option<Board>, String> {
     let language = page.language;
     let Some(service) = page.console.plan.service.as_ref().filter(|_| page.is_commission()) else { return Ok(None) };

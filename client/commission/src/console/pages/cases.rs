@@ -18,7 +18,7 @@ use tamga_verify::words::{case_category_word, case_state_word};
 use tamga_words::say;
 
 const CATEGORIES: [u8; 3] = [1, 2, 3];
-/// The number of cases that are listed. Undecided ones come first.
+/// The maximum number of cases in the list. Undecided cases come first.
 const CASES_SHOWN: usize = 1_000;
 
 pub(super) fn routes() -> Routes {
@@ -156,7 +156,7 @@ fn find<'a>(page: &'a Page, id: &str) -> Option<(RecordId, &'a RecordedCase)> {
     page.state().cases().get(&id).filter(|case| page.covers(case.scope)).map(|case| (id, case))
 }
 
-/// Returns the steps that this console may take next in a case.
+/// Returns the states to which this console may move a case next.
 fn next_steps(page: &Page, case: &RecordedCase) -> Vec<CaseState> {
     let is_filer = page.author().is_some_and(|author| author.id() == case.opened_by);
     let is_appeal = case.state == CaseState::Appealed as u8;

@@ -22,7 +22,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
-/// The number of requests that are listed. Any waiting request can be approved, whether it is listed or not.
+/// The maximum number of enrolment requests in the list. Pending requests beyond the limit can still be approved.
 const REQUESTS_SHOWN: usize = 200;
 
 pub(super) fn routes() -> Routes {
@@ -108,7 +108,7 @@ fn read_approval(page: &Page, requests: &[PendingRequest], form: &mut FormData) 
     Some(drafts)
 }
 
-/// Returns the new keys of the records that wait in the queue.
+/// Returns the keys that would be registered by the records still waiting in the queue.
 fn queued_keys(page: &Page) -> BTreeSet<KeyId> {
     let items = page.console.queue.lock().items();
     let open = items.iter().filter(|item| !item.is_discarded).flat_map(|item| item.unrecorded(page.state()));

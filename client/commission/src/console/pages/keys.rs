@@ -19,9 +19,9 @@ use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
 
-/// The maximum size of a request file.
+/// The maximum size of a file with a key registration request.
 const REQUEST_BYTES_MAX: usize = 4_096;
-/// The maximum number of keys in one list. The rest are counted.
+/// The maximum number of keys shown in one list. Beyond that, only a count is shown.
 const KEYS_SHOWN: usize = 500;
 
 pub(super) fn routes() -> Routes {
@@ -114,7 +114,8 @@ fn render(page: &Page, form: &FormData) -> Response {
     page.render("/keys", language.say("Keys"), &main)
 }
 
-/// Lists the keys with the selected scopes. The central commission also gets a form to revoke them, sent to `path`.
+/// Lists the keys whose scope passes `select`. The central commission also gets a revocation form, which posts to
+/// `path`.
 pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl Fn(Scope) -> bool) -> Markup {
     let language = page.language;
     let state = page.state();

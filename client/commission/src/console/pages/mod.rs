@@ -39,7 +39,7 @@ use axum::routing::get;
 use std::sync::Arc;
 use tamga_station::pages::kit::{script, stylesheet};
 
-/// The maximum size of a request. It fits a scanned court decision.
+/// The maximum size of an HTTP request's body. It is large enough for a scanned court decision.
 const REQUEST_BYTES_MAX: usize = 32 << 20;
 
 type Routes = Router<Arc<Console>>;

@@ -193,7 +193,7 @@ impl Page {
             .collect()
     }
 
-    /// Warns if the page does not show the current ledger.
+    /// Renders a warning if the page does not reflect the current ledger.
     fn render_delay(&self) -> Markup {
         let language = self.language;
         let warning = match &self.view.delay {

@@ -30,7 +30,7 @@ pub(super) fn routes() -> Routes {
         .route("/{language}/queue/{id}/signature/{key}", get(download_signature))
 }
 
-/// How far an item has come.
+/// The status of a queue item, from unsigned to recorded in the ledger.
 enum Progress {
     /// All records are in the ledger, the last of them at this leaf.
     Recorded {
@@ -235,8 +235,8 @@ async fn download_signature(page: Page, Path((_, id, key)): Path<(String, String
     shares.map_or_else(|| page.not_found(), |bytes| download(&format!("draft-{id:.8}.{key:.8}.share"), bytes))
 }
 
-/// Predicts the verdict of the item's next few records. Checking all of a large item would make its page slow, and
-/// each record is checked again before it is submitted.
+/// Predicts the verdict on a queue item's next few records. Checking every record of a large item would slow the page
+/// down, and each record is checked anyway before it is submitted.
 fn predict(page: &Page, pending: &[&Draft]) -> Option<Result<Vec<Flag>, Objection>> {
     const REVIEWED_MAX: usize = 16;
     page.view.trust.as_ref()?;

@@ -33,7 +33,7 @@ async fn submit(page: Page, Path((_, station)): Path<(String, u32)>, form: FormD
     }
 }
 
-/// Drafts the record that the pressed button asks for.
+/// Drafts the record that corresponds to the button that the user pressed.
 fn read(page: &Page, station: u32, form: &mut FormData) -> Option<Draft> {
     if form.has("revoke") {
         return keys::read_revocation(page, form);

@@ -60,7 +60,7 @@ fn read(page: &Page, form: &mut FormData) -> Option<Draft> {
     drafted.map(|(draft, _)| draft).map_err(|error| form.reject("", language.translate_error(&error))).ok()
 }
 
-/// Counts a table's units that have a hand protocol, and those that owe one.
+/// Returns how many of a summary table's units have filed a hand protocol, and how many are required to file one.
 fn count_protocols(page: &Page, territory: u32, constituency: u32) -> (usize, usize) {
     let state = page.state();
     let stations = page.definition().stations_in(territory).into_iter();

@@ -23,13 +23,13 @@ use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
 const CACHE_KEY_FILE: &str = "memory.key";
-/// The subfolder that caches the state for the earlier ledger size that the user most recently asked for.
+/// The subfolder that caches one earlier state of the ledger: the one that the user most recently asked for.
 const EARLIER_FOLDER: &str = "earlier";
 
 /// An election's audit cache, locked for one process.
 struct LockedCache {
     memory: AuditCache,
-    /// The cache for the ledger's state at an earlier size than the latest checkpoint's.
+    /// A second cache, for the ledger's state at a point before the latest checkpoint.
     earlier: AuditCache,
     _lock: Option<LockGuard>,
 }

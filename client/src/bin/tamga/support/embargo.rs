@@ -41,7 +41,7 @@ pub(crate) fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Resul
     Ok(author::embargo_end_ms(opened.trust.election(), definition, acts, scope, now_ms(opened)))
 }
 
-/// Whether counts about `scope` are still under embargo.
+/// Whether the vote counts for `scope` are still under embargo.
 fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failure> {
     Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
 }

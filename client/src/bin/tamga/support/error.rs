@@ -23,7 +23,7 @@ pub(crate) enum Failure {
     Reported(FailureKind),
     /// A verification error that has not been printed yet.
     Verify(VerifyError),
-    /// An unusable file or argument that has not been reported yet.
+    /// An error about an unusable file or argument. The message has not been printed yet.
     Usage(LocalizedMessage),
 }
 

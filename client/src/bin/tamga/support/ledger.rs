@@ -158,8 +158,8 @@ pub(crate) fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
     ))
 }
 
-/// Fails for an election under rules version 4, whose holders receive shares instead of exchanging files, and says
-/// which command to use.
+/// Fails if the election uses rules version 4, with a message that names the right command. Under those rules, holders
+/// receive encrypted shares instead of exchanging part files.
 pub(crate) fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
     if !has_rules_4(opened) {
         return Ok(());

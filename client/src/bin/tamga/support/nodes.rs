@@ -25,7 +25,7 @@ pub(crate) fn pinned_nodes(trust: &Trust, source: &str, disk: &dyn Disk) -> Vec<
     assign_nodes(trust, &servers)
 }
 
-/// Pairs the ledger's current nodes with these servers' addresses.
+/// Matches the ids of the ledger's current nodes to the addresses in `servers`.
 pub(crate) fn assign_nodes(trust: &Trust, servers: &[PinnedServer]) -> Vec<NodeAddress> {
     let members: Vec<u32> = trust.registry().members().map(|(id, _)| id).collect();
     assign_ids(&members, servers)

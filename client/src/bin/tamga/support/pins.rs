@@ -53,7 +53,8 @@ pub(crate) struct PinnedTitle {
 }
 
 impl Pin {
-    /// Returns the servers in the order in which they are tried. They include `source`, even in a hand-edited file.
+    /// Returns the pinned election's servers in the order in which they are tried. The `source` address is always
+    /// included, even if someone has removed it from the file's list of servers.
     pub(crate) fn all_servers(&self) -> Vec<PinnedServer> {
         let unlisted = self.source.clone().filter(|source| self.servers.iter().all(|server| server.address != *source));
         unlisted.map(PinnedServer::new).into_iter().chain(self.servers.iter().cloned()).collect()
@@ -117,8 +118,8 @@ impl Pins {
     }
 }
 
-/// Returns a name under which the user has pinned this election. Pins without an address are ignored, so the name can
-/// be opened as a source.
+/// Returns a name under which the user has pinned this election. Pins without an address are ignored, so the returned
+/// name can always be used as a source.
 pub(crate) fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
     let mut pins = Pins::read(disk).ok()?.0.into_iter();
     pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)

@@ -109,8 +109,8 @@ pub(crate) fn number_drafts(
     drafts.into_iter().zip(next..).map(ready).collect()
 }
 
-/// Returns the first of `count` consecutive sequence numbers for the author of the draft `first`. If `sequence` is
-/// given, it is used instead.
+/// Obtains `count` consecutive sequence numbers for the author of the draft `first`, and returns the lowest. If
+/// `sequence` is given, it is returned instead.
 pub(crate) fn first_sequence(
     opened: &VerifiedSource<'_>,
     first: &Record,
@@ -256,7 +256,7 @@ pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &
     if names_field { of_node.or(known) } else { known.or(of_node) }.unwrap_or_default()
 }
 
-/// Prints which field is at fault, if a node says that the body of a rejected record is invalid.
+/// Asks a node why a record was rejected. If the record's body is invalid, prints which field is at fault.
 pub(crate) fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, language: Language) {
     // The record may have used up its sequence number, so ask about it under a new one.
     let answer = request_preview(opened, record, 1, None, language).ok().flatten();

@@ -124,7 +124,7 @@ pub(crate) fn find_nodes(
 /// The result of waiting for a published checkpoint that covers a submitted record.
 #[derive(Default)]
 pub(crate) struct Publication {
-    /// Size of the checkpoint that covers the record.
+    /// The size of the checkpoint that covers the record, in entries.
     pub(crate) size: Option<u64>,
     /// The organisations whose signatures were missing at the last check.
     pub(crate) waits_for: Vec<String>,

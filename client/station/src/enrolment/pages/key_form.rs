@@ -52,7 +52,7 @@ pub(super) fn render(app: &App, session: &Session, language: Language, form: &Fo
     }
 }
 
-/// Renders the printable form, followed by the forms for files and for a new code.
+/// Renders the printable key form, followed by the forms for enrolling by file and for entering a new enrolment code.
 pub(super) fn render_without_status(session: &Session, language: Language, form: &FormData) -> Markup {
     html! {
         (render_sheet(session, language))
@@ -168,7 +168,7 @@ async fn upload_answer(State(app): Shared, PageLanguage(language): PageLanguage,
     finish_step(&app, language, form, outcome)
 }
 
-/// Switches to a new code and keeps all keys, so that the signed form stays valid.
+/// Switches to a new enrolment code. All keys are kept, so that the signed key form stays valid.
 async fn change_code(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
     let outcome = app.change(|session| match read_invitation(&mut form, session.settings.unit, language) {
         Some(sheet) if !sheet.code.names_election(&session.settings.election) => Err(Rejection::RequestInvalid.into()),

@@ -26,9 +26,10 @@ use tamga_keys::{Key, Passphrase};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
-/// The submit button that sends the new key to the commission instead of signing for it here.
+/// The name of the submit button that asks the commission to approve a new key, instead of having the other members
+/// sign for it.
 const ASK_COMMISSION: &str = "ask-commission";
-/// The query with which the list of members confirms a replacement.
+/// The query parameter that makes the members page confirm that a key was replaced.
 const REPLACED: &str = "replaced";
 
 pub(super) fn routes() -> Router<Arc<App>> {
@@ -101,7 +102,8 @@ fn render_row(index: usize, member: &Member, language: Language) -> Markup {
     }
 }
 
-/// Returns the desk and the session, if `index` is a member's or the next free one.
+/// Returns the desk's pages, the session and the parsed `index`, which must refer to an existing member or the next
+/// free slot.
 fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Session, usize)> {
     let session = app.session()?;
     let index = index.parse().ok().filter(|index| *index <= session.settings.members.len() && *index < MEMBERS_MAX)?;

@@ -31,7 +31,7 @@ use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase};
 use tamga_tables::read::plain;
 use tamga_words::{Language, ToMessage, say};
 
-/// The page of the desk that lists and replaces members.
+/// The path of the page on which a station's members are listed and replaced.
 pub(super) const MEMBERS_PATH: &str = "/members";
 
 type Shared = State<Arc<App>>;
@@ -42,7 +42,7 @@ pub(super) fn setup_routes(app: &Arc<App>) -> Router {
     first.merge(setup::routes()).merge(unlock::routes()).merge(common_routes()).with_state(Arc::clone(app))
 }
 
-/// Returns the routes that are served beside the desk's own.
+/// Returns the enrolment routes that are served alongside the desk's pages.
 pub(super) fn desk_routes(app: &Arc<App>) -> Router {
     members::routes().merge(common_routes()).with_state(Arc::clone(app))
 }
@@ -83,7 +83,7 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
     layout.rehearsal(is_rehearsal).stylesheet("/enrolment.css").render(&main)
 }
 
-/// Shows the next step, or the same one again if the form has errors or `outcome` is one.
+/// Shows the next enrolment step. Shows the current step again if the form has errors or `outcome` is an error.
 fn finish_step(app: &App, language: Language, mut form: FormData, outcome: Result<(), EnrolmentError>) -> Response {
     if let Err(error) = outcome {
         form.reject("", describe(&error, language));
@@ -96,7 +96,7 @@ fn action(language: Language, name: &str) -> String {
     url(language, &format!("/enrolment/{name}"))
 }
 
-/// Words an error as a sentence.
+/// Translates an error and formats it as a sentence.
 fn describe(error: &impl ToMessage, language: Language) -> String {
     let text = language.translate_error(error);
     let mut letters = text.chars();

@@ -125,7 +125,8 @@ async fn start_online(app: &App, sheet: Invitation) -> Result<Session, Enrolment
     Session::from_welcome(app.folder.clone(), sheet, welcome)
 }
 
-/// Renders the step after the code: the election, a member's passphrase, or the button that sends the request.
+/// Renders the setup step that follows entering the enrolment code: confirming the election, choosing a member's
+/// passphrase, or sending the request.
 pub(super) fn render(session: &Session, language: Language, form: &FormData) -> Markup {
     if !session.is_confirmed {
         return render_election(session, language);
@@ -206,7 +207,7 @@ fn render_member(session: &Session, index: usize, language: Language, form: &For
     }
 }
 
-/// Renders the form for a member on a computer that could not fetch the list of members.
+/// Renders the form for adding a member by hand. It is used when the computer could not fetch the list of members.
 fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> Markup {
     html! {
         p { (language.say("Add the members one at a time, with their names as on the sheet.")) }
@@ -291,7 +292,8 @@ async fn send(State(app): Shared, PageLanguage(language): PageLanguage, form: Fo
     finish_step(&app, language, form, app.change(Session::send))
 }
 
-/// Forgets the keys. This is only possible before the request is sent, because afterwards they may be registered.
+/// Discards the keys and restarts enrolment. This is only possible before the request is sent, because after that the
+/// keys may already be registered.
 async fn restart(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
     let mut stage = app.stage();
     let outcome = match &*stage {

@@ -18,14 +18,15 @@ use std::time::Duration;
 use tamga_words::Language;
 use tokio::time::timeout;
 
-/// How long to wait for current addresses before the desk starts with the saved ones.
+/// How long to wait for the enrolment service to send up-to-date addresses. After that, the desk uses the saved ones.
 const SERVICE_WITHIN: Duration = Duration::from_secs(3);
 
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new().route("/{language}/enrolment/unlock", post(unlock))
 }
 
-/// Returns the key with which a member may unlock. Once the computer is registered, a pending key does not count.
+/// Returns the key with which a member may unlock the computer. A pending key works only until the computer is
+/// registered.
 const fn unlocking_key<'a>(settings: &Settings, member: &'a Member) -> Option<&'a MemberKey> {
     if settings.registration.is_some() { member.current.as_ref() } else { member.pending.as_ref() }
 }

@@ -48,7 +48,7 @@ fn describe_status(case: &FiledCase, language: Language) -> String {
     }
 }
 
-/// Returns the path of the slip of the case at this index. People count cases from 1.
+/// Returns the path of the printable slip for the case at this index. The number in the path starts at 1.
 fn slip_path(index: usize) -> String {
     format!("/cases/{}", index + 1)
 }
@@ -132,7 +132,8 @@ async fn show_dispute(
     render_dispute(&site, &query, language)
 }
 
-/// Renders the form for a voter who denies having voted. The desk's answer that it refers to names the voter.
+/// Renders the form for a voter who denies having voted. The `answer` field refers to a logged desk answer, which
+/// identifies the voter.
 fn render_dispute(site: &PageState, form: &FormData, language: Language) -> Response {
     let logged = site.answers().get(form.text("answer")).cloned();
     let Some((voter, logged)) = logged.and_then(|logged| Some((logged.disputable_voter()?, logged))) else {

@@ -91,12 +91,13 @@ impl<'a> FormField<'a> {
         Self::new(Control::Radios(options), name, label)
     }
 
-    /// Takes the field's value and error from a submitted form.
+    /// Fills in the field's value and error message from a submitted form.
     pub fn state(self, form: &'a FormData) -> Self {
         Self { form: Some(form), ..self }
     }
 
-    /// Sets the value to show if the form has none. For a checkbox, `yes` ticks it until the form is rejected.
+    /// Sets the default value, which is shown if none was submitted. For a checkbox, `yes` ticks it initially, but a
+    /// rejected form shows what the user submitted.
     pub fn value(self, default: impl ToString) -> Self {
         Self { default: Some(default.to_string()), ..self }
     }

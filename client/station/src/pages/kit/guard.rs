@@ -103,7 +103,8 @@ fn header_text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<
     headers.get(name)?.to_str().ok()
 }
 
-/// Compares digests rather than the strings, so that timing reveals nothing about the token.
+/// Returns whether two tokens are equal. It compares their digests, so that timing reveals nothing about the real
+/// token.
 fn tokens_match(given: &str, token: &str) -> bool {
     blake3::hash(given.as_bytes()) == blake3::hash(token.as_bytes())
 }

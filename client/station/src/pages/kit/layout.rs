@@ -39,7 +39,8 @@ impl Layout {
         Self { place: Some(place), ..self }
     }
 
-    /// Adds a link to the navigation. The link with the longest prefix of the page's path is marked as current.
+    /// Adds a link to the navigation. The link whose path is the longest prefix of the page's path is marked as
+    /// current.
     pub fn link(mut self, path: &str, title: &str) -> Self {
         self.links.push((path.to_owned(), title.to_owned()));
         self

@@ -15,7 +15,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tamga_words::Language;
 use tokio::net::TcpListener;
 
-/// The default limit on a request's body. It fits an uploaded table, or a protocol with 512 constituencies.
+/// The default size limit for a request's body. It is large enough for an uploaded table, or for a protocol with 512
+/// constituencies.
 const REQUEST_BYTES_MAX: usize = 8 << 20;
 
 /// A web server that only a browser on this machine can use, and only after it has opened
@@ -89,7 +90,7 @@ impl ServerHandle {
         self.mount_with_api(pages, Router::new());
     }
 
-    /// Like [`mount`](Self::mount), and also serves `api`, which must do its own authentication.
+    /// Like [`mount`](Self::mount), but also serves `api`, which must do its own authentication.
     pub(in crate::pages) fn mount_with_api(&self, pages: Router, api: Router) {
         let language = self.language;
         let pages = pages

@@ -50,7 +50,7 @@ fn typed_so_far(groups: &[FieldGroup], form: &FormData, language: Language) -> F
     parse_figures(groups, &mut form.clone(), language)
 }
 
-/// Checks the figures typed so far for the page's script.
+/// Validates the figures typed so far, and returns the messages as JSON for the page's script.
 pub(super) async fn check(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,

@@ -96,7 +96,7 @@ pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> M
     }
 }
 
-/// Renders a form that only consists of a button.
+/// Renders a form with a single button, which submits `step`.
 fn render_step_button(step: &str, title: &str, language: Language) -> Markup {
     html! {
         form method="post" action=(url(language, "/protocol")) {
@@ -106,7 +106,7 @@ fn render_step_button(step: &str, title: &str, language: Language) -> Markup {
     }
 }
 
-/// Renders the button that discards the typed figures. It is folded, so that it cannot be pressed by accident.
+/// Renders the button that discards the typed figures. It is in a collapsed section, to prevent accidental clicks.
 fn render_restart(language: Language) -> Markup {
     html! {
         details {

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use tamga_ledger::ids::KeyId;
 use tamga_words::Language;
 
-/// The checkbox with which members sign figures that the ledger will flag.
+/// The name of the checkbox that members must tick to sign figures that the ledger will flag.
 const RECOUNTED: &str = "recounted";
 
 pub(super) fn render(
@@ -102,7 +102,7 @@ fn render_recheck(
     }
 }
 
-/// Renders the agreed figures with everything that looks wrong in them, and asks who will sign.
+/// Renders the figures that both members typed, with any warnings about them, and asks who will sign.
 fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
     let figures = count.figures();
     let remarks = site.desk().ballot_remarks(sheet, &figures);

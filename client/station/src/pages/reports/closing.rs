@@ -15,9 +15,11 @@ use tamga_ledger::kinds::{Counters, Phase, VoidedBallot};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
-/// The field that names the scanner's counts which the form showed. It also holds errors about those counts.
+/// The name of the hidden field that identifies which version of the scanner's counts the form showed. Errors about
+/// those counts are attached to this field.
 const SCANNER_COUNTS: &str = "scanner_counts";
-/// The checkbox with which members of an offline station state that the scanner reports to the ledger itself.
+/// The name of the checkbox that members of an offline station tick to confirm that the scanner sends its own counts to
+/// the ledger.
 const SCANNER_SENDS: &str = "scanner_sends";
 
 pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
@@ -42,7 +44,7 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Renders the scanner's counts that the closing form covers. They stay in view beside that form while members sign.
+/// Renders the scanner's counts, which members confirm by signing the closing form. They stay visible beside the form.
 pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Markup {
     let count = site.desk().scanner_count();
     html! {
@@ -56,7 +58,7 @@ pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, langu
     }
 }
 
-/// Renders what the closing form asks about the scanner's counts.
+/// Renders the closing form's questions about the scanner's counts.
 fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup {
     let ReportForm { site, language, sent, .. } = *sheet;
     let link = |text: &str| html! { p { a href=(url(language, "/scanner")) { (text) } } };
@@ -76,8 +78,8 @@ fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Mar
     }
 }
 
-/// Renders the list of admitted voters who have not received a ballot. Members wait until closing to report that these
-/// voters left, because they may still return and the report cannot be undone.
+/// Renders the list of admitted voters who have not received a ballot. Members only report at closing time that these
+/// voters have left, because a voter might still return and the report cannot be undone.
 fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     let due: Vec<_> = day.due().into_iter().filter_map(|visit| Some((visit, visit.records.last()?))).collect();

@@ -62,8 +62,8 @@ pub(super) fn parse(site: &PageState, form: &mut FormData, admitted: [u32; 2], l
     })
 }
 
-/// Warns of the discrepancies that the ledger would flag. `leaving` is how many more voters are about to be recorded as
-/// leaving without a ballot.
+/// Warns of the discrepancies that the ledger would flag. `leaving` is the number of voters who left without a ballot
+/// and are about to be recorded as such.
 pub(super) fn check(counters: &Counters, day: &Day, leaving: usize, form: &mut FormData, language: Language) {
     let [identified_local, identified_remote] = day.admitted();
     let left = day.without_ballot().iter().sum::<u32>() as usize + leaving;

@@ -36,7 +36,7 @@ impl<'a> ReportForm<'a> {
         self.field(FormField::text, "seals", self.language.say("Seal numbers, separated by spaces"))
     }
 
-    /// Renders the form around `content`. It is folded unless it `is_next` or has been rejected.
+    /// Renders the form around `content`. The form is collapsed unless `is_next` is set or its submission was rejected.
     pub(super) fn render(&self, title: &str, is_next: bool, content: &Markup) -> Markup {
         let anyway = self.language.say("We have checked again and this is correct. Sign anyway.");
         html! {
@@ -163,7 +163,8 @@ fn render_opening(sheet: &ReportForm<'_>) -> Markup {
     )
 }
 
-/// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
+/// Renders the form for replacing a piece of equipment. If `this_machine` is set, renders the form with which this
+/// machine takes over from another during the day.
 fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
     let language = sheet.language;
     let listed = day.list_total.map(|total| total as usize).or_else(|| sheet.site.desk().listed());

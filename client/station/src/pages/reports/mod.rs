@@ -25,11 +25,11 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::FlagCode;
 use tamga_words::{Language, say};
 
-/// The checkbox with which members sign despite a warning.
+/// The name of the checkbox that members tick to sign despite a warning.
 const SIGN_ANYWAY: &str = "different";
 /// A marker in a rejected form, which makes the page offer [`SIGN_ANYWAY`].
 const WARNED: &str = "warned";
-/// The checkbox with which members open or close the polls ahead of time.
+/// The name of the checkbox that members tick to open or close the polls early.
 const EARLY: &str = "early";
 
 /// Rejects a field that the ledger would flag, unless the members have confirmed that it is right.

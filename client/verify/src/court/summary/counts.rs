@@ -56,7 +56,8 @@ pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable>
     Some(CountTable { caption: from_entries(facts, caption, leaves), rows })
 }
 
-/// Compares each unit's two counts. The largest differences come first, because the table's sums can hide them.
+/// Compares each unit's machine and hand counts. The largest differences come first, because they may not be visible in
+/// the summed table.
 pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines: Vec<(u64, String)> = Vec::new();
     for (unit, counts) in facts.latest_counts() {

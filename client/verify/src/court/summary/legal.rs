@@ -15,7 +15,7 @@ use tamga_words::say;
 
 const UNITS_LISTED_MAX: usize = 6;
 
-/// Says whether the subject's vote is annulled.
+/// Returns the summary's headline, which says whether the vote at the station or in the constituency is annulled.
 pub(super) fn headline(facts: &Facts<'_>, language: Language) -> Headline {
     let annulled = annulled_places(facts, language);
     let text = match (&annulled, facts.ledger) {
@@ -32,7 +32,7 @@ pub(super) fn headline(facts: &Facts<'_>, language: Language) -> Headline {
     Headline { text, is_annulment: annulled.is_some() }
 }
 
-/// Names the widest place whose vote is annulled: the constituency, the station, or some of the subject's units.
+/// Describes the largest scope in which the vote is annulled: the constituency, the station or individual units.
 fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
     for act in facts.standing_acts().filter(|act| act.act.effect == ActEffect::Annul) {
         match act.scope {
@@ -60,7 +60,8 @@ fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
     }
 }
 
-/// Lists the acts. Annulments come first, then the other acts about stations, each group with the newest first.
+/// Lists the legal acts: annulments in force first, then the rest. Within each group, acts about stations precede those
+/// about constituencies, and newer acts come first.
 pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
     let mut acts: Vec<&RecordedAct> = facts.acts.iter().collect();
     acts.sort_by_key(|act| {

@@ -22,7 +22,7 @@ use crate::report::sheet::{clock, local_time};
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_words::say;
 
-/// Follows each statement that the bundle alone does not prove.
+/// The mark appended to each statement that the court bundle alone does not prove.
 const MARK: char = '†';
 
 /// The summary of a bundle about a station or a constituency, in one language.
@@ -37,10 +37,10 @@ pub(super) struct Summary {
     sources: Section,
 }
 
-/// The subject's legal status, in one sentence.
+/// A one-sentence summary of the legal status of the vote at the bundle's station or in its constituency.
 struct Headline {
     text: String,
-    /// Whether the sentence reports an annulment.
+    /// Whether the headline reports an annulment.
     is_annulment: bool,
 }
 
@@ -48,7 +48,7 @@ struct Headline {
 struct Section {
     title: &'static str,
     lines: Vec<String>,
-    /// How many of the lines fit on the first sheet. The others are printed after the summaries.
+    /// The number of lines that fit on the report's first sheet. The rest are printed later, in the full report.
     first_sheet_max: usize,
 }
 
@@ -65,7 +65,8 @@ struct CountRow {
 }
 
 impl Summary {
-    /// Returns `None` for a bundle of individual records, which has no station or constituency to summarise.
+    /// Summarises a court bundle. Returns `None` for a bundle of individual records, which has no station or
+    /// constituency.
     pub(super) fn new(
         subject: &Subject,
         verified: &VerifiedCourt,
@@ -89,17 +90,18 @@ impl Summary {
     }
 }
 
-/// Marks a statement that was computed from the audited ledger.
+/// Appends the mark that shows that a statement comes from the audited ledger.
 fn from_ledger(text: &str) -> String {
     format!("{text}\u{a0}{MARK}")
 }
 
-/// Marks a statement unless the bundle includes all the entries that it reports.
+/// Returns `text`, marked as coming from the ledger if any entry in `leaves` is missing from the court bundle.
 fn from_entries(facts: &Facts<'_>, text: String, leaves: impl IntoIterator<Item = u64>) -> String {
     if leaves.into_iter().all(|leaf| facts.is_in_file(leaf)) { text } else { from_ledger(&text) }
 }
 
-/// Says that something is absent: from the ledger if it was audited, and otherwise only from the bundle.
+/// Returns the text for an empty section: "None in the ledger" if the ledger was audited, otherwise "None in this
+/// file".
 fn absence(facts: &Facts<'_>, language: Language) -> String {
     match facts.ledger {
         Some(_) => from_ledger(language.say("None in the ledger.")),

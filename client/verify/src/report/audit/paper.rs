@@ -13,7 +13,8 @@ pub fn paper_audit_summary(status: &AuditStatus, definition: &Definition, langua
     })
 }
 
-/// Like [`paper_audit_summary`], but also gives the dice roll, the closest claim and every unit of the sample.
+/// Like [`paper_audit_summary`], but also reports the dice roll, the claim with the smallest margin, and every sampled
+/// unit.
 #[must_use]
 pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
     describe(status, definition, language, |audit| {

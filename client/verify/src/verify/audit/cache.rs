@@ -50,7 +50,7 @@ pub struct AuditCache {
     slot: HeadSlot,
     /// The key that authenticates the cache, if any.
     key: Option<[u8; 32]>,
-    /// The timestamp to save, in milliseconds since the Unix epoch.
+    /// The time to record as the cache's last save, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
     /// The latest ledger time that a cosigner's clock has confirmed, as saved by the previous audit.
@@ -86,7 +86,7 @@ struct CacheIndex {
     version: u32,
     election: ElectionId,
     slot: HeadSlot,
-    /// The number of entries read, which is the size of the saved state.
+    /// The number of ledger entries that the audit has read. The saved state covers exactly these entries.
     entries: u64,
     reading: ReadPosition,
     progress: Progress,
@@ -117,9 +117,10 @@ impl AuditCache {
         }
     }
 
-    /// Authenticates the cache with this key, and accepts only data that was saved with it.
+    /// Sets the key that authenticates the cache. Only data that was saved with the same key is accepted.
     ///
-    /// Store the key next to the pinned digests: anyone who can write there already controls what is trusted.
+    /// Store the key next to the pinned genesis digests. That adds no risk, because anyone who can write there already
+    /// controls what is trusted.
     #[must_use]
     pub const fn sealed(mut self, key: [u8; 32]) -> Self {
         self.key = Some(key);
@@ -308,7 +309,7 @@ impl AuditCache {
     }
 }
 
-/// Whether the source serves confidential bodies now.
+/// Whether the source currently serves confidential bodies.
 fn bodies_public(ledger: &VerifiedSource<'_>) -> bool {
     let size = ledger.size();
     ledger.files.confidential(0, size).is_ok_and(|bodies| bodies.is_some())

@@ -57,7 +57,7 @@ pub fn audit(ledger: &VerifiedSource<'_>, progress: impl FnMut(u64, u64) + Send)
     audit_keeping(ledger, None, progress)
 }
 
-/// Like [`audit`], but also keeps the state at an earlier size.
+/// Like [`audit`], but also keeps a copy of the state as it was at the ledger size `earlier`.
 ///
 /// # Errors
 /// Same as [`audit`].
@@ -80,8 +80,8 @@ pub fn audit_keeping(
 /// Like [`audit`], but resumes from `cache` and updates it, so that the next run can continue after an
 /// interruption or when the ledger has grown.
 ///
-/// Entries from earlier runs are not read again. The tiles, and the root that the old and new entries produce together,
-/// prove that the current ledger extends them.
+/// Entries from earlier runs are not read again. The audit still proves that the current ledger extends them, by
+/// checking the tiles and the root hash of the old and new entries combined.
 ///
 /// The source's checkpoint is first compared with the newest one ever seen. If the source contradicts it or is smaller,
 /// the source is audited in full and the cache is left unchanged.
@@ -175,13 +175,13 @@ fn resume(
     Ok(audited)
 }
 
-/// The ways in which one audit run uses the audit cache.
+/// The audit cache that one audit run saves to, and any earlier state that the run compares against.
 #[derive(Default)]
 struct CacheUse<'m> {
     /// The cache to save progress to.
     cache: Option<&'m mut AuditCache>,
-    /// The state from an earlier audit, if that audit covered more entries than the source now has. The entries that
-    /// both have are compared to detect a split view.
+    /// The state from an earlier audit, if that audit covered more entries than the source now has. It is compared with
+    /// the source's entries to detect a split view.
     known: Option<(State, Progress)>,
 }
 

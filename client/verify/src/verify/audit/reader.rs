@@ -14,7 +14,7 @@ const BUNDLES_AT_ONCE: u64 = 16;
 /// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
 const BYTES_AT_ONCE: usize = 4 << 20;
 
-/// The reader's position and status.
+/// How far an audit has read in the ledger, and the reader's status at that point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ReadPosition {
@@ -131,8 +131,8 @@ impl ReadPosition {
         Ok(BundleRemainder { index, entries, bodies, hashes })
     }
 
-    /// Returns one confidential body per entry of a bundle. Once a bundle's bodies are unavailable, all later ones are
-    /// left empty.
+    /// Returns one confidential body for each entry in an entry bundle. If a bundle's bodies are unavailable, the
+    /// bodies of all later bundles are left empty too.
     fn bodies(
         &mut self,
         files: LedgerFiles<'_>,
@@ -159,7 +159,7 @@ impl ReadPosition {
     }
 }
 
-/// Builds the finding for a bundle that has trailing data.
+/// Builds the audit finding for an entry bundle that has trailing data.
 fn trailing_data_finding(index: u64, due: usize, fault: &SourceError) -> Finding {
     Finding::new(Check::BundleLong, Some(index * TILE_WIDTH + due as u64), fault.to_string())
 }

@@ -25,7 +25,7 @@ impl Scratch {
     /// Creates an unlinked file, which disappears when it is closed or the process dies.
     ///
     /// # Errors
-    /// Fails if the file cannot be created or unlinked, or if all names are taken.
+    /// Fails if the file cannot be created or unlinked, or if every temporary file name that it tries is already taken.
     pub(super) fn file(&self) -> io::Result<Box<dyn DiskFile>> {
         for number in 0..NAMES {
             let path = self.folder.join(format!("tamga-audit-ids-{number}"));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Returns the distinct contents of `FILE` after a crash, over many seeds.
+/// Simulates a crash with each of 200 seeds, and returns the distinct contents that `FILE` ends up with.
 fn outcomes(disk: &SimDisk, loss: impl Fn(u64) -> Loss) -> BTreeSet<Option<Vec<u8>>> {
     let after = |seed| {
         let copy = disk.fork(seed);

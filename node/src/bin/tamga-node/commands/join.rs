@@ -115,7 +115,7 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     Ok(found)
 }
 
-/// Writes the addresses to the configuration file, preserving everything else, including comments.
+/// Writes the peers' addresses to the configuration file. The rest of the file, including comments, is preserved.
 fn write_peers(path: &Path, known: &BTreeMap<u32, String>) -> Result<(), Failure> {
     let failed = |error: &dyn std::fmt::Display| (FAILED, format!("{}: {error}", path.display()));
     let text = tamga_keys::read_text(&OsDisk, path).map_err(|error| failed(&error))?;

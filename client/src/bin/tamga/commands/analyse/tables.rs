@@ -14,7 +14,7 @@ use tamga_platform::disk::Disk;
 
 const BUFFER_BYTES: usize = 1 << 18;
 
-/// Adds a table to a dataset in one of its roles.
+/// A function that adds a table to a dataset as official protocols, machine protocols or observers' copies.
 type AddTable = fn(&mut TableDataset, &ProtocolTable) -> Result<(), AnalysisError>;
 
 struct TableReader<'a> {
@@ -41,7 +41,7 @@ impl<'a> TableReader<'a> {
         table.map_err(|error| invalid_file(path, error))
     }
 
-    /// Reads the first table and all others into one dataset.
+    /// Reads all tables into one dataset. The first table determines the column layout.
     fn build(
         &self,
         title: &str,
@@ -60,7 +60,7 @@ impl<'a> TableReader<'a> {
     }
 }
 
-/// Reads the official protocols, the machine protocols and the copies, as far as they are given.
+/// Reads the tables given on the command line: official protocols, machine protocols and observers' copies.
 pub(super) fn read_dataset(arguments: &AnalyseTableArgs, disk: &dyn Disk, output: &Output) -> Result<Dataset, Failure> {
     let roles: [(_, AddTable); 3] = [
         (arguments.file.as_deref(), TableDataset::add_official),

@@ -50,8 +50,8 @@ pub(super) fn write_holder_card(
     Ok(())
 }
 
-/// Starts a drill that tests the holders' keys: writes the list of holders, with a fresh random value for each to
-/// decrypt.
+/// Starts a drill that tests the holders' keys. It writes the list of holders, with a fresh random value that each
+/// holder must decrypt.
 pub(super) fn start_drill(cards: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let cards = cards.iter().map(|path| read_json::<HolderCard>(path, disk)).collect::<Result<_, _>>()?;
     write_json(disk, out, &HolderList::make(cards, &OsEntropy).map_err(library_error)?)?;
@@ -280,8 +280,8 @@ struct UnlockOutput<'a> {
     closed: Vec<(String, String)>,
 }
 
-/// Writes this holder's share of the key to each unit's encrypted counts. A second holder then completes the
-/// decryption.
+/// Writes this holder's contribution to decrypting each unit's counts. A second holder then uses these contributions to
+/// complete the decryption.
 pub(super) fn unlock(
     parts: &[PathBuf],
     key: &HolderKeyArgs,

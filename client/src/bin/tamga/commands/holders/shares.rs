@@ -36,10 +36,10 @@ pub(super) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Ou
     Ok(())
 }
 
-/// The state of one holder's shares.
+/// A report on whether one holder's shares are valid, invalid or unavailable.
 #[derive(PartialEq, Eq, Serialize)]
 pub(super) struct ShareReport {
-    /// The number of proofs whose shares are valid.
+    /// The number of cell proofs in which this holder's shares are valid.
     valid: usize,
     invalid: Vec<ShareFault>,
     /// The units whose shares no node has delivered.
@@ -86,7 +86,7 @@ impl ShareReport {
     }
 }
 
-/// Checks the shares once or, with `follow`, until the program is stopped. It never submits anything.
+/// Checks the holder's shares. With `follow`, keeps checking until the program is stopped. Never submits anything.
 pub(super) fn verify_shares(arguments: &HolderArgs, follow: bool, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let mut session = HolderSession::open(arguments, disk, output)?;
     session.refresh()?;

@@ -28,7 +28,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::open_browser;
 use tamga_words::{Language, say};
 
-/// The ledger as the board's pages see it: read with a full audit, and written through the nodes.
+/// The audit board's access to the ledger. Reads are fully audited, and records are submitted to the nodes.
 struct NodeLedger {
     source: Box<dyn Source>,
     election: ElectionId,
@@ -93,7 +93,7 @@ impl BoardLedger for NodeLedger {
 pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     #[derive(Serialize)]
     struct BoardOutput {
-        /// The URL for the browser on this machine. It must be kept secret.
+        /// The URL to open in a browser on this machine. It must be kept secret.
         address: String,
     }
     let ledger = NodeLedger {

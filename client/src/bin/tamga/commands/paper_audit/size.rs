@@ -38,7 +38,8 @@ fn print_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: Wording
     output.print(NAME, "estimated", &content, || format_estimates(estimates, risk_limit_ppm, wording));
 }
 
-/// Estimates the work for the constituencies that the user named, or else for all that can be audited and are not yet.
+/// Estimates the audit's workload in the constituencies that the user named. The default is every constituency that can
+/// be audited and has no audit yet.
 pub(super) fn estimate_selected(arguments: &SizeArgs, state: &State) -> Result<Vec<Estimate>, Failure> {
     let results = certain_results(state);
     let can_be_audited =

@@ -88,10 +88,12 @@ impl<C: Args, K: Subcommand> Subcommand for KindFirst<C, K> {
     }
 }
 
-/// The display order of the first shared option, which puts a kind's own options before the shared ones.
+/// The display order of the first option that all record kinds share. It is high so that `--help` lists the options
+/// specific to a record kind first.
 const OWN_OPTIONS_MAX: usize = 100;
 
-/// Adds the shared arguments `C` to a kind's subcommand. The ledger's address follows the kind's own positional values.
+/// Adds the shared arguments `C` to the subcommand for one record kind. The ledger's address is placed after the
+/// subcommand's own positional arguments.
 fn with_common<C: Args>(mut kind: Command) -> Command {
     let common = C::augment_args(Command::new("common"));
     // A kind that reads a key of its own already has the passphrase options.

@@ -476,7 +476,7 @@ pub(crate) struct CustodyEventArgs {
     pub(crate) key: Option<String>,
 }
 
-/// Finds the value whose JSON name is `text`.
+/// Finds the value in `all` that serialises to the JSON string `text`.
 fn parse_json_name<T: serde::Serialize + Copy>(all: &[T], text: &str) -> Result<T, String> {
     let same = |one: &&T| serde_json::to_value(one).is_ok_and(|name| name == text);
     all.iter().find(same).copied().ok_or_else(|| format!("{text:?} is none of them"))

@@ -28,7 +28,7 @@ pub(crate) struct Proposal<'a> {
     pub(crate) sequence: Option<u64>,
     /// The key that signs the request for a sequence number, if one was given.
     pub(crate) key: Option<&'a Key>,
-    /// The keys of all signers, if the record is to be signed and submitted at once.
+    /// The keys of all signers, if the record is to be signed and submitted immediately.
     pub(crate) signers: &'a [Key],
     /// Whether `--yes` was given, which skips the confirmation for irreversible records.
     pub(crate) yes: bool,

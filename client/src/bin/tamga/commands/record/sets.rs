@@ -44,8 +44,8 @@ pub(crate) enum SetFile {
     Signed(SignedSet),
 }
 
-/// Reads a file with several records. Returns `None` for any other file, or for an unreadable one, which the caller
-/// then reports.
+/// Reads a file that contains a set of records. Returns `None` if the file has another format or is unreadable. The
+/// caller reports unreadable files.
 pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
     let Ok(bytes) = disk.read(path, SET_BYTES_MAX as u64) else { return Ok(None) };
     let drafts = DraftSet::from_bytes(&bytes).map(|set| set.map(SetFile::Drafts));

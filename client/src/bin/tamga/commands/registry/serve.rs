@@ -38,8 +38,8 @@ struct ServiceInfo {
     registry: String,
     /// The value that the enrolment service takes as `--registry`.
     enrolment: String,
-    /// The number of device cards that the user supplied or, if there were none, the number of devices registered in
-    /// the ledger.
+    /// The number of device cards that the user supplied. If the user supplied none, it is the number of devices
+    /// registered in the ledger.
     devices: usize,
     voters: u64,
     #[serde(skip_serializing_if = "Option::is_none")]

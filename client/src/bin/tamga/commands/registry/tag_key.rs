@@ -129,8 +129,8 @@ pub(super) fn write_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) ->
     disk.replace(&path, format!("{}\n", keys.fingerprint()).as_bytes()).map_err(|error| write_error(&path, error))
 }
 
-/// Checks that the roll was imported with these keys. With other keys, every voter would be reported as not listed.
-/// Returns `false` if the roll has no fingerprint.
+/// Checks that the roll was imported with these tag keys. With other keys, every voter would be reported as not listed.
+/// Returns `false` if the roll has no key fingerprint to check against.
 pub(super) fn check_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) -> Result<bool, Failure> {
     let path = fingerprint_path(roll);
     if !path.exists() {

@@ -91,7 +91,8 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
     sheet
 }
 
-/// Formats a finding's `detail` number. A control relation is labelled as on the protocol form, so index 0 becomes R1.
+/// Formats a finding's `detail` number. If the number is the index of a control relation, it is shown as on the
+/// protocol form: index 0 becomes R1.
 fn format_detail(one: &AnomalyFinding) -> String {
     let relations = [FlagCode::HardRelationBroken, FlagCode::SoftRelationBroken].map(FlagCode::slug);
     match one.detail {

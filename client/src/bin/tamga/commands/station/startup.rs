@@ -34,7 +34,7 @@ pub(super) struct Startup {
     pub(super) pack: Option<LoadedPack>,
     /// The station's updated copy of the election data. The caller saves it once it holds the folder's lock.
     pub(super) saved: SavedElection,
-    /// Whether the ledger could not be read, so that everything comes from the station's folder.
+    /// Whether the station started from the data saved in its folder, because the ledger could not be read.
     pub(super) from_folder: bool,
 }
 
@@ -162,7 +162,8 @@ fn load_pack(
     Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
 }
 
-/// Reads the ledger on another thread. A slow read is abandoned if the station's folder has everything needed to start.
+/// Reads the ledger on another thread. The read can time out, but only if the station's folder already has everything
+/// needed to start.
 fn read_ledger(
     arguments: &StationRunArgs,
     has_saved: bool,

@@ -151,7 +151,7 @@ pub(super) fn verify_bundle(
     print_bundle(command, bundle, &verified, None, output)
 }
 
-/// Like [`verify_bundle`], but also audits the ledger that `--ledger` names, if any, and reports what that adds.
+/// Like [`verify_bundle`], but if `--ledger` is given, also audits that ledger and reports the additional findings.
 pub(super) fn verify_bundle_with_ledger(
     bundle: &CourtBundle,
     arguments: &VerifyArgs,

@@ -182,8 +182,8 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
     Ok(())
 }
 
-/// Downgrades a "refuted" error if the file's line endings had to be repaired. Such a file was altered in transit, so
-/// its failure proves nothing about the ledger.
+/// Reports a "refuted" error as an unreadable file instead, if the file's line endings had to be repaired. Such a file
+/// was altered in transit, so a failed verification proves nothing about the ledger.
 fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
     if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));

@@ -145,7 +145,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     Ok(())
 }
 
-/// Asks each server for its election and its node id, and returns whether any of them answered.
+/// Asks each server for its node id and which election it serves. Returns whether any server answered.
 fn probe_all(
     servers: &mut [PinnedServer],
     pin: &mut Pin,

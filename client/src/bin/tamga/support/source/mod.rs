@@ -33,7 +33,7 @@ pub(crate) fn open_source_without_waiting(place: &str, disk: &Arc<dyn Disk>) -> 
     Ok(Box::new(open_with_fallback(place, disk)?))
 }
 
-/// Opens each address of a pinned election as a source of its own, for commands that read them all.
+/// Opens a separate source for each address of a pinned election. This is for commands that read from every address.
 pub(crate) fn open_each_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
     let places = resolve_addresses(place, &**disk).map_err(SourceError::Missing)?;
     places.into_iter().map(|place| open_address(place, disk)).collect()

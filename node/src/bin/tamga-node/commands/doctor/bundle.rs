@@ -22,8 +22,8 @@ use crate::{FAILED, Failure};
 
 /// How many bytes from the end of the node's log file go into a support bundle.
 const LOG_BYTES: u64 = 512 * 1024;
-/// Secrets shorter than this are not redacted from a support bundle. A four-digit PIN would match inside many unrelated
-/// numbers, and readers could infer it from the gaps.
+/// Secrets with fewer characters than this are not redacted from a support bundle. A four-digit PIN would match inside
+/// many unrelated numbers, and a reader could work out the PIN from which digits were removed.
 const SECRET_CHARACTERS_MIN: usize = 8;
 const REMOVED: &str = "[removed: a secret]";
 
@@ -91,7 +91,8 @@ fn end_of(path: &Path) -> String {
     read().unwrap_or_else(|error| format!("cannot read it: {error}"))
 }
 
-/// Reads a key or passphrase file as the node does, so that one saved on Windows is redacted too.
+/// Reads a key or passphrase file so that its secret can be redacted. It decodes the text as the node does, so files
+/// saved on Windows work too.
 fn read_secret(path: &Path) -> Option<Zeroizing<String>> {
     tamga_keys::decode_text(&Zeroizing::new(std::fs::read(path).ok()?))
 }

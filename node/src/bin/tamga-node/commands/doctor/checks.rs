@@ -22,9 +22,9 @@ use super::process::RunningNode;
 const CLOCK_OFF_MS: u64 = 5_000;
 /// `doctor` reports a peer that has been silent for longer than this. Nodes exchange status every two seconds.
 const HEARD_WITHIN_MS: u64 = 15_000;
-/// An organisation is reported if it takes longer than this to cosign.
+/// `doctor` warns about any organisation that takes longer than this to cosign a checkpoint.
 const SIGNED_WITHIN_MS: u64 = 5_000;
-/// A disk that will fill up within this time needs attention now.
+/// The `doctor` command reports that action is needed if the disk is expected to fill up within this many seconds.
 const DISK_FULL_WITHIN_S: f64 = 48.0 * 3_600.0;
 /// How many days before a certificate expires to start warning.
 const CERTIFICATE_DAYS: i64 = 30;
@@ -157,7 +157,7 @@ fn owner(path: &Path, config: &Config) -> Option<CheckResult> {
     })
 }
 
-/// Returns whether any file at or below `place` is owned by root and unreadable by others.
+/// Returns whether `place`, or any file under it, is owned by root and unreadable by other users.
 fn is_closed_by_root(place: &Path) -> bool {
     let Ok(about) = place.symlink_metadata() else { return false };
     if about.is_dir() {
@@ -517,8 +517,8 @@ fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
     Some(CheckResult::to_do("open-files", remark.found, remark.todo))
 }
 
-/// Reports evidence files that prove misbehaviour by a key's owner. The organisations must see them, and they would
-/// otherwise go unnoticed.
+/// Reports any evidence files, which prove misbehaviour by a key's owner. The organisations need to see these files,
+/// and might not notice them without this check.
 fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();

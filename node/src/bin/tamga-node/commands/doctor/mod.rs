@@ -35,7 +35,7 @@ struct CheckResult {
     /// The check's short name, which stays the same between versions.
     check: &'static str,
     state: CheckOutcome,
-    /// The finding, in one sentence.
+    /// One sentence that describes what the check found.
     found: String,
     /// The action that the operator should take.
     #[serde(skip_serializing_if = "Option::is_none")]

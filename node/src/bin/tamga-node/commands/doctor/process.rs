@@ -58,8 +58,8 @@ impl RunningNode {
     }
 }
 
-/// Sends a GET and returns the body whatever the status, since a 503 body gives the reason. Uses HTTP/1.0 so that the
-/// body ends when the connection closes.
+/// Sends a GET request and returns the response body regardless of the status, because a 503 response explains the
+/// problem in its body. Uses HTTP/1.0 so that the body ends when the connection closes.
 fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, WITHIN)?;
     stream.set_read_timeout(Some(WITHIN))?;

@@ -26,7 +26,7 @@ pub(super) struct CeremonyFolder {
     pub(super) path: PathBuf,
     /// The definition's folder or main file.
     pub(super) election: Option<PathBuf>,
-    /// The organisations' cards, sorted by lowest node id. The first is the commission's.
+    /// The organisations' cards, sorted by the lowest node id on each card. The commission's card comes first.
     pub(super) cards: Vec<(PathBuf, OrganisationCard)>,
     /// Cards of individual nodes, as opposed to organisations.
     pub(super) nodes: Vec<PathBuf>,

@@ -63,9 +63,11 @@ fn part_digests(parts: &[DefinitionPart]) -> Vec<Digest> {
 pub(super) struct CeremonyInputs {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,
-    /// The genesis settings that the definition states, or `None` if only its encoded parts are available.
+    /// The genesis settings from the election's definition, or `None` if only the definition's encoded parts are
+    /// available.
     stated: Option<GenesisValues>,
-    /// The plan for the genesis record, derived from the definition, or `None` if only its encoded parts are available.
+    /// The plan for the genesis record, derived from the definition. It is `None` if only the definition's encoded
+    /// parts are available.
     plan: Option<GenesisPlan>,
 }
 
@@ -93,7 +95,7 @@ impl CeremonyInputs {
         Ok(Self { cards, parts, stated, plan: Some(plan) })
     }
 
-    /// Checks a draft against these inputs and returns its summary.
+    /// Checks a genesis draft against the key cards and the definition, and returns a summary of the draft.
     pub(super) fn review(&self, draft: &GenesisDraft) -> Result<Review, CeremonyError> {
         match &self.stated {
             Some(stated) => review_against(stated, draft, &self.cards, &self.parts),

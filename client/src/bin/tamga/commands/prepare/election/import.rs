@@ -198,7 +198,8 @@ impl ElectionImportOutput {
     }
 }
 
-/// Returns a message that lists the rows that inherited their constituency from the row above, or an empty string.
+/// Returns a message listing the rows whose constituency was copied from the row above. It is empty if there are no
+/// such rows.
 fn format_inherited_rows(lines: &[u64], language: Language) -> String {
     if lines.is_empty() {
         return String::new();

@@ -305,7 +305,7 @@ impl<'a> DefinitionDetails<'a> {
     }
 }
 
-/// Lists the regions, each followed by its districts, with their numbers of stations.
+/// Lists the regions, each followed by its districts. Each line shows how many stations the territory has.
 fn list_territories(definition: &Definition, language: Language) -> String {
     let line = |territory: &Territory, indent: &str| {
         let Title { ky, ru, en } = &territory.title;

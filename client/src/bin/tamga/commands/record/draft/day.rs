@@ -82,7 +82,8 @@ pub(crate) fn draft_day_record(
     propose_set(family, &opened, (proposal, followers), &arguments.out, disk, output)
 }
 
-/// The additional results of drafting a protocol: broken soft relations, secret openings and cell proofs.
+/// Extra outputs from drafting a protocol: the soft relations that it breaks, the secret openings of its hidden cells,
+/// and their cell proofs.
 #[derive(Default)]
 struct DraftExtras {
     /// The soft (advisory) control relations that the protocol breaks.

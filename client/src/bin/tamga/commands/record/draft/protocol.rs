@@ -145,7 +145,8 @@ pub(super) fn build_summary_table(
     })
 }
 
-/// Describes which checks of its form a protocol fails, and names two lines if swapping them would fix it.
+/// Describes how a protocol fails its form's checks. If swapping two lines would fix the protocol, also names those
+/// lines.
 pub(crate) fn explain_broken_protocol(
     error: &AuthorError,
     form: &ProtocolForm,

@@ -9,7 +9,8 @@ use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// Resolves the end of extended voting, which must be within a week after the station's closing time.
+/// Converts `until`, the end of extended voting, to a timestamp. It must be no more than a week after the station's
+/// closing time.
 pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(usage_error!(
@@ -40,7 +41,8 @@ pub(super) fn warn_of_early_counts(until_ms: u64, opened: &VerifiedSource<'_>, l
     }
 }
 
-/// Warns if a unit is being closed before its closing time, since later voters could not vote there.
+/// Warns if a unit is being closed before its scheduled closing time, because voters who arrive later would be unable
+/// to vote.
 pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, language: Language) -> CliResult {
     let loaded = definition(opened)?;
     let station = scope.station().and_then(|number| loaded.as_ref()?.station(number));

@@ -44,7 +44,7 @@ struct RollImportOutput {
 
 #[derive(Serialize)]
 struct TableSummary {
-    /// The number and heading of the column of personal numbers.
+    /// The column that holds the voters' personal numbers, given as its column number and heading.
     pin_column: String,
     station_column: String,
     /// The line number of the first voter in the table.
@@ -106,9 +106,9 @@ impl RollImportOutput {
 
 #[derive(Serialize)]
 struct RollErrors {
-    /// The total number of errors.
+    /// The total number of errors found in the roll.
     total: u64,
-    /// The first errors, in line order.
+    /// The first of the errors found, sorted by line number.
     faults: Vec<RollErrorView>,
 }
 
@@ -119,7 +119,7 @@ struct RollErrorView {
     what: String,
 }
 
-/// Generates whichever of the two secret keys for voter tags are missing. Only allowed for a rehearsal.
+/// Generates each of the two tag keys if it does not exist yet. This is only allowed for a rehearsal.
 fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(usage_error!(

@@ -42,7 +42,7 @@ struct ComparisonOutput {
     illegible: Vec<(u64, RowFault)>,
     /// The observers' copies that differ from the ledger, largest vote difference first.
     differing: Vec<DifferingCopy>,
-    /// The observers' copies for units whose protocol is not in the ledger.
+    /// The units for which an observer has a copy of the protocol but the ledger has no protocol.
     without_protocol: Vec<String>,
     #[serde(flatten)]
     left_out: SkippedRows,
