@@ -99,22 +99,19 @@ export async function unlockStation(page, { url, member, passphrase, check }) {
 }
 
 /**
- * Gives a member a new key at the desk, under a new name if there is one. The `signers` approve it with their positions and
- * passphrases. Without them the key goes to the commission, and the key form's code is returned.
- * @param {Page} page
- * @param {{ member: number, name?: string, passphrase: string, signers?: [number, string][], check?: Check }} options
+ * A member's new key, under a new name if there is one. The `signers` approve it with their positions and passphrases.
+ * @typedef {{ member: number, name?: string, passphrase: string, signers?: Signers, check?: Check }} Replacement
+ * @typedef {[number, string][]} Signers
  */
-export async function replaceMember(page, { member, name, passphrase, signers, check }) {
+
+/** Fills in the form for a new key, without submitting it. @param {Page} page @param {Replacement} options */
+export async function typeReplacement(page, { member, name, passphrase, signers, check }) {
   await press(page, "nav a[href='/ru/members']");
   await press(page, `#replace-${member}`);
   if (name !== undefined) await fill(page, "#name", name);
   await typeNewPassphrase(page, passphrase);
   await inspect(page, "enrolment-replace", check);
-  if (signers === undefined) {
-    await press(page, "#ask-commission");
-    await inspect(page, "enrolment-replace-form", check);
-    return readFormCode(page);
-  }
+  if (signers === undefined) return;
   const ticked = await page.locator("input[name^=signs]:checked").evaluateAll((boxes) => boxes.map((box) => box.getAttribute("name")));
   for (const field of ticked) {
     if (signers.some(([index]) => field === `signs${index}`)) continue;
@@ -125,7 +122,20 @@ export async function replaceMember(page, { member, name, passphrase, signers, c
     if (!(await page.isChecked(`input[name=signs${index}]`))) await tick(page, `input[name=signs${index}]`);
     await fill(page, `input[name=passphrase${index}]`, own);
   }
+}
+
+/**
+ * Gives a member a new key at the desk. Without signers it goes to the commission, and the key form's code is returned.
+ * @param {Page} page @param {Replacement} options
+ */
+export async function replaceMember(page, options) {
+  await typeReplacement(page, options);
+  if (options.signers === undefined) {
+    await press(page, "#ask-commission");
+    await inspect(page, "enrolment-replace-form", options.check);
+    return readFormCode(page);
+  }
   await press(page, "#sign-replacement");
-  await inspect(page, "enrolment-members", check);
+  await inspect(page, "enrolment-members", options.check);
   return undefined;
 }
