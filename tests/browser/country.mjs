@@ -225,7 +225,7 @@ await openPolls(pasture, { seals: "П-005 П-006" });
 await school.page.bringToFront();
 await openPolls(school);
 await navigate(central, "");
-await shows(central, "tbody tr:first-child[data-station='5002'][data-problem=not-opened] + tr[data-station='5001']:not([data-problem])");
+await shows(central, "tbody tr:first-child[data-station='5002'][data-problem=not-opened] + [data-problem=no-contact] + tr[data-station='5001']:not([data-problem])");
 await inspect(central, "board-opening");
 await inspectInKyrgyz(central, "board-opening");
 await press(central, "[data-station='5002'] th a");
