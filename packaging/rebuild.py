@@ -102,8 +102,8 @@ def main() -> int:
     try:
         if arguments.published:
             report_toolchain_differences(arguments.published)
-        if not arguments.no_build:
-            subprocess.run([PACKAGING / "build.sh", rebuilt], check=True)
+        if not arguments.no_build and subprocess.call([PACKAGING / "build.sh", rebuilt]) != 0:
+            raise CheckError("the build failed")
         print(f"Rebuilt from commit {parse_fields((rebuilt / 'BUILDINFO').read_text('utf-8'))['commit']}")
         if arguments.published:
             results.append(compare_with_files(rebuilt, arguments.published))
