@@ -4,6 +4,7 @@
 
 use crate::cards;
 use crate::common::{self, mirror};
+use crate::monitor::decide;
 
 use cards::{Desk, Ran};
 use common::{ORGANISATIONS, Setting, World};
@@ -11,10 +12,8 @@ use mirror::StoreSource;
 use sha2::{Digest as _, Sha256};
 use std::process::Command;
 use tamga_client::source::download;
-use tamga_ledger::ids::{Digest, Nonce};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
 use tamga_platform::disk::OsDisk;
 
 /// A desk with a copy of a finished election in the folder `copy`.
@@ -80,11 +79,7 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
     let mut world = World::founded(0, Setting { rules: 2, ..Setting::default() });
     let approved = Digest(Sha256::digest("the approved node").into());
     let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
-    let keys = ORGANISATIONS.map(|name| common::key(&format!("{name}/record")));
-    let keys: Vec<_> = keys.iter().collect();
-    let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, 1, Nonce([5; 16]), &release);
-    let leaf = world.entries.len();
-    world.accept(Submission::public(record.sign(&keys).unwrap()));
+    let leaf = decide(&mut world, 1, &release);
     let GovernanceDesk { desk, id } = GovernanceDesk::from_world(&world);
 
     let audit = desk.tamga(&["--json", "audit", "copy", "--genesis", &id]);
