@@ -126,7 +126,7 @@ fn a_mobile_box_alone_does_not_enrol_its_station() {
     let mut world = World::defined_4(&plan);
     let mut register = |scope, first: u32| {
         let grants = vec![
-            world.grant(&key(first), HolderClass::Device, scope, &[Kind::StationPhase]),
+            world.grant(&key(first), HolderClass::Device, scope, &[Kind::Identification]),
             world.grant(&key(first + 1), HolderClass::Member, scope, &[Kind::StationPhase]),
             world.grant(&key(first + 2), HolderClass::Member, scope, &[Kind::StationPhase]),
         ];
