@@ -170,9 +170,9 @@ impl MirrorSite {
 
     /// Indexes new entries, and returns the leaves at which the site should keep a historical snapshot.
     ///
-    /// The snapshot holds the state just before the leaf. Each leaf is paired with `false` if it starts a new hour (or
-    /// quarter of an hour, while protocols arrive), or with `true` if it is a legal act or stage seal. In the latter
-    /// case, the state after it is kept too.
+    /// Each snapshot holds the state just before its leaf. Each leaf comes with a flag. `true` marks a legal act or
+    /// stage seal, for which the state after the leaf is kept too. `false` marks the first leaf of a new hour, or of a
+    /// new quarter-hour while protocols are arriving.
     fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();

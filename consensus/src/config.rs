@@ -48,14 +48,15 @@ pub struct Config {
     /// from the cache, and slower ones from disk. Actual memory use can be about 50% higher, because received entries
     /// keep their network buffers alive.
     pub cache_bytes: usize,
-    /// The free disk space below which proposals are refused, in bytes, not counting preallocated segments. Below a
-    /// quarter of this, entries from the leader are refused too.
+    /// The minimum free disk space, in bytes, excluding preallocated segments. Below this amount, proposals are
+    /// refused. Below a quarter of it, entries from the leader are refused too.
     pub disk_reserve_bytes: u64,
     /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
     /// catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// The maximum total size, in bytes, of the pre-snapshot entries that compaction keeps. `log_entries_kept` also
-    /// applies. Older entries may remain in the oldest segment, and they count towards neither limit.
+    /// The maximum total size, in bytes, of the entries before the snapshot that compaction keeps. The
+    /// `log_entries_kept` limit applies as well. Even older entries may remain in the oldest segment, but they do not
+    /// count towards either limit.
     pub log_bytes_kept: u64,
     /// Whether to refuse calls whose connection has no [`PeerIdentity`](crate::PeerIdentity). Only tests disable this.
     pub require_peer_identity: bool,

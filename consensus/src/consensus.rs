@@ -175,7 +175,7 @@ impl Consensus {
         }
     }
 
-    /// Returns a proposal's timeout. It applies twice: once to reserving memory, and once to waiting for the outcome.
+    /// Returns the timeout for a proposal. It applies separately to reserving memory and to waiting for the outcome.
     fn time_limit(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
@@ -338,7 +338,7 @@ impl Consensus {
         self.0.fatal.borrow().clone()
     }
 
-    /// Converts openraft's fatal error, preferring the underlying failure if one was recorded.
+    /// Converts openraft's fatal error to a `Fatal`. If an underlying failure was recorded, returns that instead.
     fn fatal(&self, fatal: &openraft::errors::Fatal<TypeConfig>) -> Fatal {
         self.failure().unwrap_or_else(|| Fatal::new(fatal.to_string()))
     }

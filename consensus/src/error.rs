@@ -132,8 +132,8 @@ pub enum MembershipError {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// The request is invalid. For example, the member list may be empty or too long, or may omit this node. A voter
-    /// may also be unknown, or an address too long.
+    /// The request is invalid. For example, the member list is empty, is too long or omits this node. Other causes are
+    /// an unknown Raft voter and an address that is too long.
     #[error("membership refused: {0}")]
     Refused(String),
     /// Another membership change is in progress. Retry later.

@@ -175,8 +175,8 @@ pub struct Status {
     pub installing: Option<LogPosition>,
     /// Whether the log's disk is nearly full. New proposals are refused, but those in flight still complete.
     pub disk_low: bool,
-    /// Whether the log's disk is full. Entries from the leader are refused too, and this node only stands for election
-    /// if no other node does. Reads and votes still work.
+    /// Whether the disk that holds the Raft log is full. If so, even entries from the leader are refused, and this node
+    /// only stands for election if no other node does. Reads and votes still work.
     pub disk_full: bool,
 }
 

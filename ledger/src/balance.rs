@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 #[doc(hidden)]
 pub use crate::compat::balance::*;
 
-/// When a unit reports its counters: while polls are open, or at closing.
+/// The point in the day at which a unit reports its counters: either while polls are open or at closing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {
     /// An interim report, made while polls are open.
@@ -123,8 +123,8 @@ impl UnitState {
 }
 
 impl State {
-    /// Finds the failed checks in a unit's latest report that duplicate identifications can explain. Maps each such
-    /// check to the leaf indices of those identifications.
+    /// Finds the checks that failed in a unit's latest report and could be explained by duplicate identifications. Maps
+    /// each such check to the leaf indices of those identifications.
     ///
     /// A voter who was already identified at another unit may still have received a ballot at this one. This unit's
     /// counters then include the voter, but the ledger counts the voter only at the first unit.

@@ -93,8 +93,8 @@ pub struct VerifiedShareRequest {
 impl VerifiedShareRequest {
     /// Decodes a request and checks it against the holders in `state` and this node's clock.
     ///
-    /// # Errors
-    /// Returns [`ShareRequestError`] if the request is malformed, misaddressed, stale or not a holder's.
+    /// # Errors Returns [`ShareRequestError`] if the request is malformed, misaddressed, stale or not signed by a
+    /// holder.
     pub fn verify(bytes: &[u8], state: &State, node: u32, now_ms: u64) -> Result<Self, ShareRequestError> {
         let signed: SignedMessage = codec::decode(bytes, SHARE_REQUEST_BYTES_MAX)?;
         let message: Message = codec::decode(&signed.message, SHARE_REQUEST_BYTES_MAX)?;

@@ -70,7 +70,7 @@ pub struct KeyRing {
 }
 
 impl KeyRing {
-    /// Creates an empty key ring for this version of the rules. `default` creates one for version 1.
+    /// Creates an empty key ring for the given rules version. `Default::default` uses rules version 1.
     #[must_use]
     pub fn of_rules(rules: u32) -> Self {
         Self { rules, ..Self::default() }
@@ -93,7 +93,8 @@ impl KeyRing {
         self.keys.entry(id).or_insert(key);
     }
 
-    /// Adds the keys that are not yet in the ring. Existing entries never need updating: a key id is the key's hash.
+    /// Adds any keys that the key ring does not have yet. Existing entries never need updating: a key id is the key's
+    /// hash.
     pub fn extend<'k>(&mut self, keys: impl IntoIterator<Item = (&'k KeyId, &'k PublicKey)>) {
         for (id, key) in keys {
             self.keys.entry(*id).or_insert_with(|| VerificationKey::new(key).for_many());

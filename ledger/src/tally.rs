@@ -130,8 +130,8 @@ impl ConstituencyResult {
         self.hand.counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// Returns the counts of [`Self::valid`] as shares of the voters who [took part](Self::took_part). These are the
-    /// shares that decide a seat that needs a majority.
+    /// Returns the counts of [`Self::valid`] as shares of the voters who [took part](Self::took_part). These shares
+    /// determine the winner when a seat requires a majority.
     #[must_use]
     pub fn shares_of_voters(&self) -> Shares {
         shares_of(&self.valid(), self.took_part())
@@ -231,7 +231,8 @@ pub fn tally(state: &State) -> Tally {
     tally_at(state, state.time_ms())
 }
 
-/// Like [`tally`], under the acts in force at `time_ms`. An act recorded today may only take effect tomorrow.
+/// Like [`tally`], but applies the legal acts that are in force at `time_ms`. An act may take effect later than it is
+/// recorded.
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let legal = state.legal_at(time_ms);

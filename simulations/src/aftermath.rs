@@ -56,7 +56,7 @@ pub struct Agreement {
     pub checkpoint: VerifiedCheckpoint,
     /// Whether all nodes have published a checkpoint with the same size and roots.
     pub agree: bool,
-    /// One line per node, with its checkpoint or its error. These lines explain a disagreement.
+    /// One line per node, with its checkpoint or its error. If the nodes disagree, these lines show how.
     pub words: Vec<String>,
 }
 

@@ -30,8 +30,8 @@ pub fn election() -> &'static ElectionFile {
 /// The validity period of an attestation in a simulated election.
 const ATTESTATION_VALIDITY_MS: u64 = 60_000;
 
-/// Returns the citation of the decree that called the election. The decree's text has no number or signing date, so
-/// those fields contain an explanatory note instead.
+/// Returns the citation of the decree that called the election. The decree's text gives neither a number nor a signing
+/// date, so those fields hold an explanatory note instead.
 #[must_use]
 pub fn decree() -> &'static Decree {
     &election().decree

@@ -97,8 +97,8 @@ pub struct Measures {
     /// The number of admitted voters in each interval of the day. Voters are assigned to intervals by the ledger time
     /// in the node's promise.
     pub hours: [Counter; INTERVALS],
-    /// The number of admitted voters per interval of the day, by their scheduled arrival time, even if the simulation
-    /// ran late.
+    /// The number of admitted voters in each interval of the day. Voters are assigned to intervals by their scheduled
+    /// arrival time, even if the simulation ran late.
     pub arrivals: [Counter; INTERVALS],
     pub verdict: Latencies,
     pub receipt: Latencies,

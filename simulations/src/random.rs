@@ -35,7 +35,7 @@ impl Randomness {
         u64::from_be_bytes(bytes)
     }
 
-    /// Decides whether an event with a probability of `per_million` in a million happens to item `index`.
+    /// Decides whether a random event occurs for item `index`. Its probability is `per_million` / 1,000,000.
     #[must_use]
     pub fn happens(&self, purpose: &str, index: u64, per_million: u64) -> bool {
         below(self.fact(purpose, index), 1_000_000) < per_million

@@ -45,7 +45,7 @@ impl Readers {
         Self { tasks, responses }
     }
 
-    /// Stops the readers and returns their figures, or `None` if there were no readers.
+    /// Stops the simulated readers and returns their statistics, or `None` if there were no readers.
     pub(crate) fn stop(self) -> Option<ReaderFigures> {
         let Responses { served, busy, failed, latency } = &*self.responses;
         (!self.tasks.is_empty()).then(|| ReaderFigures {

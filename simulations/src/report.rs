@@ -34,7 +34,7 @@ pub(crate) struct RoundReport {
     pub(crate) second_round: Option<Box<Self>>,
 }
 
-/// The paper audit's result, according to the audit of the downloaded copy.
+/// The paper audit's result, as recomputed from the downloaded copy of the ledger.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct PaperAuditFigures {
     pub(crate) decision: Decision,

@@ -308,8 +308,8 @@ impl RunInputs<'_> {
     }
 }
 
-/// Writes the file that a person needs to act as the audit boards. It holds the genesis digest, a node's address and
-/// every station's paper ballots.
+/// Writes a file that lets a person play the role of the audit boards. It holds the genesis digest, a node's address
+/// and every station's paper ballots.
 fn write_ballot_bags(world: &World, nodes: &RoundNodes, file: &Path) -> Result<(), RunError> {
     let content = serde_json::json!({
         "genesis": world.trust.election_id().to_string(),

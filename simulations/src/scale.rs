@@ -16,8 +16,8 @@ pub const REMOTE_STATIONS_2025: u64 = 27;
 pub const ABROAD_2025: u64 = 100;
 /// The number of constituencies, which does not change with the scale.
 pub const CONSTITUENCIES: u32 = 30;
-/// The minimum number of ordinary stations. Every constituency gets one station, and six get a second. This lets even
-/// the smallest simulation send a voter to the wrong station.
+/// The minimum number of ordinary stations. Every constituency gets one station, and six constituencies get a second
+/// one. This lets even the smallest simulation send a voter to the wrong station.
 pub const ORDINARY_MIN: u32 = CONSTITUENCIES + 6;
 
 /// The numbers of stations and voters in a simulated election.

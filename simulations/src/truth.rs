@@ -27,7 +27,8 @@ impl Truth {
         Self { expected, cell_papers_min }
     }
 
-    /// Returns a station's counts for its own constituency, if it has enough ballots to show them.
+    /// Returns a station's counts for its own constituency, or `None` if there are too few ballots for the counts to be
+    /// published.
     fn shown(&self, station: u32) -> Option<&Vec<u64>> {
         let own = self.expected.own.get((station as usize).checked_sub(1)?)?;
         (own.iter().sum::<u64>() >= self.cell_papers_min).then_some(own)

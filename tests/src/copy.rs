@@ -125,11 +125,11 @@ pub fn split_bundle(mut bytes: &[u8]) -> Vec<Vec<u8>> {
 pub trait TreeHasher {
     /// Hashes an entry.
     fn leaf(entry: &[u8]) -> [u8; 32];
-    /// Hashes two subtrees.
+    /// Computes a parent node's hash from the hashes of its two subtrees.
     fn node(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32];
 }
 
-/// The hashing of RFC 9162, implemented with the `sha2` crate.
+/// The Merkle tree hash that RFC 9162 specifies, implemented with the `sha2` crate.
 #[derive(Debug, Clone, Copy)]
 pub struct Sha256;
 

@@ -49,7 +49,7 @@ pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
     count(rehearsal, voted, one_missing).await
 }
 
-/// The state after the voters have voted, while the stations are still open.
+/// The state of a test election after the voters have voted, while the stations are still open.
 #[derive(Debug)]
 pub struct AfterVoting {
     identifications: Vec<(Submission, Judgement)>,

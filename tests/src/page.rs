@@ -50,7 +50,7 @@ pub struct Step {
     pub place: String,
     /// The command as it is written on the page.
     pub command: String,
-    /// The exit code that the page specifies.
+    /// The exit code that the page of the manual specifies for the command.
     pub code: i32,
     /// The lines that the command must print, if the page shows any.
     pub prints: Vec<String>,
@@ -219,7 +219,8 @@ impl Reader {
         self.values.sort_by_key(|(word, _)| std::cmp::Reverse(word.len()));
     }
 
-    /// Replaces the placeholders in a file that a command has created, in the same way as in commands.
+    /// Fills in the placeholders in a file that a command has created. It uses the same values as for the placeholders
+    /// in commands.
     ///
     /// # Panics
     /// If the file cannot be read or written.

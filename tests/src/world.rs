@@ -200,7 +200,7 @@ impl World {
         self.record_builder.seal(&self.commission, &roll_seal(head)).unwrap()
     }
 
-    /// Returns a station's zero report, the record with which it opens.
+    /// Returns the phase report that opens a station (its "zero report").
     ///
     /// # Panics
     /// Does not panic in practice.

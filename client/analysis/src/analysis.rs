@@ -11,7 +11,7 @@ use crate::turnout::TurnoutAnalysis;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The observer's choices for an analysis.
+/// The analysis options that the observer selected.
 #[derive(Debug, Clone, Copy)]
 pub struct Options<'a> {
     /// The sample of the quick count. Without one, all copies are used.

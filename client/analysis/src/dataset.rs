@@ -49,7 +49,7 @@ pub(crate) enum Source {
     },
 }
 
-/// The stations that share one ballot.
+/// A constituency: a group of stations that all use the same ballot.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Constituency {
     /// The constituency's name, or `None` if the data comes from a table without a constituency column.
@@ -94,7 +94,7 @@ pub(crate) struct Station {
     pub(crate) voted: Option<u64>,
     /// The published hand counts. Empty unless the status is [`Status::Counted`].
     pub(crate) counts: Vec<u64>,
-    /// The machine counts of those units that also have published hand counts.
+    /// The machine counts, limited to units that also have published hand counts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) machine: Option<SecondCount>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -103,11 +103,11 @@ pub(crate) struct Station {
     pub(crate) identifications: Option<Identifications>,
 }
 
-/// Counts from another source, along with the official hand counts of the same units.
+/// Vote counts from a source other than the official hand count, paired with the official counts of the same units.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct SecondCount {
     pub(crate) counts: Vec<u64>,
-    /// The official hand counts of the same units. Empty if they are not available.
+    /// The official hand counts of the units that `counts` covers. Empty if they are not available.
     pub(crate) official: Vec<u64>,
 }
 
@@ -116,9 +116,9 @@ pub(crate) struct SecondCount {
 #[serde(tag = "status", rename_all = "kebab-case")]
 pub(crate) enum ObserverCopy {
     Usable(SecondCount),
-    /// A count is illegible, or two copies disagree.
+    /// A count on the observer's copy of the protocol is illegible, or two such copies disagree.
     Unusable,
-    /// There are so few ballots that the ledger hides the counts, so the copy's counts were discarded.
+    /// The counts on the observer's copy were discarded, because the ledger hides the counts of so few ballots.
     Hidden,
 }
 
@@ -182,12 +182,12 @@ impl Station {
         self.counts.iter().sum()
     }
 
-    /// Returns the number of local voters who voted and the size of the roll, unless the roll is empty.
+    /// Returns the number of local voters who voted and the size of the roll, or `None` if the roll is empty.
     pub(crate) fn turnout(&self) -> Option<(u64, u64)> {
         self.voted.zip(self.voters).filter(|(_, voters)| *voters > 0)
     }
 
-    /// Returns the station's number, without the territories in its id.
+    /// Returns the station's number, which is its id without the territory prefix.
     pub(crate) fn number(&self) -> &str {
         self.id.rsplit_once(ID_SEPARATOR).map_or(&self.id, |(_, number)| number)
     }
@@ -201,7 +201,8 @@ impl Station {
 }
 
 impl SecondCount {
-    /// Returns the ballot position at which this count differs most from the official one, or `None` if they agree.
+    /// Returns the ballot position with the largest difference between this count and the official count, or `None` if
+    /// the two counts agree.
     pub(crate) fn largest_difference(&self) -> Option<CountDifference> {
         let pairs = self.counts.iter().zip(&self.official).enumerate();
         let differences = pairs.map(|(position, (&other, &official))| CountDifference { position, other, official });
@@ -214,7 +215,8 @@ impl SecondCount {
 pub(crate) struct CountDifference {
     /// The zero-based index of the ballot position.
     pub(crate) position: usize,
-    /// The machine's count, or the count on the observer's copy.
+    /// The count that differs from the official one. It comes from the scanner or from an observer's copy of the
+    /// protocol.
     pub(crate) other: u64,
     pub(crate) official: u64,
 }

@@ -33,12 +33,12 @@ pub(crate) struct DeskAnalysis {
     pub(crate) stations: usize,
     /// The number of stations with a desk that exceeded the limit.
     pub(crate) above_limit: usize,
-    /// Whether at most half of the stations exceeded the speed limit for desks. If more did, the limit does not suit
-    /// this election, and no station is reported.
+    /// Whether the speed limit for desks is realistic for this election, meaning that at most half of the stations
+    /// exceeded it. If this is false, no station is reported.
     pub(crate) limit_fits: bool,
     /// The time intervals that have at least one identification, in chronological order.
     pub(crate) bins: Vec<PaceBin>,
-    /// The stations worth a visit, the fastest first.
+    /// The stations whose identification speed is worth investigating, fastest first.
     pub(crate) named: Vec<FastStation>,
 }
 

@@ -30,7 +30,8 @@ impl<'a> LedgerDataset<'a> {
         Self { state, legal: state.legal(), copies: BTreeMap::new(), desks: None }
     }
 
-    /// Returns the ids of the stations that a quick count can sample: all that publish counts of their own.
+    /// Returns the ids of the stations that a quick count can sample. These are the stations that publish their own
+    /// counts.
     #[must_use]
     pub fn station_ids(definition: &Definition) -> Vec<String> {
         let numbers = definition.stations().keys();
@@ -190,7 +191,8 @@ fn local_voters(unit: &UnitState) -> u64 {
     ballots.saturating_sub(unit.identified_remote.into()).max(unit.identified_local.into())
 }
 
-/// Returns the counts of a unit's complete copies, or `None` if there is no complete copy or two of them disagree.
+/// Returns the vote counts on which the observers' copies of a unit's protocol agree. Only copies in which all counts
+/// are legible are considered. Returns `None` if there is no such copy or if two of them disagree.
 fn agreed_counts(copies: &[&TypedProtocol]) -> Option<Vec<u64>> {
     let legible = |count: &Option<u64>| count.filter(|count| *count <= u64::from(u32::MAX));
     let complete = copies.iter().filter_map(|copy| copy.counts.iter().map(legible).collect::<Option<Vec<u64>>>());

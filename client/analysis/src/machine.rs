@@ -7,7 +7,8 @@ use std::cmp::Reverse;
 /// A station is reported if a hand count and a machine count differ by at least this many votes, and by at least 1% of
 /// its ballots. Smaller differences are routine, because members accept ballots that the scanner could not read.
 pub(crate) const NAMED_VOTES_MIN: u64 = 10;
-/// The ranges of the chart's bars. `None` means unbounded.
+/// The histogram bins for the difference between the hand count and the machine count. A bound of `None` means that the
+/// bin is open-ended.
 const RANGES: [(Option<i64>, Option<i64>); 8] = [
     (Some(50), None),
     (Some(10), Some(49)),
@@ -26,9 +27,10 @@ pub(crate) struct MachineAnalysis {
     pub(crate) compared: usize,
     /// The number of stations whose machine and hand counts agree at every ballot position.
     pub(crate) identical: usize,
-    /// How many votes the charted candidate gained or lost in the hand count.
+    /// A histogram of each station's hand count minus its machine count, for the candidate shown in the charts.
     pub(crate) changes: Vec<ChangeBin>,
-    /// The stations recommended for a visit, starting with the largest difference between machine and hand counts.
+    /// The stations that the report recommends visiting, sorted by the difference between machine and hand counts,
+    /// largest first.
     pub(crate) named: Vec<DifferingStation>,
 }
 

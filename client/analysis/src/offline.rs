@@ -9,7 +9,7 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
-/// The upper ends of the chart's ranges, in percent.
+/// The upper bounds of the histogram bins for a station's share of offline identifications, in percent.
 const RANGE_ENDS: [u64; 6] = [5, 10, 25, 50, 75, 100];
 /// A station's turnout is examined only if at least this fraction of its identifications were offline.
 const EXAMINED_SHARE_MIN: f64 = 0.25;
@@ -19,7 +19,7 @@ const EXAMINED_SHARE_MIN: f64 = 0.25;
 pub(crate) struct OfflineAnalysis {
     pub(crate) identifications: u64,
     pub(crate) offline: u64,
-    /// The number of stations that identified voters, and never did so offline.
+    /// The number of stations that identified at least one voter and made all their identifications online.
     pub(crate) always_online: usize,
     pub(crate) shares: Vec<ShareBin>,
     /// The stations recommended for a visit, in descending order of offline identifications.

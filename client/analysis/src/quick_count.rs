@@ -19,15 +19,15 @@ const Z_95: f64 = 1.96;
 /// of error.
 pub(crate) const RELIABLE_STATIONS_MIN: usize = 30;
 
-/// The quick count, and the copies that differ from the official protocols.
+/// The quick count, together with the observers' copies of protocols that differ from the official versions.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct QuickCount {
     pub(crate) sample: Option<SampleUse>,
-    /// The stations whose copies are illegible or contradict each other.
+    /// The stations for which the observers' copies of protocols are illegible or contradict each other.
     pub(crate) unusable: Vec<String>,
-    /// The stations whose copies were discarded because their counts are secret.
+    /// The stations for which the observers' copies of protocols were discarded, because the counts are secret.
     pub(crate) hidden: Vec<String>,
-    /// The estimates for the constituencies that have at least one copy.
+    /// The estimates for each constituency for which observers supplied at least one copy of a protocol.
     pub(crate) constituencies: Vec<ConstituencyEstimate>,
     /// The stations whose copy differs from the official protocol, the largest difference first.
     pub(crate) named: Vec<DifferingStation>,
@@ -39,7 +39,7 @@ pub(crate) struct SampleUse {
     pub(crate) commitment: Digest,
     pub(crate) drawn: usize,
     pub(crate) population: usize,
-    /// The drawn stations that have no usable copy.
+    /// The sampled stations for which there is no usable observer's copy of the protocol.
     pub(crate) missing: Vec<String>,
     /// The stations that have an observer's copy but are not in the sample. They are excluded from the estimates.
     pub(crate) outside: Vec<String>,
@@ -48,12 +48,12 @@ pub(crate) struct SampleUse {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct ConstituencyEstimate {
     pub(crate) constituency: usize,
-    /// The number of stations in the estimate.
+    /// The number of stations on which the quick count's estimate is based.
     pub(crate) stations: usize,
     pub(crate) ballots: u64,
     /// The number of stations that are included in the official vote shares.
     pub(crate) official_stations: usize,
-    /// The estimates in ballot order. Positions that have no votes anywhere are omitted.
+    /// The estimated vote shares, in ballot order. A ballot position is omitted if it has no votes at any station.
     pub(crate) shares: Vec<ShareEstimate>,
 }
 
@@ -65,7 +65,7 @@ pub(crate) struct ShareEstimate {
     pub(crate) share: f64,
     /// The half-width of the 95% confidence interval, or `None` if there is only one station.
     pub(crate) margin: Option<f64>,
-    /// The share in the published hand counts, if there are any.
+    /// The vote share according to the published hand counts, if there are any.
     pub(crate) official: Option<f64>,
 }
 
@@ -114,7 +114,7 @@ impl QuickCount {
     }
 }
 
-/// Clears `is_used` for the stations that were not drawn.
+/// Sets `is_used` to false for the stations that are not in the sample.
 fn restrict_to_sample(dataset: &Dataset, sample: &Sample, is_used: &mut [bool]) -> Result<SampleUse, AnalysisError> {
     let drawn: HashMap<_, usize> = sample.drawn().iter().map(|id| id_key(id)).zip(0..).collect();
     let find = |station: &Station| {
@@ -178,7 +178,8 @@ fn estimate_constituency(
     ConstituencyEstimate { constituency, stations: sizes.len(), ballots, official_stations: group.counted, shares }
 }
 
-/// Returns the share of `votes` in `ballots`, and its variance if there are at least two stations.
+/// Estimates a vote share as total `votes` divided by total `ballots`. Also returns the estimate's variance if there
+/// are at least two stations.
 fn estimate_ratio(votes: &[u64], ballots: &[u64], sampled_fraction: f64) -> (f64, Option<f64>) {
     let all_ballots = ballots.iter().sum();
     let share = ratio(votes.iter().sum(), all_ballots);

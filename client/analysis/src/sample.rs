@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 use tamga_ledger::ids::Digest;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// The maximum size of a sample's file.
+/// The maximum size, in bytes, of a file that holds a quick count's sample of stations.
 pub const SAMPLE_BYTES_MAX: u64 = 128 << 20;
 /// The domain separator for the hashes that decide which stations are drawn. It also identifies the sample file's
 /// format.
@@ -51,7 +51,8 @@ impl Sample {
         Ok(Self { content, bytes })
     }
 
-    /// Parses a sample's file and repeats its draw. If `commitment` is given, the file must match it.
+    /// Parses a sample file, and verifies it by repeating the random draw. If `commitment` is given, the file must
+    /// match it.
     ///
     /// # Errors
     /// Fails if the file is not a sample, has been edited, or does not match the commitment.

@@ -9,11 +9,11 @@ use crate::turnout::TurnoutAnalysis;
 use tamga_tables::write::{Cell, Form, Table, WriteError, workbook};
 use tamga_words::{Language, say};
 
-/// Selects the machine count or the observer's copy of a station.
+/// A function that selects a station's second count: either the machine count or the observer's copy of the protocol.
 type OtherCount = fn(&Station) -> Option<&SecondCount>;
 
 impl Analysis {
-    /// Returns a workbook with the stations worth a visit, and a sheet with the figures of each chart.
+    /// Returns a workbook that lists the stations recommended for a visit. It also has a sheet of data for each chart.
     ///
     /// # Errors
     /// Fails if a sheet is too large for a spreadsheet.

@@ -15,7 +15,8 @@ const CONSTITUENCIES_MAX: usize = 2_000;
 /// The titles by which form lines are recognised, as rows of the form `quantity: title`.
 const KNOWN_LINES: &str = include_str!("../../data/known-lines.txt");
 
-/// The codes of the form lines from which turnout is computed. Lines that are not given are recognised by their titles.
+/// The codes of the form lines from which turnout is computed. If a code is not specified, the line is identified by
+/// its title instead.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TurnoutLines<'a> {
     /// The form line with the number of voters on the station's roll. If it is neither given nor recognised by its
@@ -31,7 +32,8 @@ pub struct TableDataset {
     dataset: Dataset,
     layout: Layout,
     candidates: Arc<[Title]>,
-    /// Maps a station's territories (as their number in `prefixes`) and its normalised number to the station's index.
+    /// Maps each station to its index. The key is the number that `prefixes` assigns to the station's territories,
+    /// paired with the normalised station number.
     stations: HashMap<(usize, String), usize>,
     /// Maps each normalised station id prefix (the names of the station's territories) to a unique number.
     prefixes: HashMap<String, usize>,
@@ -56,7 +58,8 @@ struct Layout {
 
 /// The territories and constituency shared by a group of stations in a table.
 struct Area {
-    /// The prefix of these stations' ids: the names of their territories, each followed by a separator.
+    /// The id prefix shared by all stations in this area. It consists of the territory names, each followed by a
+    /// separator.
     prefix: String,
     prefix_number: usize,
     constituency: usize,
@@ -107,7 +110,7 @@ impl TableDataset {
         })
     }
 
-    /// Adds the stations of a table without their figures, which may be blank.
+    /// Adds the stations that a table lists. Their figures are ignored, and may be blank.
     ///
     /// # Errors
     /// Fails if the table has too many constituencies.
@@ -316,7 +319,7 @@ impl Layout {
     }
 }
 
-/// Returns whether a form line with this title counts one of the quantities in [`KNOWN_LINES`].
+/// Returns whether [`KNOWN_LINES`] lists `title` as the title of a form line that counts `quantity`.
 fn counts_quantity(title: &Title, quantity: &str) -> bool {
     let titles = [&title.ky, &title.ru, &title.en].map(|title| same_heading(title));
     let mut known = KNOWN_LINES.lines().filter_map(|row| row.split_once(": "));

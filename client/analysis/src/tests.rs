@@ -79,7 +79,8 @@ fn honest_day(seed: u64, stations: usize) -> Dataset {
     }
 }
 
-/// Stuffs the box with ballots for the leading candidate. `part` is their number as a fraction of the roll.
+/// Simulates ballot stuffing for the leading candidate. `part` is the number of extra ballots as a fraction of the
+/// roll.
 fn stuff(station: &mut Station, part: f64) {
     let ballots = (station.voters.unwrap() as f64 * part) as u64;
     station.counts[0] += ballots;

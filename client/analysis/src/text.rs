@@ -108,7 +108,7 @@ impl Dataset {
         label.unwrap_or_else(|| language.say("All stations").to_owned())
     }
 
-    /// Says where a station is, from the largest area to the smallest.
+    /// Formats a station's location, listing the areas that contain it from largest to smallest.
     pub(crate) fn place_label(&self, station: &Station, language: Language) -> String {
         let constituency = station.constituency.filter(|_| self.constituencies.len() > 1);
         let territories = [station.region, station.district.filter(|district| station.region != Some(*district))];
@@ -124,8 +124,8 @@ fn is_name(label: &str) -> bool {
 }
 
 impl Analysis {
-    /// Returns a summary for the terminal: the coverage, the number of named stations, and the quick count if it is for
-    /// a single constituency.
+    /// Returns a summary for the terminal: the number of stations with each status, and the number recommended for a
+    /// visit. It also includes the quick count, if that covers a single constituency.
     #[must_use]
     pub fn to_text(&self, language: Language) -> String {
         let mut lines = vec![format!("{}: {}", language.say("All stations"), self.dataset.stations.len())];

@@ -15,7 +15,8 @@ use std::f64::consts::SQRT_2;
 const VOTERS_MIN: u64 = 100;
 /// The minimum number of stations that a territory needs for its stations to be compared with each other.
 const TERRITORY_STATIONS_MIN: usize = 8;
-/// The minimum number of compared stations. With fewer, their spread is too uncertain.
+/// The minimum number of stations needed for a turnout comparison. With fewer stations, the estimate of their spread is
+/// unreliable.
 const STATIONS_MIN: usize = 30;
 /// A station is reported only if both its turnout and its vote share are at least this many standard deviations above
 /// the median.
@@ -24,13 +25,14 @@ const EACH_DEVIATIONS_MIN: f64 = 2.0;
 /// An analysis of the charted candidate's vote share against turnout, by station.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct TurnoutAnalysis {
-    /// The number of stations that have both a turnout and a share.
+    /// The number of stations for which both the turnout and the vote share are known.
     pub(crate) plotted: usize,
     /// The number of stations that were compared with the other stations in their territory.
     pub(crate) compared: usize,
-    /// The areas that have a chart of their own.
+    /// The areas that are plotted in separate charts.
     pub(crate) panels: Vec<Panel>,
-    /// The stations recommended for a visit, starting with the one that deviates most from the rest of its territory.
+    /// The stations that are recommended for a follow-up visit. The station that deviates most from the rest of its
+    /// territory comes first.
     pub(crate) named: Vec<HighStation>,
     #[serde(skip)]
     pub(crate) comparisons: Vec<Comparison>,
@@ -49,7 +51,7 @@ pub(crate) struct Panel {
     pub(crate) points: Vec<Point>,
 }
 
-/// A station's position in a chart.
+/// The point that represents a station in a chart.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Point {
     pub(crate) x: f64,
@@ -57,7 +59,7 @@ pub(crate) struct Point {
     pub(crate) is_named: bool,
 }
 
-/// A station whose turnout and share are both unusually high.
+/// A station where both the turnout and a candidate's vote share are unusually high.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct HighStation {
     pub(crate) station: StationRef,
@@ -75,7 +77,7 @@ pub(crate) struct Comparison {
     share: Deviation,
 }
 
-/// A proportion, along with the median of the same proportion in the station's territory.
+/// One station's value of a proportion, such as turnout, along with the median value in the station's territory.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Deviation {
     pub(crate) value: f64,
@@ -92,7 +94,7 @@ struct Observation {
     share: (u64, u64),
 }
 
-/// Selects the territory by which stations are grouped.
+/// A function that returns the territory under which a station is grouped, such as its district or its region.
 type Level = fn(&Station) -> Option<usize>;
 
 const DISTRICT: Level = |station| station.district.or(station.region);

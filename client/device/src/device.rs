@@ -384,7 +384,8 @@ impl Device {
         }
     }
 
-    /// Fetches and verifies a record's receipt. Store it, then [`forget`](Self::forget) the record.
+    /// Fetches and verifies a record's receipt. The caller should store the receipt and then call
+    /// [`forget`](Self::forget) for the record.
     ///
     /// # Errors
     /// [`DeliveryError::Nodes`] if no node provides a valid receipt in time.

@@ -115,8 +115,8 @@ impl PromiseBook {
         self.folder.join(format!("{}-{}.{what}", promise.record, promise.node))
     }
 
-    /// Checks every promise against the source's ledger. Kept promises are deleted, broken ones become evidence, and
-    /// the rest stay.
+    /// Checks every promise against the source's ledger. Fulfilled promises are deleted, and broken ones are turned
+    /// into evidence. All other promises remain stored.
     ///
     /// # Errors
     /// [`PromiseBookError`] if the ledger or the folder cannot be used. No promise is deleted without having been

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 /// The maximum number of records per [`DeviceClient::receipts`] call. Nodes return no more than this at once.
 pub const RECEIPTS_MAX: usize = 256;
-/// How long the client lets one node wait for a checkpoint that covers the record. After that, it tries the next node.
+/// How long the client waits on one node for a checkpoint that covers the record, before it tries the next node.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// A verified receipt, with its canonical bytes for storage.
@@ -92,7 +92,7 @@ enum ReceiptQuery<'a> {
 /// Why a node returned no receipt.
 struct ReceiptFailure {
     what: String,
-    /// The node says that it has no such record.
+    /// Whether the node reported that it does not have the record.
     is_unknown: bool,
 }
 

@@ -45,7 +45,7 @@ pub struct FetchedShares {
     pub ciphertexts: BTreeMap<RecordId, Vec<u8>>,
     /// The records for which no node returned a matching ciphertext.
     pub missing: Vec<RecordId>,
-    /// The last failure of each node that failed, even if another node then supplied the shares.
+    /// The most recent failure from each node. Failures are listed even if another node later supplied the shares.
     pub failures: Vec<Attempt>,
 }
 

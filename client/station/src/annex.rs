@@ -28,7 +28,8 @@ pub(crate) struct Annex {
     /// The cases filed on this machine, oldest first.
     #[n(1)]
     pub(crate) cases: Vec<FiledCase>,
-    /// The protocol whose file of hidden counts the members have handed to the commission (rules versions 1 to 3).
+    /// The id of the protocol for which the members have given the commission the file of hidden counts (rules versions
+    /// 1 to 3).
     #[n(2)]
     pub(crate) part_handed_over: Option<RecordId>,
 }
@@ -83,7 +84,8 @@ impl TrackedRecord {
 }
 
 impl Desk {
-    /// Signs a record about this unit. The caller must save it in the annex.
+    /// Signs a record about this unit. The caller must save it in the annex, the part of the station journal that holds
+    /// scanner counts and cases.
     pub(crate) fn sign_tracked(&self, members: &[&dyn Signer], body: &impl Body) -> Result<TrackedRecord, DeskError> {
         let keys: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
         self.resume_author(&keys, false)?;
@@ -95,7 +97,7 @@ impl Desk {
         Ok(TrackedRecord { id, bytes: signed.record, signatures: signed.signatures, leaf: None, rejection: None })
     }
 
-    /// Queues a record from the annex and, unless the station is offline, waits for its verdict.
+    /// Queues a saved record for delivery and, unless the station is offline, waits for its verdict.
     pub(crate) async fn send_tracked(&self, record: &TrackedRecord) -> Result<(), DeskError> {
         if self.day().is_offline() {
             self.device().keep(&record.submission())?;
@@ -146,7 +148,8 @@ impl Desk {
         })
     }
 
-    /// Returns the number of the annex's records that have no verdict and are not queued for delivery.
+    /// Returns how many records in the annex (state stored beside the station journal) have no verdict and are not
+    /// queued for delivery.
     pub(crate) fn tracked_not_sent(&self) -> usize {
         let queued = self.device().waiting();
         self.annex().content().records().filter(|record| record.is_pending() && !queued.contains(&record.id)).count()

@@ -8,7 +8,7 @@ use tamga_words::{Language, say};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DeskAnswer {
-    /// The voter has just been admitted. Hand out the ballot of this constituency.
+    /// The voter has just been admitted. Give them the ballot for the specified constituency.
     Ballot {
         /// The constituency whose ballot the voter gets.
         constituency: u32,

@@ -39,12 +39,13 @@ pub trait Attestor: Send + Sync {
     /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a>;
 
-    /// Returns whether it is worth asking the clerk for a surname. If not, the clerk types the number twice instead.
+    /// Returns whether it is worth asking the clerk for a surname. If not, the clerk types the voter's personal number
+    /// twice instead.
     fn can_check_surnames(&self) -> bool {
         false
     }
 
-    /// Asks whether the surname of the voter with this number begins with `letters`.
+    /// Asks whether the surname of the voter with this personal number begins with `letters`.
     fn check_surname<'a>(
         &'a self,
         _number: &'a PersonalNumber,

@@ -32,11 +32,11 @@ pub(crate) struct AnnouncedBallot {
     pub(crate) at_ms: u64,
 }
 
-/// Links the result of an identification, as shown to the clerk, to the voter who was looked up.
+/// Associates an identification result on the clerk's screen with the voter that it refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,
-    /// Whether this is the voter for whom the clerk was last told to hand out a ballot. If so, the clerk can still
+    /// Whether the clerk's most recent instruction to hand out a ballot was for this voter. If so, the clerk can still
     /// report that the ballot was not handed out.
     pub(crate) holds_ballot: bool,
 }
@@ -78,8 +78,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Returns whether [`keep_ballot`](Self::keep_ballot) can be used now. It can if the desk has told the clerk to
-    /// hand out a ballot and no other voter has come since.
+    /// Returns whether [`keep_ballot`](Self::keep_ballot) can be called now. This requires that the desk has told the
+    /// clerk to hand out a ballot, and that no other voter has arrived since then.
     #[must_use]
     pub fn can_keep_ballot(&self) -> bool {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
@@ -113,8 +113,8 @@ impl Desk {
         self.update_last_visit(late, VisitState::Due, VisitState::Given)
     }
 
-    /// Moves the visit of the most recently admitted voter from state `from` to state `to`. A visit in any other state
-    /// is left unchanged.
+    /// Changes the state of the most recently admitted voter's visit to `to`. Does nothing unless its current state is
+    /// `from`.
     pub(crate) fn update_last_visit(
         &self,
         last: Option<AnnouncedBallot>,
@@ -132,8 +132,8 @@ impl Desk {
         })?)
     }
 
-    /// Records the members' statement that a ballot shown as due was in fact handed out. After a power cut, the program
-    /// cannot know this itself.
+    /// Records the members' statement that a ballot was in fact handed out, although the desk still lists it as waiting
+    /// to be issued. After a power cut, the program has no other way of knowing this.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.

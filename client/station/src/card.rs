@@ -10,7 +10,8 @@ use tamga_ledger::sign::{self, Domain};
 /// Maximum size of a card file.
 pub const CARD_BYTES_MAX: u64 = 4_096;
 
-/// A device's location and public keys, signed with the key that the commission registers for it.
+/// A device's station, unit and public keys. The card is signed with the device's record key, which the commission
+/// registers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StationCard {

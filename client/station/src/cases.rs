@@ -28,7 +28,7 @@ pub(crate) enum CaseKind {
 }
 
 impl CaseKind {
-    /// Returns the kind's name in forms and in the document.
+    /// Returns the identifier for this kind of case, as used in HTML forms and in the case's text document.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Complaint => "complaint",
@@ -82,7 +82,7 @@ pub(crate) struct FiledCase {
     /// The key of the member who filed the case.
     #[n(2)]
     pub(crate) author: KeyId,
-    /// The text whose digest is in the record.
+    /// The text of the case's document. The ledger record contains its digest.
     #[n(3)]
     pub(crate) document: String,
     #[n(4)]

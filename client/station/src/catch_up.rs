@@ -63,7 +63,7 @@ struct UnitSummary {
 pub(crate) struct RecordedBatches {
     /// Whether the ledger expects no more ballot batches from the unit.
     pub(crate) is_complete: bool,
-    /// The number of ballots in the batches.
+    /// The total number of ballots in the unit's recorded ballot batches.
     pub(crate) ballots: u64,
 }
 
@@ -132,7 +132,7 @@ impl Desk {
         self.last_known_batches()
     }
 
-    /// Returns what a node last said about the unit's ballot batches.
+    /// Returns the latest summary of the unit's ballot batches received from a node.
     pub(crate) fn last_known_batches(&self) -> Option<RecordedBatches> {
         *self.batches.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -13,7 +13,7 @@ pub(crate) enum EveningTask {
     SignProtocol,
     /// Wait until the ledger has accepted the protocol.
     SendProtocol,
-    /// Get the proofs of the hidden counts, with the holders' shares, into the ledger (rules version 4).
+    /// Submit the cell proofs for the hidden counts to the ledger, together with the holders' shares (rules version 4).
     ProveHiddenCounts,
     /// Give the commission the file that opens the hidden counts (rules versions 1 to 3).
     HandOverPart,
@@ -65,7 +65,7 @@ impl Desk {
         has_cells.then(|| (EveningTask::HandOverPart, self.annex().content().part_handed_over == count.record()))
     }
 
-    /// Records that the commission has the file that opens this protocol's hidden counts.
+    /// Records that the commission has received the secret file needed to open this protocol's hidden counts.
     pub(crate) fn mark_part_handed_over(&self, protocol: RecordId) -> Result<(), DeskError> {
         Ok(self.annex().update(|annex| annex.part_handed_over = Some(protocol))?)
     }

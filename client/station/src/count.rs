@@ -122,8 +122,8 @@ impl Count {
         all.into_iter().filter(|field| self.typed.len() == 2 && self.figure(*field).is_none()).collect()
     }
 
-    /// Returns the figures that both members typed identically or that were settled by a recheck. They are complete
-    /// once no field is unresolved.
+    /// Returns the agreed figures: those that both members typed identically, and those that a recheck settled.
+    /// Unresolved fields are omitted.
     #[must_use]
     pub fn figures(&self) -> Figures {
         let all = self.typed.iter().flat_map(|typed| typed.figures.keys());
@@ -173,8 +173,8 @@ impl Count {
         self.leaf.is_some() && self.refusal == 0
     }
 
-    /// Whether this is a correction that the members can still abandon. They can do so if it is not fully signed, or if
-    /// the ledger rejected it.
+    /// Whether this is a correction that the members can still abandon, either because it is not fully signed or
+    /// because the ledger rejected it.
     #[must_use]
     pub fn can_be_given_up(&self) -> bool {
         self.corrects.is_some() && (!self.is_signed() || self.refusal > 0)
@@ -223,8 +223,9 @@ impl Desk {
 
     /// Returns the layout of the unit's protocol, or `None` if the election defines no form.
     ///
-    /// If members have started entering figures, their form is used. Otherwise `form` selects one. The layout covers
-    /// every constituency whose ballots were handed out, plus the constituencies in `also`.
+    /// If members have started entering figures, the form that they started with is used. Otherwise `form` gives the
+    /// code of the form to use. The layout covers every constituency whose ballots were handed out, plus the
+    /// constituencies in `also`.
     #[must_use]
     pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
         let day = self.day();
@@ -288,7 +289,7 @@ impl Desk {
         Ok(self.journal().update(resolve)?)
     }
 
-    /// Discards the entered figures, unless the protocol is fully signed and the ledger has not rejected it.
+    /// Discards the entered figures. Does nothing once the protocol is fully signed, unless the ledger has rejected it.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.

@@ -112,7 +112,7 @@ pub struct Desk {
     /// The voter whose ballot the desk most recently told the clerk to hand out. This lock also ensures that only one
     /// identification runs at a time.
     pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
-    /// How far this machine's clock is ahead of the nodes', judging by their answers.
+    /// How far this machine's clock is ahead of the nodes' clocks, as estimated from the nodes' responses.
     clock_ahead_ms: AtomicU64,
     /// The latest known time on the nodes' clocks (Unix milliseconds), and the local instant at which it was observed.
     last_node_time: Mutex<Option<(u64, Instant)>>,
@@ -125,7 +125,7 @@ pub struct Desk {
     pub(crate) has_read_ledger: AtomicBool,
     /// The election's legal acts, and how far the ledger has been searched for acts and Holders records.
     pub(crate) facts: Mutex<LedgerFacts>,
-    /// The latest summary of the unit's ballot batches that a node has given.
+    /// The most recent summary of the unit's ballot batches received from a node.
     pub(crate) batches: Mutex<Option<RecordedBatches>>,
     /// Whether a hand protocol of this unit has been seen in the ledger, wherever it was signed.
     pub(crate) ledger_has_protocol: AtomicBool,
@@ -297,7 +297,8 @@ impl Desk {
         self.now_ms().saturating_sub(self.clock_ahead_ms.load(Ordering::Relaxed)).max(self.node_time_lower_bound_ms())
     }
 
-    /// Returns the nodes' estimated time if this machine's clock is wrong, and otherwise `None`.
+    /// If this machine's clock is wrong, returns an estimate of the current time on the nodes' clocks. Otherwise
+    /// returns `None`.
     #[must_use]
     pub fn right_time_ms(&self) -> Option<u64> {
         Some(self.node_time_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
@@ -311,8 +312,8 @@ impl Desk {
         last_node_time.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
     }
 
-    /// Updates the estimate of the nodes' current time from a receipt's checkpoint. Uses the earliest cosignature time.
-    /// Otherwise, one node with a fast clock could make the station send its counts during the embargo.
+    /// Updates the estimate of the nodes' current time from a receipt's checkpoint. It uses the earliest cosignature
+    /// time, so that one node with a fast clock cannot make the station send its counts during the embargo.
     pub(crate) fn observe_node_time(&self, receipt: &VerifiedReceipt) {
         let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
         let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);

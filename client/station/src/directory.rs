@@ -20,8 +20,8 @@ pub struct VoterDirectory {
 }
 
 impl VoterDirectory {
-    /// Reads a table that has a column of personal numbers and may have names. `roll` decides each voter's station, and
-    /// rows that it does not list are skipped. `progress` receives the number of voters read so far.
+    /// Reads a table of voters with a column of personal numbers and, optionally, names. Each voter's station is looked
+    /// up in `roll`, and voters who are not on it are skipped. `progress` receives the number of voters read so far.
     ///
     /// # Errors
     /// [`VoterListError`] if the table cannot be read, has no column of personal numbers, or gives a station too many

@@ -33,8 +33,8 @@ pub struct Visit {
     /// The leaf indexes of this station's records about the voter, where known.
     #[n(4)]
     pub leaves: Vec<u64>,
-    /// A [`VisitState`] value, or a more specific rejection: 4 if the voter was already admitted elsewhere, and 5 if
-    /// they were admitted here by the machine that this one replaced.
+    /// A [`VisitState`] as a number, or one of two more specific rejection codes. Code 4 means that the voter was
+    /// already admitted elsewhere. Code 5 means that they were admitted here, on the machine that this one replaced.
     #[n(5)]
     pub progress: u8,
     /// The voter's identifier in the current offline voter list, if they are on it.
@@ -57,7 +57,7 @@ pub enum VisitState {
 }
 
 impl Visit {
-    /// Returns the state of the visit.
+    /// Returns the state of the voter's visit to the station.
     #[must_use]
     pub const fn progress(&self) -> VisitState {
         match self.progress {
@@ -163,10 +163,10 @@ pub struct Day {
     /// The reports that members have signed, in order.
     #[n(0)]
     pub reports: Vec<MemberReport>,
-    /// The voters' visits, keyed by the value that represents each voter in the ledger's roll.
+    /// The voters' visits, keyed by each voter's roll leaf.
     #[n(1)]
     pub visits: BTreeMap<RollLeaf, Visit>,
-    /// The conflicts that the commission must resolve.
+    /// The conflicting identifications of voters, which the commission must resolve.
     #[n(2)]
     pub conflicts: Vec<Conflict>,
     /// The number of voters identified offline.
@@ -181,14 +181,15 @@ pub struct Day {
     /// The hand-count protocol.
     #[n(6)]
     pub count: Option<Count>,
-    /// The number of voters whom a failed machine had admitted here, as stated by the members:
-    /// `[own constituency, other constituencies]`.
+    /// The number of voters admitted at this unit by a previous machine that failed. The members supply these figures,
+    /// as `[own constituency, other constituencies]`.
     #[n(7)]
     pub before: Option<[u32; 2]>,
     /// The number of voters admitted on this unit's other machines, according to the ledger.
     #[n(8)]
     pub elsewhere: Option<Elsewhere>,
-    /// Each member's highest sequence number that is in the ledger or was signed on this machine.
+    /// The highest sequence number that each member has used, counting both records in the ledger and records signed on
+    /// this machine.
     #[n(9)]
     pub numbers: Option<BTreeMap<KeyId, u64>>,
     /// The time until which a legal act has extended voting here, in milliseconds since the Unix epoch.
@@ -311,9 +312,9 @@ impl Day {
         }
     }
 
-    /// Stores how many voters were admitted before this machine took over. The argument is the unit's total so far
-    /// according to its members, as `[own constituency, other constituencies]`. The voters admitted on this machine are
-    /// subtracted from it.
+    /// Stores how many voters were admitted before this machine took over. The argument is the unit's running total as
+    /// reported by its members, in the form `[own constituency, other constituencies]`. The stored value is that total
+    /// minus the voters admitted on this machine.
     pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
         let [own_here, other_here] = self.admitted_here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
@@ -370,9 +371,9 @@ impl Day {
         self.conflicts.extend(conflict.filter(|_| !known));
     }
 
-    /// Like [`apply_verdict`](Self::apply_verdict), but for a record that the device is about to discard. After that,
-    /// no offline identification can replace the record. If it was rejected and the voter already has a ballot, a
-    /// conflict is therefore recorded.
+    /// Like [`apply_verdict`](Self::apply_verdict), but for a record that the device is about to discard. A discarded
+    /// record can no longer be replaced by an offline identification. So if the record was rejected and the voter
+    /// already has a ballot, this records a conflict.
     pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         self.forget_unanswered(record);
         self.apply_verdict(record, judged);
@@ -390,8 +391,8 @@ impl Day {
         self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
-    /// Returns the number of voters admitted in this unit. The count for the unit's other machines comes from the
-    /// ledger, not from what the members entered. Returns `None` if that count has not been read yet.
+    /// Returns the number of voters admitted in this unit. For the unit's other machines, it uses the ledger's count
+    /// rather than the members' figure. Returns `None` if the ledger's count has not been read yet.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))

@@ -16,7 +16,8 @@ pub(crate) enum LineQuantity {
     PrintedOwn,
     PrintedOther,
     Spoiled,
-    /// The ballots of other constituencies in the boxes. The station checks this line, but does not fill it in.
+    /// The number of ballots for other constituencies that were found in the ballot boxes. The station program checks
+    /// this protocol line, but does not fill it in.
     CountedOther,
 }
 

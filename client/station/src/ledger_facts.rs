@@ -127,7 +127,7 @@ impl Desk {
         blake3::Hasher::new_keyed(&key).update(self.builder().election().as_ref()).update(content).finalize()
     }
 
-    /// Returns the holders that this machine last read from the ledger.
+    /// Returns the list of holders, as this machine last read it from the ledger.
     pub(crate) fn share_recipients(&self) -> Option<ShareRecipients> {
         self.saved_holders().map(|(_, recipients)| recipients)
     }
@@ -172,7 +172,8 @@ impl Desk {
         if self.has_rules_4() && facts.acts.is_none() { end_ms.max(closes_ms) } else { end_ms }
     }
 
-    /// Returns when the embargo ends, if an act has extended or renewed it and it still holds back this unit's counts.
+    /// Returns the embargo's end time if a legal act has extended or renewed the embargo and this unit's counts are
+    /// still withheld because of it.
     pub(crate) fn extended_embargo_end_ms(&self) -> Option<u64> {
         let now_ms = self.node_time_ms();
         let scheduled_ms = embargo_end_ms(self.election(), self.definition(), &[], Scope::Unit(self.unit()), now_ms);

@@ -54,7 +54,8 @@ impl ScannerCount {
         Some(self.counts.as_ref()?.values().flatten().sum())
     }
 
-    /// Returns a value that changes with the counts. Forms carry it, so that members sign only what they have seen.
+    /// Returns a token that changes whenever the counts change. HTML forms include it, so that members can only sign
+    /// the counts that they were shown.
     pub(crate) fn version(&self) -> String {
         hex::encode(&blake3::hash(&self.seed).as_bytes()[..8])
     }
@@ -64,7 +65,8 @@ impl ScannerCount {
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("scanner_counts")]
 pub(crate) enum ScannerError {
-    /// The unit has no working scanner, has not opened, or has its scanner's counts already.
+    /// The scanner's counts cannot be entered: the unit has no working scanner, the unit has not opened, or the counts
+    /// have already been entered.
     #[error("the scanner's counts cannot be entered now")]
     NotExpected,
     /// The counts are not valid for the election's ballots.
@@ -120,8 +122,9 @@ impl Desk {
         Ok((batch, shown.map(|opening| opening.body())))
     }
 
-    /// Signs the ballot batch and its opening, skipping either if it is already signed and not rejected. Then sends the
-    /// batch. `shown` is the count that the members checked; nothing is signed if the count has changed since.
+    /// Signs the ballot batch and its opening, and then sends the batch. A record that is already signed is only signed
+    /// again if it was rejected. `shown` is the count that the members checked. If the count has changed since then,
+    /// nothing is signed.
     pub(crate) async fn sign_scanner_counts(
         &self,
         members: &[&dyn Signer],

@@ -18,8 +18,8 @@ use tamga_ledger::ids::KeyId;
 
 /// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// The lowest sequence number that a station's machine may use increases every hour after opening, for at most this
-/// many hours.
+/// The number of hours after opening during which a machine's minimum sequence number keeps increasing. It increases
+/// once an hour.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -29,7 +29,7 @@ const HOUR_MS: u64 = 60 * MINUTE_MS;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SequenceLane {
     pub(crate) unit: u32,
-    /// Whether this machine replaced one that failed.
+    /// Whether this machine is the replacement for a failed machine.
     pub(crate) takes_over: bool,
     pub(crate) device: KeyId,
     /// The station's opening time, in Unix milliseconds. All of the station's machines have the same value.

@@ -42,7 +42,8 @@ impl Day {
         self.setups(unit).any(|setup| setup == Setup::ScannerFailed)
     }
 
-    /// Adds an accepted record to the reports if it is a new `UnitSetup` record for one of this station's units.
+    /// Adds an accepted `UnitSetup` record to the station's list of reports. Ignores any record that is of another
+    /// kind, is already listed or concerns another station.
     pub(crate) fn apply_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
         let Scope::Unit(unit) = record.scope else { return };
         let is_known = self.reports.iter().any(|report| report.record == id);

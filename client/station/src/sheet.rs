@@ -44,12 +44,12 @@ pub(crate) struct DividedVotes {
     pub(crate) hidden: CountsByConstituency,
 }
 
-/// A control relation of the protocol form that the typed figures violate.
+/// A control relation that is violated by the figures entered for a protocol.
 #[derive(Debug, Clone)]
 pub struct Remark<'a> {
     /// The form field beside which the error is displayed.
     pub field: Field,
-    /// Whether the control relation is mandatory, so that the protocol cannot be signed until it holds.
+    /// Whether this is a hard control relation. If so, the protocol cannot be signed until the relation holds.
     pub hard: bool,
     relation: &'a Relation,
     sides: Sides,

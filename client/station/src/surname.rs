@@ -18,7 +18,7 @@ pub enum SurnameCheck {
     NoMatch,
     /// The registry has no name for this personal number.
     Unknown,
-    /// The device has guessed wrongly too often, so the letters were not compared.
+    /// The surname was not checked, because the device has made too many wrong guesses.
     TooManyGuesses,
 }
 
@@ -44,7 +44,7 @@ pub type SurnameFuture<'a> = Pin<Box<dyn Future<Output = Result<SurnameCheck, Re
 pub(crate) struct SurnameStart(String);
 
 impl SurnameStart {
-    /// Takes the letters from the first word of `name`. Returns `None` if that word has no letters.
+    /// Extracts the leading letters of the first word of `name`. Returns `None` if that word has no letters.
     pub(crate) fn new(name: &str) -> Option<Self> {
         let word = name.split_whitespace().next()?.to_lowercase();
         let letters: String = word.chars().filter(|letter| letter.is_alphabetic()).map(fold).take(LETTERS).collect();

@@ -38,7 +38,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Writes an offline identification to replace the rejected record.
+    /// Replaces the rejected identification `refused` with an offline identification of the same voter.
     fn replace_with_offline_identification(
         &self,
         refused: &RecordId,

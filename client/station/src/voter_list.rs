@@ -48,7 +48,7 @@ pub enum VoterListError {
     /// The table of names is unreadable or invalid.
     #[error(transparent)]
     Names(#[from] TableError),
-    /// The key on the device's card is unusable.
+    /// The encryption key on the device's key card is unusable.
     #[error(transparent)]
     Key(#[from] HolderError),
     /// The table has no voters for this station.
@@ -64,7 +64,7 @@ pub enum VoterListError {
     NotOpened,
 }
 
-/// A station's offline voter list, which its device uses to look up tags.
+/// A station's offline voter list, in which the station's device looks up voters' tags.
 pub struct OfflineVoterList {
     key: Zeroizing<[u8; 32]>,
     /// One pair per voter: the hash by which the voter is looked up, and their encrypted (masked) tag. Sorted by hash.
@@ -222,7 +222,7 @@ impl OfflineVoterList {
         self.voters.binary_search_by_key(&lookup_hash(&self.key, number), |(place, _)| *place).ok()
     }
 
-    /// Returns a voter's lookup hash, which identifies them in this list only.
+    /// Returns the hash by which a voter is looked up. The hash is specific to this offline voter list.
     pub(crate) fn lookup_hash_of(&self, number: &PersonalNumber) -> Option<[u8; LOOKUP_HASH_BYTES]> {
         Some(self.voters.get(self.index_of(number)?)?.0)
     }

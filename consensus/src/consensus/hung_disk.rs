@@ -27,7 +27,7 @@ async fn start_with_hung_leader(wires: &Arc<Wires>) -> (Vec<Consensus>, usize) {
     (running, hung)
 }
 
-/// Bars the leader with the hung disk from leading, and checks each step of the failover until that disk recovers.
+/// Marks the leader whose disk is hung as unfit to lead, then checks each step of the failover until the disk recovers.
 async fn assert_fails_over(wires: &Wires, running: &[Consensus], hung: usize) {
     let old = &running[hung];
     let old_id = old.status().id;

@@ -92,7 +92,7 @@ impl Consensus {
         }
     }
 
-    /// Picks a voter that could lead next: `wanted` if given, otherwise the one with the longest log.
+    /// Picks a Raft voter that could become the next leader: `wanted` if given, otherwise the one with the longest log.
     pub(super) async fn successor(&self, status: &Status, wanted: Option<NodeId>) -> Option<Member> {
         self.eligible_successors(status, wanted).await.into_iter().next()
     }

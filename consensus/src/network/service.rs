@@ -149,7 +149,8 @@ impl Gate {
         }
     }
 
-    /// Checks a message's envelope against this node and the connection's identity, and returns the sender.
+    /// Checks that a message is addressed to this cluster and node, and returns its sender. If the connection is
+    /// authenticated, the sender must match `identity`.
     fn admit(&self, identity: Option<NodeId>, envelope: Option<&proto::Envelope>) -> Result<NodeId, Status> {
         let envelope = envelope.ok_or_else(|| Status::invalid_argument("envelope is missing"))?;
         if envelope.cluster[..] != self.cluster.0 {

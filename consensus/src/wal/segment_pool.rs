@@ -71,7 +71,8 @@ pub(super) struct SegmentPool {
     retired: VecDeque<WalSegment>,
     /// The free disk space when it was last measured, in bytes.
     free: u64,
-    /// Whether the last attempt to create the next segment's file or the reserve file failed for lack of space.
+    /// Which of two preallocated files (the next segment and the reserve) could not be created on the last attempt,
+    /// because the disk was full.
     lacks: MissingFiles,
 }
 

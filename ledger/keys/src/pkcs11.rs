@@ -240,8 +240,8 @@ fn read_public_key(session: &Session, public: ObjectHandle) -> Result<PublicKey,
 mod tests {
     use super::*;
 
-    /// Tests the fallback to the other curve encoding, for each error code with which a device may reject the first
-    /// one.
+    /// If a device rejects the first encoding of the curve, the second is tried. Tests each error code that the device
+    /// may return.
     #[test]
     fn a_device_that_wants_the_curve_as_an_identifier_gets_it() {
         let refusals = [RvError::CurveNotSupported, RvError::AttributeValueInvalid, RvError::DomainParamsInvalid];

@@ -104,7 +104,8 @@ macro_rules! impl_for_text {
 
 impl_for_text!(str, String, std::io::Error);
 
-/// Converts any displayable value into a [`Message`]. A value that implements [`ToMessage`] keeps its code.
+/// Converts any displayable value into a [`Message`]. If the value implements [`ToMessage`], its error code is
+/// preserved.
 #[macro_export]
 macro_rules! message {
     ($value:expr) => {{

@@ -14,7 +14,7 @@ use tamga_ledger::tally::Outcome;
 pub enum Claim {
     /// The winner has more votes than the loser, or as many if a tie goes to the winner.
     Outranks { winner: u32, loser: u32 },
-    /// The candidate has at least one vote, without which even an unopposed candidate is not elected.
+    /// The candidate has at least one vote. Even an unopposed candidate needs one vote to be elected.
     HasVotes { candidate: u32 },
     /// The candidate has no votes, which is why a seat stays vacant.
     HasNoVotes { candidate: u32 },
@@ -37,9 +37,9 @@ pub enum Claim {
 pub(crate) struct Inequality {
     /// The coefficient of each count: the candidates in ballot order, then "against all", then invalid ballots.
     pub(crate) votes: Vec<i128>,
-    /// The coefficient of the form line against which a majority is measured.
+    /// The inequality's coefficient for the protocol line that serves as the base of a majority.
     pub(crate) line: i128,
-    /// The coefficient of the ballots of annulled units.
+    /// The inequality's coefficient for the number of ballots in annulled units.
     pub(crate) annulled: i128,
     pub(crate) constant: i128,
 }
@@ -75,11 +75,11 @@ impl Inequality {
 pub(crate) struct Assertion {
     pub(crate) claim: Claim,
     pub(crate) inequality: Inequality,
-    /// The minimum of the inequality's sum over all ways in which the uncounted ballots could be marked.
+    /// The smallest value that the inequality's weighted sum can take, no matter how the uncounted ballots are marked.
     pub(crate) margin: i128,
 }
 
-/// A decided contest, with the legal choices that turn its counts into its outcome.
+/// A contest whose outcome is known, along with the legal choices that determine the outcome from the counts.
 #[derive(Debug, Clone)]
 pub(crate) struct Contest<'a> {
     pub(crate) outcome: Outcome,
@@ -185,8 +185,9 @@ impl<'a> Contest<'a> {
         claims
     }
 
-    /// Returns the claims that keep `loser` from a seat. A loser whose sex already has all the seats that it may take
-    /// could only replace a winner of that sex. Any other loser could replace any winner, or take a vacant seat.
+    /// Returns the claims that must hold for `loser` to be correctly denied a seat. If the quota for the loser's sex is
+    /// already full, the loser could only displace a winner of the same sex. Otherwise the loser could displace any
+    /// winner, or take a vacant seat.
     fn claims_against(&self, loser: &Candidate) -> Vec<Claim> {
         let winners = || self.candidates.iter().filter(|candidate| self.named.contains(&candidate.position));
         let outranks = |winner: &Candidate| Claim::Outranks { winner: winner.position, loser: loser.position };
@@ -220,7 +221,8 @@ impl<'a> Contest<'a> {
         }
     }
 
-    /// Returns `2 × votes − base > 0` (constitutional law No. 68 of 2011, art. 55(4)).
+    /// Returns the inequality that holds if `candidate` has a majority: `2 × votes − base > 0` (constitutional law No.
+    /// 68 of 2011, art. 55(4)).
     fn majority_of(&self, candidate: u32) -> Inequality {
         let invalid = self.candidates.len() as u32 + 2;
         let is_in_base = |position: u32| match self.majority {

@@ -25,8 +25,8 @@ pub(crate) struct Batch<'a> {
 /// The result of an audit board's count of a batch.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Observation<'a> {
-    /// The audit board's counts, and its figure for the form line against which a majority is measured. `counts` is
-    /// empty for a hidden cell that matched its commitment.
+    /// The audit board's results. `line` is its figure for the form line that is used to calculate a majority. `counts`
+    /// has its vote counts, and is empty if the batch is a hidden cell that matched its commitment.
     Counted { counts: &'a [u64], line: u64 },
     /// The ballots are missing, their seals are broken, or they do not match the hidden cell.
     Unverifiable,
@@ -67,7 +67,8 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Returns the batch's reported contribution to the inequality's sum. For a hidden cell, this is an upper bound.
+    /// Returns how much the batch's reported figures contribute to the weighted sum that `inequality` tests. For a
+    /// hidden cell, this is an upper bound.
     pub(crate) fn reported(&self, inequality: &Inequality) -> i128 {
         let hidden = || inequality.gain_max() * i128::from(self.ballots);
         self.counts.map_or_else(hidden, |counts| inequality.weigh(counts)) + inequality.line * i128::from(self.line)

@@ -54,7 +54,8 @@ pub fn estimate(state: &State, frozen: &FrozenResults, risk_limit_ppm: u32) -> V
     frozen.contests.iter().map(estimate_contest).collect()
 }
 
-/// Estimates the work before an election, for `units` of equal size and a lead of `margin_ppm` of all ballots.
+/// Estimates, ahead of an election, how much counting a paper audit will need. It assumes `units` units of equal size.
+/// `margin_ppm` is the winner's lead, in parts per million of all ballots.
 #[must_use]
 pub fn forecast(margin_ppm: u32, units: u32, risk_limit_ppm: u32) -> Estimate {
     // Together, the units can overstate the lead by the lead itself plus all ballots.

@@ -6,7 +6,8 @@ use crate::batch::{Batch, Observation};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::state::{FrozenContest, FrozenResults};
 
-/// The highest total weight for which a sample is drawn. It keeps all products within 128 bits.
+/// The maximum total weight of the batches from which a sample can be drawn. The limit keeps multiplications from
+/// overflowing 128 bits.
 const TOTAL_WEIGHT_MAX: u128 = 1_000_000 * ONE;
 
 /// One constituency's assertions, and the batches whose errors could make one of them false.
@@ -66,12 +67,14 @@ impl<'a> Population<'a> {
         up_to(index) - index.checked_sub(1).map_or(0, up_to).min(up_to(index))
     }
 
-    /// Returns the index of the batch that holds `ticket`, if each batch holds as many tickets as its weight.
+    /// Returns the index of the batch that the draw `ticket` selects. Each batch covers a range of ticket numbers whose
+    /// length equals the batch's weight.
     pub(crate) fn holder_of(&self, ticket: u128) -> usize {
         self.cumulative.partition_point(|up_to| *up_to <= ticket)
     }
 
-    /// Returns the error that an observation shows, on the same scale as the batch's weight and never above it.
+    /// Returns the error found by counting the batch at `index`. It uses the same scale as the batch's weight, and is
+    /// capped at that weight.
     pub(crate) fn error(&self, index: usize, observation: Observation<'_>) -> u128 {
         let batch = &self.batches[index];
         self.largest_share(|inequality| batch.overstatement(inequality, observation)).min(self.weight(index))

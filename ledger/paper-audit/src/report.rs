@@ -84,7 +84,7 @@ impl Finding {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AuditStatus {
-    /// The least favourable of the constituencies' decisions.
+    /// The overall state of the paper audit, which is the least favourable state of any constituency's audit.
     pub decision: Decision,
     /// The audited constituencies, in ascending order.
     pub constituencies: Vec<ConstituencyAudit>,
@@ -165,18 +165,19 @@ impl ConstituencyAudit {
     }
 }
 
-/// A claim and its reported margin.
+/// A claim that the paper audit has to confirm, and the margin by which the reported figures satisfy it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AssertionStatus {
     /// The statement that the ballots have to confirm.
     #[serde(flatten)]
     pub claim: Claim,
-    /// The least total overstatement that would make the claim false, after allowing for uncounted ballots.
+    /// The smallest total amount by which the reported figures would have to be overstated for the claim to be false.
+    /// It takes uncounted ballots into account.
     pub margin: i64,
 }
 
-/// A unit that was drawn or counted.
+/// A unit that was drawn for the paper audit, or whose ballots an audit board counted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SampledUnit {
@@ -200,12 +201,12 @@ pub struct UnitCount {
     pub leaf: u64,
     /// The organisations that signed the count.
     pub board: Vec<String>,
-    /// How the count compares with the protocol.
+    /// How the audit board's count compares with the unit's protocol.
     pub finding: Finding,
     /// The audit board's count minus the protocol's, for each candidate, then "against all", then invalid ballots.
     /// Empty if the counts are hidden or do not differ.
     pub differences: Vec<i64>,
-    /// The audit board's figure minus the protocol's, for the form line against which a majority is measured.
+    /// The audit board's figure minus the protocol's figure, for the form line that is used to calculate a majority.
     pub line_difference: i64,
     /// The error found, in parts per million of the largest error that the unit could have.
     pub taint_ppm: u32,

@@ -64,15 +64,16 @@ pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
 pub(crate) struct Sample {
     /// For each draw, the index of the batch that was drawn.
     pub(crate) draws: Vec<usize>,
-    /// The measured risk, in parts per million. It is based only on the draws that precede the first uncounted one.
+    /// The measured risk, in parts per million. It uses the draws in order, and stops at the first drawn batch that has
+    /// not been counted yet.
     pub(crate) risk_ppm: u32,
-    /// Whether these draws reach the risk limit, provided that the uncounted ones show no error.
+    /// Whether the sample is large enough to meet the risk limit, assuming that its uncounted batches have no errors.
     pub(crate) is_sufficient: bool,
 }
 
 impl Sample {
-    /// Draws batches until the risk limit is reached, assuming that uncounted batches are correct. New counts can
-    /// therefore only enlarge the sample.
+    /// Draws batches until the risk limit is reached, assuming that uncounted batches are correct. As a result, the
+    /// sample can grow but never shrink as audit counts come in.
     pub(crate) fn new(
         population: &Population<'_>,
         tickets: impl Iterator<Item = u128>,

@@ -76,7 +76,7 @@ struct Evaluation<'a> {
     legal: &'a Legal,
     has_line: bool,
     population: Population<'a>,
-    /// The board's count of each batch of the population, if there is one.
+    /// For each batch that can be sampled, the audit board's count, or `None` if the batch has not been counted.
     observations: Vec<Option<Observation<'a>>>,
     /// The total capacity of the units whose annulment has been lifted since the plan.
     restored_ballots: i128,
@@ -136,8 +136,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Returns an assertion's margin, minus the most that annulments made or lifted since the audit plan could have
-    /// cost it.
+    /// Returns an assertion's margin, reduced by the worst-case effect of any annulments that were made or lifted after
+    /// the audit plan.
     fn current_margin(&self, assertion: &Assertion) -> i128 {
         let inequality = &assertion.inequality;
         let annulled = self.population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit));
@@ -147,8 +147,8 @@ impl<'a> Evaluation<'a> {
         assertion.margin - annulled.map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
     }
 
-    /// Returns the smallest total error that would eliminate one of the current `margins`. It uses the same scale as
-    /// the batches' weights.
+    /// Returns the smallest total counting error that would reduce one of the current `margins` to zero. The result is
+    /// on the same scale as the batch weights.
     fn threshold(&self, margins: &[i128]) -> u128 {
         let share = |(assertion, margin): (&Assertion, &i128)| {
             margin.max(&0).unsigned_abs().saturating_mul(ONE) / assertion.margin.max(1).unsigned_abs()

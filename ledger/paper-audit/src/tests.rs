@@ -72,7 +72,8 @@ fn margins(contest: &Contest<'_>) -> Vec<i128> {
     contest.assertions().iter().map(|assertion| assertion.margin).collect()
 }
 
-/// Checks the total weight `U`, given as a fraction, and the number of draws without errors.
+/// Asserts that the total weight `U` equals `numerator / denominator`, and that an audit that finds no errors needs
+/// `draws` draws.
 fn assert_size(population: &Population<'_>, [numerator, denominator]: [u128; 2], limit_ppm: u32, draws: u32) {
     let excess = population.total_weight().checked_sub(ONE * numerator / denominator);
     assert!(excess.is_some_and(|excess| excess <= population.batches.len() as u128), "{excess:?}");

@@ -107,7 +107,7 @@ pub enum HistoryError {
         /// The error from parsing the trust policy.
         error: PolicyError,
     },
-    /// No valid trust policy can be built from the nodes and keys that the history produces.
+    /// Applying the history's decisions results in nodes and keys that do not form a valid trust policy.
     #[error("{0}")]
     Trust(#[from] TrustError),
 }

@@ -54,7 +54,7 @@ pub struct UnitId {
 }
 
 impl UnitId {
-    /// Returns whether the unit is a mobile ballot box rather than the hall.
+    /// Returns whether the unit is a mobile ballot box rather than the station's voting hall.
     #[must_use]
     pub const fn is_mobile(self) -> bool {
         self.unit > 1

@@ -56,7 +56,8 @@ impl Trust {
     /// Establishes trust from entry 0, as served by a node.
     ///
     /// # Errors
-    /// A [`TrustError`] unless the entry is the valid genesis record for `pinned`. Nothing in it may then be trusted.
+    /// A [`TrustError`] unless the entry is the valid genesis record for `pinned`. After an error, do not trust
+    /// anything in the entry.
     pub fn from_entry(entry: &[u8], pinned: &ElectionId) -> Result<Self, TrustError> {
         let Entry { payload: Payload::Full(signed), verdict, .. } = Entry::from_bytes(entry)? else {
             return Err(TrustError::NotGenesis);

@@ -24,7 +24,8 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
 /// The flags that an auditor can only confirm by reading an offline identification's confidential body.
 const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
 
-/// Explains why the rules cannot have produced this stub as the next entry. Returns `None` if they could have.
+/// Checks whether the rules could have produced this stub as the next entry. Returns `None` if so, and otherwise the
+/// reason why not.
 pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
     if let Verdict::Refused(stated) = entry.verdict
         && state.has_rules_4()

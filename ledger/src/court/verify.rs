@@ -42,7 +42,7 @@ pub struct VerifiedItem {
     pub entry: Entry,
     /// The record, or `None` if the entry is a stub.
     pub record: Option<Record>,
-    /// Whether the confidential body was included. If so, it matches the signed digest.
+    /// Whether the court bundle includes the entry's confidential body. If it does, the body matches the signed digest.
     pub body: bool,
     /// The result of checking the registry's attestation in the confidential body, if there is one.
     pub attestation: Option<AttestationCheck>,

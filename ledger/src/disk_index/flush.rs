@@ -15,9 +15,8 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// The factor that derives two sizes from the flush threshold, which is a number of entries. The threshold times this
-/// factor is the number of voters whose rolls may stay in memory. It is also the size of the Bloom filter, in 64-bit
-/// words.
+/// The multiplier applied to the flush threshold, which is a number of entries. The product is the maximum number of
+/// voters whose rolls may stay in memory. It is also the size of the Bloom filter, in 64-bit words.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
@@ -50,7 +49,8 @@ struct FlushedRoll<Leaves> {
     leaves: Leaves,
 }
 
-/// A new generation of the on-disk index whose files are durable, ready to attach to the state that it came from.
+/// A new generation of the on-disk index. Its files are durable, and it is ready to be attached to the state from which
+/// it was written.
 #[derive(Debug)]
 pub struct CompletedFlush {
     /// The generation number of the on-disk index on which this flush was based.

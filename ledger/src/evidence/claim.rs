@@ -34,8 +34,7 @@ pub enum Claim {
     Notes {
         /// The signed note of the smaller checkpoint, or of either one if the sizes are equal.
         first: String,
-        /// The signed note of the larger checkpoint. If the sizes are equal, this is whichever checkpoint is not in
-        /// `first`.
+        /// The signed note of the second checkpoint, which is at least as large as the one in `first`.
         second: String,
         /// If the two checkpoints have different sizes, a proof that the larger tree does not start with the smaller
         /// one.

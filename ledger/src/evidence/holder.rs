@@ -166,8 +166,8 @@ impl KeyHolders {
         self.0.entry(key).or_insert_with(|| KeyHolder { key: key.id(), key_use, organisation, node: None, place });
     }
 
-    /// Returns the details of this key's replacement, if its node or organisation has replaced it. The reason comes
-    /// from the evidence file's receipt for the governance decision.
+    /// Returns when and why a key was replaced, if its node or organisation has replaced it. The reason is read from
+    /// the governance decision, whose receipt is in the evidence file.
     pub(super) fn replaced(&self, id: &KeyId, trust: &Trust, receipts: &[Vec<u8>]) -> Option<ReplacedKey> {
         let (key, _) = self.0.iter().find(|(_, holder)| holder.key == *id)?;
         let leaf = trust.registry().replaced_at(key)?;

@@ -269,8 +269,7 @@ pub enum EvidenceError {
 }
 
 impl EvidenceError {
-    /// Returns `true` if the check of the claim could not be completed, and `false` if the check showed that the claim
-    /// proves nothing.
+    /// Returns `true` if the claim could not be fully checked, and `false` if it was checked and proves nothing.
     #[must_use]
     pub const fn is_unchecked(&self) -> bool {
         matches!(self, Self::Copy(_) | Self::Undecided(_))

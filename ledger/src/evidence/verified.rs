@@ -32,7 +32,7 @@ pub enum EvidenceKind {
 pub struct Statement {
     /// The content of the statement.
     pub what: StatementContent,
-    /// The verified signers. The list is empty for a computed fact.
+    /// The statement's verified signers. The list is empty if the statement was computed rather than signed.
     pub signers: Vec<VerifiedSigner>,
 }
 
@@ -87,8 +87,8 @@ pub enum Consequence {
     AgainstPublished {
         /// The keys that signed the statement that contradicts the published ledger.
         keys: Vec<KeyHolder>,
-        /// The organisations that signed both the contradictory statement and the published ledger, using different
-        /// keys.
+        /// The organisations that signed the contradictory statement with one key and the published ledger with
+        /// another.
         organisations: Vec<String>,
     },
     /// At least one of two conflicting statements is false, but the evidence does not show which.

@@ -118,8 +118,8 @@ pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellO
 /// Everything that the prover knows about one cell.
 pub(super) struct CellWitness<'a> {
     pub(super) opening: &'a CellOpening,
-    /// The values that the commitments to the individual counts hide. They differ from the cell's counts only if those
-    /// counts do not add up to the cell's number of ballots.
+    /// The committed value for each ballot position. These values equal the cell's counts, unless those counts do not
+    /// add up to the cell's number of ballots.
     pub(super) values: Zeroizing<Vec<i64>>,
     /// The blinding factors of the per-count commitments. They add up to zero, because the last commitment is derived
     /// from the others.

@@ -103,7 +103,7 @@ fn pad_statement(
     }
 }
 
-/// Creates the range proofs for the cells. The range proof library does not prove in constant time, so only run this on
+/// Creates the range proofs for the cells. The range proof library's prover is not constant-time, so only run this on
 /// the station's own machine.
 pub(super) fn prove(
     statement: &Transcript,
@@ -146,7 +146,8 @@ fn prove_chunk(
     Ok(proof.map_err(|_| RangeProof)?.to_bytes().into())
 }
 
-/// One record's range proofs and what they are about. The record's field lengths must already have been checked.
+/// One record's range proofs and the commitments that they cover. The record's field lengths must already have been
+/// checked.
 pub(super) struct RangeClaim<'a> {
     pub(super) statement: Transcript,
     pub(super) cells: &'a [ProvenCell],

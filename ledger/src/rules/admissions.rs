@@ -16,8 +16,8 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The size, in bytes, at which no more rows are added to a draft admission table record. It is low enough that the
-/// last row still fits, even in an election with 512 constituencies.
+/// The target size of an admission table record, in bytes. No more rows are added to a draft once it reaches this size.
+/// It is low enough that the last row still fits, even in an election with 512 constituencies.
 const ROWS_BYTES_TARGET: usize = 48_000;
 
 /// A part of the admission table. Scope: the election; signed by one node or one organisation.

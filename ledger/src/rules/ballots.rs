@@ -90,7 +90,8 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TotalOpening {
-    /// A [`Basis`], as a number. It selects the cells of either the ballot batches or the hand protocols.
+    /// A [`Basis`], as a number. It says whether the total covers the cells of the ballot batches or those of the hand
+    /// protocols.
     #[n(0)]
     pub basis: u8,
     /// The constituency that the ballots were cast for.
@@ -141,8 +142,8 @@ pub struct RemoteOpening {
     /// The units that were annulled when the total was opened, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// The number of ballots that each unit located in the constituency added to the total. A unit adds its ballots if
-    /// its hand protocol hides their counts. This applies only to the hand count, and only from rules version 3.
+    /// How many ballots each of the constituency's own units contributed to the total. A unit contributes only if its
+    /// hand protocol hides its counts. This applies only to the hand count, and only from rules version 3.
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
@@ -272,8 +273,8 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// Returns the number of ballots in this constituency's hidden cell, for each unit located in the constituency.
-    /// These ballots are included in the constituency's nationwide total for the hand count.
+    /// For each unit located in this constituency, returns the number of ballots in the unit's hidden cell for that
+    /// same constituency. These ballots are included in the constituency's nationwide total for the hand count.
     fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -439,7 +440,7 @@ pub const REMOTE_OPENINGS_MAX: usize = 8;
 /// How much an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
-    /// The number of non-empty cells that were added to or removed from an opened total after it was opened.
+    /// The number of non-empty cells that have been added to or removed from a total since it was opened.
     pub cells: u64,
     /// The number of ballots in the cells that were added to or removed from the total.
     pub papers: u64,

@@ -136,8 +136,8 @@ impl State {
         flags
     }
 
-    /// Returns the flags to put on the Voting seal if any hand protocols report too many ballots. Such protocols could
-    /// be accepted earlier because the units' admission counts and capacities were not known yet.
+    /// Returns the flags to put on the Voting seal if any hand protocols report too many ballots. Such protocols may
+    /// have been accepted before the seal, when the units' admission counts and capacities were not yet known.
     pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
         let mut above_admitted = 0;
         let mut above_capacity = 0;

@@ -29,7 +29,7 @@ const COUNTERSIGNS_OF_A_STATION_KEY_MAX: usize = 16;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Countersign {
-    /// The id of the protocol that the report is about. Empty if the protocol is not in the ledger.
+    /// The id of the protocol that the countersignature refers to. Empty if the protocol is not in the ledger.
     #[n(0)]
     pub target: Maybe<RecordId>,
     /// The author's observation about the protocol: a [`CountersignFinding`], as a number.
@@ -88,7 +88,7 @@ pub struct RecordedCountersign {
     /// The number of figures on the author's paper copy that differed from the protocol in the ledger.
     #[n(5)]
     pub differing: u64,
-    /// The key of the report's author.
+    /// The key id of the countersignature's author.
     #[n(6)]
     pub by: KeyId,
 }

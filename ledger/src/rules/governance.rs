@@ -300,7 +300,7 @@ fn node_key(key: PublicKey, leaf: u64, rules: u32) -> KeyEntry {
 }
 
 /// Revokes an organisation's record key and gives the new key the same permissions, with fresh sequence numbers. Call
-/// this before updating the node registry, which supplies the old key.
+/// this before updating the node registry, because the old key is looked up there.
 fn replace_record_key(state: &mut State, organisation: &str, new: PublicKey, leaf: u64) {
     let Some(old) = state.record_key(organisation).filter(|old| *old != new) else { return };
     let Some(entry) = state.keys.get(&old.id()).cloned() else { return };

@@ -56,7 +56,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// What happened to the ballot of a voter who was admitted but did not receive one.
+    /// The state of the ballot of a voter who was admitted but did not receive it.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {
@@ -283,7 +283,8 @@ pub(super) fn decide(
 }
 
 /// Runs the identification checks that do not need the confidential body. Returns the flags, in ascending order, that
-/// the record gets if it is accepted. These checks run first, so a rejection by them is final.
+/// the record gets if it is accepted. These checks run first, so if they reject the record, the confidential body
+/// cannot change the verdict.
 pub(crate) fn public_flags(
     state: &State,
     public: &Identification,

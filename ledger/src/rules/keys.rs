@@ -127,7 +127,7 @@ pub struct KeyGrant {
     /// The latest ledger time at which the key is valid, in milliseconds.
     #[n(5)]
     pub valid_until_ms: u64,
-    /// The holder's signature over [`KeyGrant::possession_message`].
+    /// The key owner's signature over [`KeyGrant::possession_message`].
     #[n(6)]
     pub possession: Signature,
 }

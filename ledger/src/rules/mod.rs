@@ -120,7 +120,7 @@ enum SignerRole {
     Commission,
     /// Any organisation may sign the record.
     Organisation,
-    /// Any organisation, but only under rules version 4 or later.
+    /// Any organisation may sign the record, but only under rules version 4 or later.
     Second,
     Holder(HolderClass),
     /// A member of a unit, but only under rules version 4 or later.
@@ -132,11 +132,11 @@ enum SignerRole {
 enum Special {
     /// The record may be submitted before all parts of the election's definition have been recorded.
     Early,
-    /// The record may correct an earlier one of its kind.
+    /// The record may correct an earlier record of the same kind.
     Corrects,
     /// A court bundle may include this kind of record as context, because other records depend on it.
     Background,
-    /// A record about a constituency also applies to each of its stations.
+    /// If the record's scope is a constituency, the record also applies to every station in it.
     ReachesStations,
 }
 use Special::{Background, Corrects, Early, ReachesStations};

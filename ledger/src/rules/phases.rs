@@ -26,7 +26,7 @@ tamga_proof::numbered! {
         Resume = 3,
         /// The connection is lost; identifications will be reported later.
         OfflineStart = 4,
-        /// The connection is back.
+        /// The unit's connection has been restored.
         OfflineEnd = 5,
         /// An interim report of the unit's voter and ballot counters.
         Balance = 6,
@@ -66,8 +66,8 @@ pub struct StationPhase {
     /// Size of the latest checkpoint that the station has seen, or 0 if it has seen none.
     #[n(6)]
     pub checkpoint_size_seen: u64,
-    /// In the final report, the salted digest of the machine protocol's body
-    /// ([`crate::kinds::Protocol::closing_digest`]).
+    /// The salted digest of the machine protocol's body ([`crate::kinds::Protocol::closing_digest`]). It is given in
+    /// the unit's final report.
     #[n(7)]
     pub protocol_digest: Maybe<Digest>,
 }

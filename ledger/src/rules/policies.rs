@@ -25,7 +25,7 @@ pub enum EpochObjection {
     Order {
         /// The expected epoch number.
         due: u32,
-        /// The epoch number in the record.
+        /// The policy epoch number that the record states.
         number: u32,
     },
     /// The policy text is invalid.

@@ -166,7 +166,7 @@ pub struct ProtocolInForce {
     /// The number of members registered for the unit when the protocol was recorded.
     #[n(9)]
     pub members: u32,
-    /// The number of the unit's registered members who neither signed the protocol nor are listed in it as present.
+    /// The number of the unit's registered members who did not sign the protocol and are not listed in it as present.
     #[n(10)]
     pub absent: u32,
     /// The values on the lines of the results form.
@@ -380,7 +380,8 @@ fn put_in_force(state: &mut State, unit: UnitId, protocol: ProtocolInForce) {
     }
 }
 
-/// Returns whether this protocol arrives too late: it has ballots that belong in a total that is already open.
+/// Returns whether this protocol arrives too late, because some of its ballots belong in a total that has already been
+/// opened.
 ///
 /// This can happen if the unit never reported that polls were open, because totals do not wait for such a unit.
 /// Reopening the total to add one unit would reveal that unit's votes.
@@ -483,7 +484,7 @@ fn ballot_count(body: &Protocol) -> u64 {
 /// The totals that a protocol publishes for the ballots of the unit's own constituency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disclosure {
-    /// The counts are published.
+    /// The protocol publishes its vote counts.
     Shown {
         /// The number of valid ballots, for candidates or against all.
         valid: u64,

@@ -35,8 +35,8 @@ body!(RefusalSummary, RefusalSummary);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalCount {
-    /// The key id of the refused submissions' author. Empty if authorship was not proven, or if the summary had no room
-    /// for a separate row for this author.
+    /// The key id of the author whose submissions were refused. It is empty if authorship was not proven, or if the
+    /// summary had too many rows to list this author separately.
     #[n(0)]
     pub author: Maybe<KeyId>,
     /// The refusal's code: lower-case letters, digits, hyphens.

@@ -10,7 +10,7 @@ use crate::state::{State, Voters};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
-/// Part of one station's roll, before the Roll seal. Scope: the station.
+/// A chunk of one station's roll, submitted before the Roll seal. Scope: the station.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RollChunk {
@@ -63,7 +63,7 @@ tamga_proof::numbered! {
         Moved = 1,
         /// Voters were omitted from the roll, or have reached voting age.
         LeftOut = 2,
-        /// Voters have died, or have lost the right to vote.
+        /// Voters are removed from the roll because they have died or lost the right to vote.
         Struck = 3,
         /// A court ordered the change.
         Court = 4,
@@ -232,8 +232,8 @@ impl State {
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
-    /// For each admitted voter who is on several rolls, marks them as admitted on all of those rolls. A saved state
-    /// only records the admission on the first roll.
+    /// Marks each admitted voter as admitted on every roll that lists them. This is needed because a saved state
+    /// records the admission on only the first of those rolls.
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
             let station = *stations.first()?;

@@ -76,7 +76,7 @@ body!(Seal, Seal);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VotingSeal {
-    /// The fields shared with body version 1 of a seal. The stage must be [`Stage::Voting`].
+    /// The fields that this seal has in common with a version 1 seal body. The stage must be [`Stage::Voting`].
     #[n(0)]
     pub seal: Seal,
     /// Units that never opened, ascending.
@@ -188,8 +188,8 @@ fn decide_stage(
 
 /// Checks that the size and roots in a stage seal match a checkpoint.
 ///
-/// The current size and roots of the ledger also count if they are about to become a checkpoint. This is needed because
-/// the author receives them before the seal is appended.
+/// The ledger's current size and roots are also accepted if they are about to become a checkpoint. This is needed
+/// because the seal's author receives them before the seal is appended.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {

@@ -131,7 +131,8 @@ fn check_shape<'a>(
     Ok(form)
 }
 
-/// Compares a table with its sources and returns its flags. Rejects it if a difference could reveal secret votes.
+/// Compares a summary table with its sources and returns its flags. Rejects the table if a discrepancy between it and
+/// its sources could reveal secret votes.
 fn check_figures(
     state: &State,
     area: Area,

@@ -30,7 +30,7 @@ tamga_proof::numbered! {
         /// The unit has no scanner and counts its ballots by hand. The central commission or a territorial commission
         /// signs this declaration before the unit opens.
         NoScanner = 2,
-        /// The scanner failed and sends no more batches. The member quorum signs this.
+        /// The scanner has failed and will send no more batches. A member quorum must sign this statement.
         ScannerFailed = 3,
         /// The mobile box was never used and holds no ballots. The member quorum signs this statement.
         Unused = 4,

@@ -274,7 +274,7 @@ impl State {
         self.steps_back.as_deref().unwrap_or_default()
     }
 
-    /// Sets the ledger's time to that of the next leaf.
+    /// Sets the ledger time to the timestamp of the entry that is about to be added.
     pub(crate) fn set_time(&mut self, time_ms: u64) {
         if time_ms < self.time_ms {
             let step = StepBack { leaf: self.size().get(), from_ms: self.time_ms, to_ms: time_ms };
@@ -321,8 +321,8 @@ impl State {
         self.ids.spill_to(file);
     }
 
-    /// Returns the error, if reading the temporary file of record ids has failed. In that case, no verdict computed
-    /// since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
+    /// Returns the error message if a read from the temporary file of record ids has failed. In that case, no verdict
+    /// computed since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
     #[must_use]
     pub fn ids_failure(&self) -> Option<&str> {
         self.ids.failure()

@@ -184,7 +184,7 @@ impl Blocks {
     }
 }
 
-/// A hash table slot: a leaf index, and four bytes of the id of that leaf's record.
+/// A hash table slot. It holds a record's leaf index and four bytes of its record id.
 #[derive(Debug, Clone, Copy)]
 struct IdSlot {
     leaf: u32,

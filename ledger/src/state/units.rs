@@ -76,7 +76,8 @@ pub struct UnitState {
     #[n(10)]
     #[cbor(with = "compact::leaves")]
     pub admissions: Vec<u32>,
-    /// Admissions after which the voter received no ballot, by leaf index, with what happened to the ballot.
+    /// For each admitted voter who received no ballot, what happened to the ballot. The map is keyed by the admission's
+    /// leaf index.
     #[n(11)]
     pub voided: BTreeMap<u32, VoidedBallot>,
     /// The voter and ballot counters from the unit's latest interim or final report.

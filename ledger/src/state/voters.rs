@@ -11,8 +11,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// How many positions the interpolation search in [`find_in`] is typically off by after two guesses. This assumes a
-/// roll of a few thousand voters.
+/// The typical error, in positions, of the interpolation search in [`find_in`] after two guesses. This assumes a roll
+/// of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// The cost of one lookup in an on-disk roll, expressed as the number of roll leaves that could be read sequentially
 /// for the same cost.
@@ -158,8 +158,9 @@ impl Voters {
         }
     }
 
-    /// Returns the admitted voters in one sixteenth of the roll (see [`part`](Self::part)). Each item is a roll leaf
-    /// and the admission's leaf index plus 1. The iterator is empty if the roll is on disk.
+    /// Returns the admitted voters in one sixteenth of the roll (see [`part`](Self::part)). Each item is a pair of the
+    /// voter's roll leaf and a mark, which is the leaf index of their admission plus one. The iterator is empty if the
+    /// roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);

@@ -36,8 +36,8 @@ pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
-/// Returns the progress marker for an empty journal of the state cache. Such a journal starts where the on-disk index
-/// ends.
+/// Returns the progress marker for a saved state whose journal is empty. An empty journal starts where the on-disk
+/// index ends.
 pub(super) fn empty_mark(state: &State) -> Mark {
     Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }

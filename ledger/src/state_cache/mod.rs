@@ -84,10 +84,11 @@ pub struct Mark {
     /// The number of roll leaves in the journal, by station.
     rolls: BTreeMap<u32, u32>,
     /// The number of roll amendments at the time of the save. An amendment shifts voters' positions on the roll, so the
-    /// next save has to start a new journal file. This is cheap: before voting the journal is short, and after the Roll
-    /// seal amendments are rare.
+    /// first save after an amendment has to start a new journal file. This is cheap: before voting the journal is
+    /// short, and after the Roll seal amendments are rare.
     amendments: u64,
-    /// The generation of the on-disk index that the journal's changes apply on top of, or 0 if there is no index.
+    /// The generation of the on-disk index, or 0 if there is no index. The journal holds the changes made since that
+    /// generation.
     disk_index: u32,
 }
 
@@ -292,7 +293,7 @@ pub enum SavedError {
     /// The state belongs to another election.
     #[error("the saved state belongs to election {0}")]
     OtherElection(ElectionId),
-    /// The journal ends early.
+    /// The saved state's journal file is shorter than expected.
     #[error("the journal of the saved state ends at byte {at} of {bytes}")]
     JournalShort {
         /// The byte offset of the incomplete block in the journal.

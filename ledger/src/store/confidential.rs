@@ -266,8 +266,8 @@ pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Era
     Ok(erased)
 }
 
-/// Reads how far the confidential bodies of `class` have been erased. The result is a segment number: the bodies in all
-/// earlier segments are gone. Returns `None` if the class has never been erased.
+/// Reads how far the confidential bodies of `class` have been erased. The result is a segment number: the bodies in
+/// every earlier segment are gone. Returns `None` if the class has never been erased.
 pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Option<u32>, StoreError> {
     let path = folders.erased(class);
     let bytes = match disk.read(&path, 64) {

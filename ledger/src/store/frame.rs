@@ -89,7 +89,7 @@ pub(super) struct BodyPlace {
     pub(super) class: u8,
     /// The offset of the body's header in the file that holds this segment's bodies of the same confidentiality class.
     pub(super) offset: u32,
-    /// The body's length, excluding its header.
+    /// The length of the confidential body, excluding its header.
     pub(super) length: u32,
 }
 

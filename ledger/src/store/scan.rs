@@ -57,9 +57,10 @@ pub(super) struct ScannedFrame<'a> {
 pub(super) enum Tail {
     /// The last frame ends exactly at the end of the file.
     Whole,
-    /// The last intact frame is followed by this many bytes of an append that was never durable.
+    /// The segment ends with an incomplete append that never became durable. The value is the number of bytes after the
+    /// last intact frame.
     Torn(u64),
-    /// The next frame after the intact ones is damaged, although it had been synced to disk.
+    /// The scan stopped at a frame that is damaged even though it had been synced to disk.
     Damaged(Fault),
 }
 
@@ -120,8 +121,8 @@ pub(super) fn scan_from(
     Ok((index, Tail::Whole))
 }
 
-/// Reads the frame that follows those in `index` and adds it to the index. Returns `false` if there is no intact frame
-/// there.
+/// Reads the next frame after those already in `index`, and adds it to the index. Returns `false` if that frame is
+/// missing or damaged.
 fn take_frame(
     window: &mut Window<'_>,
     path: &Path,

@@ -298,7 +298,7 @@ impl SegmentIndex {
         Self { words: Vec::new(), bodies: ends.collect(), ..*self }
     }
 
-    /// Adds the frame at the end of the segment. `entries` and `bodies` must have been parsed from that frame.
+    /// Adds the segment's newest frame to the index. `entries` and `bodies` must have been parsed from that frame.
     pub(super) fn extend(&mut self, frame: &EntryFrame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         let first = self.words.len();
         self.words.extend(entries.iter().map(|(offset, _)| offset & OFFSET_MASK));

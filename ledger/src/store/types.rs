@@ -101,7 +101,7 @@ impl Recovery {
 pub enum Confidential {
     /// The entry has no confidential body.
     None,
-    /// The body is available.
+    /// The entry's confidential body is available.
     Kept {
         /// The body's confidentiality class.
         class: u8,
@@ -171,7 +171,8 @@ pub struct FsckReport {
     pub head: TreeHead,
     /// The Raft log position of the last intact frame.
     pub position: Option<LogPosition>,
-    /// The size of an unfinished append at the end of the entries. This is not a fault: the next open truncates it.
+    /// The number of bytes that an unfinished append left after the last entry. This is not a fault: they are truncated
+    /// the next time the store is opened.
     pub torn_bytes: u64,
     /// Faults, in the order found: entries, confidential bodies, tiles, indexes, checkpoints. At most
     /// [`FAULTS_MAX`] are listed.

@@ -36,7 +36,8 @@ impl SecondRound {
 pub struct MajorityContest<'a> {
     /// The candidates, in ballot order.
     pub candidates: &'a [Candidate],
-    /// Votes by ballot position, with zero for ineligible candidates. Entries after the candidates are ignored.
+    /// Votes by ballot position, with zero for ineligible candidates. Any elements beyond the last candidate are
+    /// ignored.
     pub counts: &'a [u64],
     /// The number of voters who took part: all ballots counted, including invalid ones and votes against all.
     pub took_part: u64,

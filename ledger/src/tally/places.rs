@@ -97,7 +97,7 @@ pub struct Flip {
 struct PlaceBallots {
     annulled: bool,
     counts: Vec<u64>,
-    /// All ballots, including those for ineligible candidates.
+    /// The total number of ballots, including those cast for ineligible candidates.
     papers: u64,
     units: usize,
 }

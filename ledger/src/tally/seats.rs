@@ -31,7 +31,7 @@ pub enum Seats {
     NeedsLot {
         /// Ballot positions of the tied candidates.
         tied: Vec<u32>,
-        /// The candidates elected ahead of the tie.
+        /// The candidates who rank above the tied ones and are elected.
         elected: Vec<ElectedCandidate>,
     },
     /// The allocation is complete.

@@ -13,7 +13,7 @@ pub struct LegalStatus {
     pub annulled_by: Vec<u64>,
     /// The constituency's units whose vote is annulled.
     pub annulled_units: Vec<UnitId>,
-    /// The constituency's units that were ordered to recount and have not sent a hand protocol since.
+    /// The constituency's units that have been ordered to recount but have not yet submitted a new hand protocol.
     pub awaiting_recount: Vec<UnitId>,
     /// Disqualified candidates, whose votes do not count.
     pub struck: Vec<u32>,
@@ -27,7 +27,7 @@ pub struct LegalStatus {
     pub declared: Option<Declaration>,
     /// The current seat holders: the elected candidates, after all successions.
     pub seated: Vec<u32>,
-    /// Candidates in `seated` who gave up their seat and have no successor yet.
+    /// The elected candidates who gave up their seat and have no successor yet. They are still listed in `seated`.
     pub vacant: Vec<u32>,
 }
 
@@ -74,7 +74,8 @@ impl LegalStatus {
         positions
     }
 
-    /// Fills in the fields that depend on who is elected.
+    /// Records who holds each seat after any successions, and whether the officially declared winners match the
+    /// computed ones.
     pub(super) fn apply_declaration(&mut self, seats: &Seats, legal: &Legal, constituency: u32) {
         let Some(elected) = seats.positions().filter(|_| self.second_round.is_none()) else { return };
         if let Some(declared) = &mut self.declared {

@@ -7,7 +7,7 @@ use std::fmt::Display;
 /// A message and its translations.
 pub(crate) struct Entry {
     pub(crate) context: &'static str,
-    /// The text in the source code.
+    /// The message's English text, as written in the source code.
     pub(crate) english: &'static str,
     /// The placeholder whose value selects the plural form, or empty if there is none.
     count: &'static str,

@@ -24,7 +24,7 @@ pub fn outcome(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Says why a unit's ballots are uncertain.
+/// Returns the translated reason why a unit's ballots make the result uncertain, such as a missing hand protocol.
 #[must_use]
 pub fn reason(slug: &str, language: Language) -> &str {
     match slug {

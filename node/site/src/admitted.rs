@@ -71,8 +71,8 @@ pub struct Buckets {
 }
 
 impl Buckets {
-    /// Builds the buckets from sorted roll leaves with their admission leaf indexes. Returns `None` if there are too
-    /// many for a tree.
+    /// Groups the admitted voters into buckets. Each row holds a roll leaf and the leaf index of the voter's admission,
+    /// and the rows must be sorted. Returns `None` if they do not fit in a Merkle tree.
     #[must_use]
     pub fn from_rows(rows: Vec<(RollLeaf, u64)>) -> Option<Self> {
         Self::build(Rows::InMemory(rows))

@@ -20,7 +20,7 @@ use crate::view::UnitView;
 /// The number of stations on one page.
 const PAGE_ROWS: usize = 100;
 
-/// The reader's choice of stations, order and page.
+/// The filter, sort order and page number that the reader selected for a table of stations.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct StationQuery<'a> {
     /// The page's path, without the language prefix and the query.
@@ -33,8 +33,8 @@ pub(super) struct StationQuery<'a> {
 }
 
 impl<'a> StationQuery<'a> {
-    /// Reads the query parameters. Returns `None` if one is invalid, so that made-up addresses get a 404 and stay out
-    /// of caches.
+    /// Reads the query parameters. Returns `None` if one is invalid, so that arbitrary URLs get a 404 and are not
+    /// cached.
     pub(super) fn parse(scene: &'a Scene, path: &'a str, table: &VoteTable<'_>) -> Option<Self> {
         let territory = match scene.parameter("territory") {
             Some(number) => Some(scene.definition.territory(number.parse().ok()?)?),
@@ -48,7 +48,7 @@ impl<'a> StationQuery<'a> {
         Some(Self { path, territory, sort, page })
     }
 
-    /// Returns the path and query that select these stations, this order and this page.
+    /// Returns the URL path and query string for the current station filter, sort order and page.
     pub(super) fn current_path(&self) -> String {
         let parameters = [
             self.territory.map(|territory| format!("territory={}", territory.number)),
@@ -67,7 +67,8 @@ impl<'a> StationQuery<'a> {
 /// A station's contribution to its constituency's hand count.
 struct StationCount<'a> {
     station: &'a Station,
-    /// The sum of the shown counts of the units that are in the result. Empty if there are none.
+    /// The published vote counts, summed over the station's units that are included in the result. Empty if there are
+    /// no such counts.
     counts: Vec<u64>,
     /// Why at least one of the station's units adds nothing to `counts`.
     omission: Option<&'static str>,
@@ -109,7 +110,8 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     })
 }
 
-/// Returns whether there are any hand counts to list. There may be remote votes even if no station is counted any more.
+/// Returns whether there are any hand counts to list. Remote votes may remain even if no station's count is included
+/// any longer.
 const fn has_hand_count(hand: &BasisResult) -> bool {
     hand.coverage.n > 0 || !hand.remote_counts.is_empty()
 }
@@ -151,7 +153,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&query.current_path(), scene.say("Results by station"), main).answer(&scene)
 }
 
-/// Renders one page of a table by station. Returns `None` if there is no such page.
+/// Renders one page of the table of votes per station. Returns `None` if there is no such page.
 pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Option<Markup> {
     let is_selected = |row: &StationCount<'_>| {
         query.territory.is_none_or(|only| scene.definition.territory_contains(only.number, row.station.number))

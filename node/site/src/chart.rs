@@ -20,9 +20,9 @@ const HEIGHT: u32 = 240;
 const LEFT: u32 = 44;
 const TOP: u32 = 16;
 const BOTTOM: u32 = 36;
-/// The maximum number of candidates in one chart. Winners who rank below this limit are shown in addition.
+/// The maximum number of candidates in one chart. Winners are always shown, even if that exceeds the limit.
 const BARS_MAX: usize = 8;
-/// The maximum number of characters of small print that fit in the width of a chart.
+/// The maximum number of characters per line in a chart's note, which is set in a small font.
 const NOTE_CHARACTERS_MAX: usize = 64;
 
 /// The cumulative number of voters identified by some time of the day.

@@ -7,7 +7,7 @@ use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{Response, Scene, candidate, map, overview, results};
 
-/// The number of races shown on the home page.
+/// The number of closest races shown on the home page.
 const HOME_RACES_MAX: usize = 3;
 
 /// A candidate's lead over the candidate who would otherwise take their seat.
@@ -61,7 +61,7 @@ fn rank<'a>(scene: &Scene, races: &'a [Race<'a>]) -> Vec<(&'a Race<'a>, SeatLead
     ranked
 }
 
-/// Serves `GET /{lang}/closest`, which lists all constituencies by the gap that decides their last seat.
+/// Serves `GET /{lang}/closest`, which lists all constituencies, sorted by the winning margin for their last seat.
 pub(super) fn page(scene: Scene) -> Response {
     if scene.is_single_office() {
         return results::page(scene);

@@ -14,7 +14,8 @@ use super::{
     tables, turnout, words,
 };
 
-/// The maximum number of candidates, and of stations in other constituencies, named in the note on an annulment.
+/// The maximum number of candidates listed in the note about an annulment. The same limit applies to the list of
+/// stations in other constituencies.
 const SHOWN_MAX: usize = 5;
 
 /// Returns the path of a constituency's result page, without the language prefix.

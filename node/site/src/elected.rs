@@ -138,7 +138,8 @@ fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-/// Returns the centres of the dots from left to right, relative to the centre of the semicircle, and their diameter.
+/// Lays out a semicircular chart with one dot per seat. Returns the dots' positions from left to right, relative to the
+/// chart's centre, and the dot diameter.
 fn arrange_seats(seats: u32) -> (Vec<(i32, i32)>, i32) {
     let rows = (f64::from(seats) / 4.0).sqrt().ceil().max(1.0) as u32;
     let spacing = RADIUS * 0.6 / f64::from(rows.max(3) - 1);

@@ -36,9 +36,8 @@ const FILES_MAX: usize = 60_000;
 /// The site sections that a mirror omits because they need a server. Each is named by the first URL path segment after
 /// the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
-/// The site sections that a mirror also keeps for each moment (a snapshot of earlier results). It keeps the
-/// downloadable tables too, except the large table of stations. Links from these earlier pages to any other section
-/// lead to the current page.
+/// The site sections that a mirror stores for every snapshot of earlier results. The downloadable tables are stored
+/// too, except the large table of stations. In a snapshot, links to any other section lead to its current version.
 const PAST_SECTIONS: [&str; 6] = ["", "results", "constituencies", "elected", "closest", "acts"];
 
 /// The API paths that a mirror can serve as static files, written as in the OpenAPI document. All other paths need a
@@ -71,8 +70,8 @@ pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
 
-/// Returns the path of a record's page, without the language prefix. A mirror has no page for each record, so there the
-/// path leads to the verification page, which reads the record from the ledger's static files.
+/// Returns the path of a record's page, without the language prefix. Mirrors do not have per-record pages. On a mirror,
+/// the path therefore leads to the verification page, which reads the record from the ledger's static files.
 pub(super) fn record(site: &Site, leaf: u64) -> String {
     if site.is_mirror { format!("verify#{leaf}") } else { format!("records/{leaf}") }
 }
@@ -270,8 +269,8 @@ struct Crawler {
 }
 
 impl Crawler {
-    /// Returns whether the mirror includes a URL. A new URL is added first, unless the mirror has reached its file
-    /// limit.
+    /// Adds a URL to the mirror if it is new, and returns whether the mirror now includes it. No URL is added once the
+    /// mirror has reached its file limit.
     fn is_written(&mut self, address: &str) -> bool {
         if self.known.contains(address) {
             return true;

@@ -177,7 +177,8 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/api", check::api),
 ];
 
-/// The remaining pages. They are listed separately because the length of [`PAGES`] is part of its public type.
+/// The pages that are not in [`PAGES`]. They cannot be added to that array, because its length is part of its public
+/// type.
 const MORE_PAGES: [(&str, Page); 8] = [
     ("/{lang}/elected", elected::page),
     ("/{lang}/closest", closest::page),
@@ -310,7 +311,7 @@ pub struct SeenNode {
     pub id: u32,
     /// The organisation that runs the node.
     pub organisation: String,
-    /// Whether this is the node that serves the page.
+    /// Whether the node described here is the one that is serving the page.
     pub own: bool,
     /// The number of entries in the node's ledger, if known.
     pub size: Option<u64>,

@@ -14,9 +14,9 @@ use super::ranking::colour_class;
 use super::shares::ShareColumn;
 use super::{Scene, territories, words};
 
-/// The number of columns and of rows for which the stylesheet has classes.
+/// The maximum number of columns or rows in a grid map. The stylesheet has no classes for larger grids.
 const GRID_MAX: usize = 8;
-/// The number of candidates' names that fit on a constituency's tile.
+/// The number of candidate names that fit in a constituency's box on the results map.
 const NAMES_MAX: usize = 3;
 
 /// Returns each territory's 1-based column and row on the map, after removing empty columns and rows. Returns `None` if
@@ -44,8 +44,8 @@ pub(super) fn regions_section(scene: &Scene) -> Markup {
     }
 }
 
-/// Renders a map of territories. If the whole country has one ballot and some votes are counted, each tile shows the
-/// leading candidate. Otherwise it shows the turnout.
+/// Renders a map of territories. If the whole country has one ballot and some votes are counted, each territory's
+/// square shows the leading candidate. Otherwise the squares show turnout.
 pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Markup {
     let grid = lay_out(territories);
     let results = || territories.iter().map(|one| scene.supplement.territory(one.number));
@@ -115,7 +115,7 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
     Tile { class: class.to_owned(), figure: territories::format_turnout(scene, result), caption: String::new() }
 }
 
-/// Returns the class and the label for the state of a constituency's count.
+/// Returns the CSS class and the label for the status of a constituency's result, such as "decided".
 pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
     match race.outlook {
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),

@@ -53,7 +53,7 @@ struct MomentIndex {
     last: Option<Arc<PublishedState>>,
     /// A summary of each saved snapshot, in ascending order of ledger size.
     moments: Vec<CheckpointInfo>,
-    /// The number of protocols in the result when a snapshot was last due.
+    /// The total number of hand and machine protocols in the last view that was selected for a snapshot.
     protocols_saved: u32,
 }
 

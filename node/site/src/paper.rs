@@ -259,7 +259,7 @@ fn verdict(scene: &Scene, code: &str, rows: &[FigureRow]) -> Markup {
     }
 }
 
-/// Returns the advice for a reader whose short code matches no protocol.
+/// Returns the advice to show when a reader enters a protocol's short code and no published protocol matches it.
 pub(super) const fn explain_unknown_code(scene: &Scene) -> &'static str {
     scene.say(
         "No published protocol has this code. Check the letters and digits. A protocol appears here a few minutes \

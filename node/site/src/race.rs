@@ -245,7 +245,7 @@ fn eligible_counts(row: &ConstituencyResult, by_hand: bool) -> Vec<u64> {
     counts.iter().zip(1..).map(eligible).collect()
 }
 
-/// Evaluates the result of the constituency that the path parameter `number` names.
+/// Computes the result for the constituency identified by the `number` parameter in the URL path.
 pub(super) fn from_path(scene: &Scene) -> Option<Race<'_>> {
     let constituency = scene.definition.constituency(scene.segment("number").parse().ok()?)?;
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == constituency.number)?;
@@ -280,7 +280,7 @@ pub(super) fn evaluate<'a>(
     Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row, certain)
 }
 
-/// Returns the label next to a winner's name.
+/// Returns the label to show next to a winner's name.
 pub(super) fn elected_label(scene: &Scene) -> &'static str {
     if scene.is_single_office() {
         scene.lang.language().say_as("candidate", "elected")

@@ -11,7 +11,7 @@ use super::shares::ShareColumn;
 use super::vote_table::{are_visitors_joined, explain_remote, remote_label, total};
 use super::{Scene, candidate, constituency, words};
 
-/// The number of candidates' colours in the stylesheet.
+/// The number of candidate colours that the stylesheet defines.
 const COLOURS: u32 = 10;
 
 /// Returns the class that gives a candidate their colour. It depends on the ballot position, so it stays the same
@@ -27,12 +27,12 @@ pub(super) struct RankingTable<'a> {
     /// The votes for each candidate in ballot order, followed by "against all" and invalid ballots.
     pub(super) counts: &'a [u64],
     pub(super) shares: ShareColumn,
-    /// The constituency's result, if the table covers a whole constituency. Only then are winners and the 50 % line
-    /// marked.
+    /// The constituency's result, if the table covers a whole constituency. The table only marks the winners and the 50
+    /// % line if this is set.
     pub(super) race: Option<&'a Race<'a>>,
 }
 
-/// Renders a whole constituency's candidates, ranked by their votes.
+/// Renders a constituency's candidates, ranked by their total votes.
 pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
     let ranking = RankingTable {
         caption: constituency::count_caption(scene, race.by_hand),
@@ -103,8 +103,8 @@ impl RankingTable<'_> {
         self.race.map_or(&[], |race| &race.basis().remote_counts)
     }
 
-    /// Renders the split of the votes at index `place` between the stations and the opened total of hidden cells.
-    /// Renders nothing if no total has been opened.
+    /// Renders how many of the votes at index `place` come from stations' published counts, and how many from hidden
+    /// cells. Renders nothing until the total of the hidden cells has been opened.
     fn origin(&self, scene: &Scene, place: usize) -> Markup {
         let Some(remote) = self.remote_counts().get(place).copied() else { return html! {} };
         let shown = scene.lang.number(self.votes(place).saturating_sub(remote));
@@ -118,8 +118,8 @@ impl RankingTable<'_> {
         }
     }
 
-    /// Renders the total number of ballots. It is preceded by the station and remote subtotals, or by a note if the
-    /// remote votes are still pending.
+    /// Renders the total number of ballots. The station and remote subtotals appear above it. While the remote votes
+    /// are still pending, a note replaces the subtotals.
     fn totals(&self, scene: &Scene) -> Markup {
         let ballots = total(self.counts);
         let remote = total(self.remote_counts());

@@ -52,7 +52,8 @@ fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
 }
 
-/// Renders a note on whether a candidate has the majority that the seat needs. It is empty for other seats.
+/// Renders a note that says whether a candidate won the required majority. The note is empty if the seat does not
+/// require a majority.
 pub(super) fn majority_note(scene: &Scene, row: &ConstituencyResult) -> Markup {
     match (&row.standing.second_round, &row.seats) {
         (Some(SecondRound { took_part, .. }), _) => explain_majority(scene, words::NO_MAJORITY, *took_part),

@@ -125,8 +125,8 @@ fn size(scene: &Scene) -> Cell {
     number(scene.published.checkpoint.size.get())
 }
 
-/// Returns the table columns for the outcome and the numbers of uncertain ballots. The list is empty before rules
-/// version 4.
+/// Returns the table columns for the outcome and for the numbers of ballots that may be missing or wrongly counted.
+/// Returns an empty list before rules version 4.
 fn outcome_columns(scene: &Scene) -> Vec<(&'static str, &'static str)> {
     let columns = [
         ("outcome", scene.say("Result")),

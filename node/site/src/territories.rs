@@ -104,7 +104,7 @@ fn notes(scene: &Scene) -> Markup {
     }
 }
 
-/// Formats a territory's turnout as a percentage, or a dash if it has none.
+/// Formats a territory's turnout as a percentage, or as a dash if no figure is available.
 pub(super) fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
     result.turnout.hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
 }

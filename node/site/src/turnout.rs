@@ -12,7 +12,7 @@ use tamga_words::say;
 use super::{Scene, chart, lists, tables, words};
 use crate::view::{ConstituencyTurnout, HomeTurnout};
 
-/// Returns the number of voters identified in all these hours.
+/// Returns the total number of identified voters in `hours`.
 pub(super) fn identified(hours: &[HourCount]) -> u64 {
     hours.iter().map(|count| u64::from(count.local) + u64::from(count.remote)).sum()
 }

@@ -16,18 +16,19 @@ use super::shares::ShareColumn;
 /// The number of candidates who get a column of their own in a table of all candidates.
 const CANDIDATE_COLUMNS_MAX: usize = 5;
 
-/// A column of figures. An index refers to a constituency's counts, and is one less than the ballot position.
+/// A column of figures in a table of votes. Where a variant holds an index, it is the candidate's ballot position minus
+/// one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Column {
     /// One candidate's votes, under the heading "Votes".
     Votes(usize),
-    /// One candidate's share.
+    /// The column with one candidate's share of the vote.
     Share(usize),
     /// One candidate's votes, headed by their name.
     Candidate(usize),
     /// All ballots that no `Candidate` column shows.
     Others,
-    /// All ballots.
+    /// The column with the total number of ballots.
     Ballots,
 }
 

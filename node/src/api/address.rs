@@ -18,7 +18,7 @@ use super::Site;
 use crate::server::Secure;
 use crate::view::UnitView;
 
-/// The site's public address, as it should appear in one response.
+/// The site's public address, as determined for the current request.
 #[derive(Debug, Clone)]
 pub(crate) struct OwnAddress {
     /// The address, such as `https://example.org`. `None` if neither the configuration nor the request gives one, as

@@ -88,7 +88,7 @@ impl Capacity {
     }
 }
 
-/// A limited share of the blocking thread pool.
+/// Gives access to a limited number of threads in the blocking thread pool.
 #[derive(Debug)]
 pub(super) struct Threads {
     blocking: Arc<dyn BlockingExecutor>,

@@ -271,8 +271,8 @@ pub(super) fn list(
     Ok(listed(headers, &published, what, lists.size(), answer))
 }
 
-/// Converts a record summary to JSON. The summary can only store flag codes below 64, so pass the full list from the
-/// record index as `remarks`.
+/// Converts a record summary to JSON. `remarks` must be the full list of codes from the record index, because the
+/// summary itself can only store flag codes below 64.
 pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),

@@ -68,8 +68,8 @@ struct Feed {
     ready: VecDeque<(&'static str, Value)>,
 }
 
-/// Returns the leaf index from which to stream protocols to a reader. `last` is the reader's last event id, and `size`
-/// is the size of the published checkpoint.
+/// Returns the leaf index at which a reader's stream of protocol events starts. `last` is the id of the last event that
+/// the reader received, and `size` is the size of the published checkpoint.
 ///
 /// After a restart, the record index lags behind the published size for a while. The protocols that it indexes while
 /// catching up are not new, so they must not be sent as events.

@@ -19,7 +19,7 @@ use crate::view::Turnout;
 /// The cumulative turnout at one official hour: the number of voters identified up to that time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Cumulative<'a> {
-    /// The label of the row's official hour. The final row holds the running total, and has the label `after`.
+    /// The label of the official hour. The last row, which holds the total so far, is labelled `after`.
     label: &'a str,
     /// The time of the row's official hour, in Unix milliseconds. `None` for the final row, which holds the running
     /// total.

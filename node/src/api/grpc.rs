@@ -213,7 +213,7 @@ impl ReadingService {
         self.site.device_budgets.charge(caller(request), cost).map_err(Problem::into_grpc)
     }
 
-    /// Resolves the leaf for which a receipt is requested.
+    /// Returns the leaf index of the entry that a receipt request refers to.
     fn wanted_leaf(&self, what: Option<What>) -> Result<LeafIndex, Status> {
         match what {
             Some(What::Leaf(leaf)) => LeafIndex::new(leaf).map_err(|error| Status::invalid_argument(error.to_string())),

@@ -38,8 +38,8 @@ pub(super) struct StreamLease(pub(super) Arc<Lease>);
 enum Traffic {
     /// A record submission. It uses no quota, because the submission path has its own limits.
     Submission,
-    /// A call that a polling device or a record's author needs for their work. The value is the memory to reserve for
-    /// the call, in bytes.
+    /// An essential call from a polling device or a record's author. The value is the memory to reserve for the call,
+    /// in bytes.
     Device(usize),
     /// A load balancer's long-running health check stream.
     HealthWatch,

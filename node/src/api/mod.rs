@@ -163,8 +163,8 @@ impl Site {
         Self::with_address(core, blocking, clock, limits, stop, None)
     }
 
-    /// Like [`new`](Self::new), but sets the site's public address, which pages show in QR codes and commands. Without
-    /// it, pages use the address from each request, and shared caches must not store them.
+    /// Like [`new`](Self::new), but sets the site's public address, which pages show in QR codes and commands. If no
+    /// address is set, each page takes it from the request, so shared caches must not store the page.
     #[must_use]
     pub fn with_address(
         core: Arc<Core>,
@@ -327,7 +327,8 @@ impl Site {
         (advanced, size)
     }
 
-    /// Caps the caller's `wait_ms`. Returns `None` for 0, which selects the node's default.
+    /// Converts the caller's `wait_ms` to a duration, capped at the node's limit. Returns `None` for 0, which means
+    /// that the node's default applies.
     fn wait(&self, wait_ms: u32) -> Option<Duration> {
         (wait_ms > 0).then(|| Duration::from_millis(u64::from(wait_ms.min(self.limits.wait_ms_max))))
     }
@@ -408,8 +409,8 @@ fn services(site: &Arc<Site>) -> Router {
     std::mem::take(routes.axum_router_mut())
 }
 
-/// Reports gRPC health. The `Reading` service is healthy until the node starts shutting down, has to stop, or finds its
-/// ledger damaged. `Submission` and the server as a whole also require the node to be ready.
+/// Reports gRPC health. The `Reading` service is healthy unless the node is shutting down, has to stop, or has found
+/// damage in its ledger. The `Submission` service and the server as a whole are only healthy if the node is also ready.
 fn health(site: &Arc<Site>) -> HealthReporter {
     let reporter = HealthReporter::new();
     let site = Arc::clone(site);

@@ -209,7 +209,8 @@ const fn cache_of(named: bool) -> &'static str {
     if named { tiles::IMMUTABLE } else { "no-cache" }
 }
 
-/// `GET /api/v1/receipts/{leaf}`: canonical bytes, or JSON on request.
+/// `GET /api/v1/receipts/{leaf}` returns an entry's receipt in its canonical encoding, or as JSON if the client asks
+/// for it.
 pub(super) async fn receipt(
     State(site): SiteState,
     Path(leaf): Path<String>,

@@ -29,7 +29,7 @@ struct QuotaUsage {
     by_network: BTreeMap<Option<IpAddr>, usize>,
 }
 
-/// A borrowed part of a [`Quota`]. Dropping it returns that part.
+/// A reservation of part of a [`Quota`]. The reservation is released on drop.
 #[derive(Debug)]
 pub(crate) struct Lease {
     quota: Arc<Quota>,

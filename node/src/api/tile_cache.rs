@@ -110,8 +110,8 @@ impl TileCache {
     }
 }
 
-/// The tiles of one tree that a proof reads. They are fetched before the proof begins, so that it is computed once and
-/// never blocks.
+/// The tiles of one Merkle tree that are needed to build a proof. They are fetched in advance, so that the proof can be
+/// computed in one pass without blocking.
 #[derive(Debug)]
 pub(super) struct ProofTiles<H> {
     tiles: Vec<(TilePath, Arc<Tile>)>,

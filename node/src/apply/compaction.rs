@@ -169,7 +169,7 @@ impl Compactor {
     }
 }
 
-/// Syncs the ledger up to log index `index`. Returns false if the ledger has not reached it yet.
+/// Syncs the ledger to disk up to Raft log index `index`. Returns false if the ledger has not reached that index yet.
 fn sync_up_to(store: &Store, index: u64) -> Result<bool, StoreError> {
     if store.position().is_none_or(|position| position.index < index) {
         return Ok(false);

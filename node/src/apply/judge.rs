@@ -351,7 +351,8 @@ impl Apply {
         Ok(())
     }
 
-    /// Sends verdicts to waiting callers, removes the records from the outbox, and passes on the pending checkpoints.
+    /// Reports a batch's outcome: sends the verdicts to waiting callers, removes the batch's records from the outbox,
+    /// and queues the pending checkpoints for signing.
     fn report_outcome(&self, outcome: BatchOutcome) {
         for (leaf, time_ms) in &outcome.leaves {
             metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(leaf)).increment(1);

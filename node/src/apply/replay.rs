@@ -32,7 +32,7 @@ const PROGRESS: Duration = Duration::from_secs(5);
 /// The results of replaying the ledger, apart from the rebuilt judging state.
 #[derive(Debug, Default)]
 pub(crate) struct ReplayOutcome {
-    /// The public figures at the ledger size given in `Replay::view_at`.
+    /// The view (turnout and results) as of the ledger size in `Replay::view_at`.
     pub(crate) view: Option<Arc<View>>,
     /// The size of the last pending checkpoint.
     pub(crate) last_pending_size: u64,

@@ -39,9 +39,9 @@ const TICK: Duration = Duration::from_secs(1);
 /// How long to wait, when saving the judging state, for a published checkpoint that covers the state. If the saved
 /// state were ahead of the latest published checkpoint, the node could not compute that checkpoint's view at startup.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// The number of entries that one cell proof counts as when deciding whether to save the judging state. Proofs applied
-/// since the last save must be verified again at startup. With the default settings there are at most 100 such proofs,
-/// which take about four seconds on one core.
+/// The weight of a cell proof, measured in entries, for deciding when to save the judging state. Proofs applied since
+/// the last save must be verified again at startup. With the default settings there are at most 100 such proofs, which
+/// take about four seconds on one core.
 const ENTRIES_PER_PROOF: u64 = 100;
 
 /// The reason a saved state cannot be used at startup.
@@ -67,13 +67,13 @@ pub(crate) enum Unusable {
 #[derive(Debug)]
 pub(crate) struct Saver {
     pub(super) index_writer: DiskIndexWriter,
-    /// How much of the judging state the last durable save wrote.
+    /// Records how much of the judging state is already on disk, so that the next save can continue from there.
     mark: Mark,
 }
 
 impl Saver {
-    /// Creates a saver that appends to the state's journal file. `mark` records how much earlier saves have written,
-    /// and is empty if no saved state was loaded.
+    /// Creates a saver that appends to the state's journal file. `mark` is the position that previous saves reached in
+    /// that file. It is empty if no saved state was loaded.
     pub(super) const fn new(index_writer: DiskIndexWriter, mark: Mark) -> Self {
         Self { index_writer, mark }
     }
@@ -183,8 +183,8 @@ impl StateSaver {
         }
     }
 
-    /// Saves the judging state once. If `wait` is set, allows a limited time for a published checkpoint to cover the
-    /// entries that the state reflects.
+    /// Saves the judging state once. If `wait` is set, waits a limited time for a published checkpoint that covers all
+    /// entries applied to the state.
     async fn save(self: &Arc<Self>, wait: bool) -> Result<(), SaveError> {
         let mut saver = self.saver.lock().await;
         let started = tokio::time::Instant::now();

@@ -18,9 +18,9 @@ use crate::shared::ledger::Ledger;
 use crate::shared::settings::{CoreDeps, Index};
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
-/// After writing a view to the cache, the writer pauses for this multiple of the write's duration, up to ten seconds.
-/// Without the pause, it would write about a megabyte per second on election day. If the node is killed during a pause,
-/// it recomputes the view at startup.
+/// After writing a view to the cache, the writer pauses for the duration of that write multiplied by this factor. The
+/// pause is capped at ten seconds. Without the pause, it would write about a megabyte per second on election day. If
+/// the node is killed during a pause, it recomputes the view at startup.
 const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
@@ -71,8 +71,8 @@ pub(crate) async fn load_view(
     })
 }
 
-/// Writes published views to the index until the node stops. If several views are published during a write or a pause,
-/// only the latest one is written. The same applies at shutdown.
+/// Writes published views to the view database (the index) until the node stops. If several views are published during
+/// a write or a pause, only the latest one is written. The same applies at shutdown.
 ///
 /// `opened` is the index opened at startup. It is `None` when restarting after a failure; the index is then recreated,
 /// since its files may have been the cause.

@@ -295,8 +295,7 @@ impl Core {
     /// Returns the Raft service, to be mounted on the listener for peers (which puts `tamga_consensus::PeerIdentity`
     /// into the extensions of each request).
     ///
-    /// # Panics
-    /// Never: a core that started has consensus.
+    /// Never panics, because consensus is always initialised by the time the core has started.
     #[must_use]
     #[expect(clippy::expect_used, reason = "set before `start` returns")]
     pub fn raft_service(&self) -> RaftServer<Service> {
@@ -320,8 +319,8 @@ impl Core {
         self.parts.checkpoints.handle_offer(from, note).await
     }
 
-    /// Peer service: returns this node's checkpoint of size `size` with all known signatures, or an empty string if
-    /// there is none. Size 0 selects the latest published checkpoint.
+    /// Handles a peer's request for this node's checkpoint of size `size`. Returns it with all known signatures, or an
+    /// empty string if there is none. Size 0 selects the latest published checkpoint.
     pub async fn cosignatures(&self, size: TreeSize) -> String {
         self.parts.checkpoints.signatures(size).await
     }
@@ -430,8 +429,8 @@ impl Core {
         self.parts.drafts.review(record, numbers, reservation).await
     }
 
-    /// Peer service: handles another node's request to reserve a range of an author's sequence numbers. Returns `None`
-    /// if this node's ledger does not know the author.
+    /// Handles a peer's request to reserve a range of an author's sequence numbers. Returns `None` if this node's
+    /// ledger does not know the author.
     #[must_use]
     pub fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         self.parts.drafts.claim_numbers(request)

@@ -154,8 +154,8 @@ async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError)
     gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
 }
 
-/// Initialises the Raft log if needed. If peers have yet to confirm this node's data folder, returns the members to
-/// initialise it with later.
+/// Initialises the Raft log if needed. This has to wait if peers have not confirmed this node's data folder yet. In
+/// that case, returns the initial members, so that the caller can initialise the log later.
 async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if !consensus.log_was_new() {
         parts.incarnation.confirm_used_log().await?;

@@ -48,12 +48,13 @@ pub struct NodeStatus {
     /// How long the oldest record in the outbox has waited for the current leader to sequence it, in ms. It is 0 unless
     /// the wait is unusually long.
     pub starved_ms: u64,
-    /// The id of the leader that this node is blocking, if any. A node blocks a leader that keeps the oldest record in
-    /// the node's outbox out of the ledger.
+    /// The id of the leader that this node is blocking, if any. A node blocks a leader that fails to add the node's
+    /// oldest outbox record to the ledger.
     pub shunned: Option<u32>,
     /// This node's clock minus the timestamp of the last batch that arrived promptly, in ms.
     pub clock_skew_ms: i64,
-    /// This node's clock minus the cluster's time, in ms. A node that is too far off does not lead.
+    /// This node's clock minus the cluster's time, in ms. If the difference is too large, the node does not act as
+    /// leader.
     pub clock_off_ms: i64,
     /// The cosigner's state: `signing`, `withholding: …` or `stopped: …`.
     pub cosigner: String,
@@ -68,7 +69,7 @@ pub struct NodeStatus {
     pub diverged: bool,
     /// Whether a disk is nearly full. Submissions are then refused, but reads continue.
     pub disk_low: bool,
-    /// Whether a disk is so full that this node also refuses entries from the leader.
+    /// Whether a disk is so full that this node refuses Raft entries from the leader, as well as new submissions.
     pub disk_full: bool,
     /// The free disk space for the ledger and the outbox at the last measurement, in bytes.
     pub disk_free_bytes: u64,
@@ -129,7 +130,7 @@ pub struct NodeLine {
     pub organisation: String,
     /// The role that the organisations assigned: `voter` or `learner`.
     pub decided: NodeRole,
-    /// The node's role in the Raft membership, or `none` until the leader has added it.
+    /// The node's role in the Raft membership, or `none` until the leader has added the node.
     pub member: &'static str,
     /// The node's network address, if known.
     pub address: Option<String>,

@@ -456,8 +456,8 @@ impl Intake {
     }
 
     /// Refuses a record if it sets an invalid trust policy, or if it is signed with a revoked key, which may have been
-    /// stolen. Other invalid records enter the ledger as rejected, unless [`check_counts`](Self::check_counts) refuses
-    /// them.
+    /// stolen. Any other invalid record is added to the ledger with a "rejected" verdict, unless
+    /// [`check_counts`](Self::check_counts) refuses them.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();

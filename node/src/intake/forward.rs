@@ -22,7 +22,8 @@ use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// A forwarding call with at least this many records signals high load to the batching delay ([`AdaptiveLinger`]).
+/// The adaptive batching delay ([`AdaptiveLinger`]) treats the load as high if one call forwards at least this many
+/// records.
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);

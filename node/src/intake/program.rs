@@ -19,8 +19,9 @@ use crate::shared::answer::Answer;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
-    /// Reports the hash of this node's executable in a record, unless the rules version does not support that or the
-    /// hash is unset or already recorded. Then idles until the node stops. Returns an error if the record is refused.
+    /// Submits a record with the hash of this node's executable, and then idles until the node stops. No record is
+    /// submitted if the rules version does not support it, if the hash is unset, or if the hash is already in the
+    /// ledger. Returns an error if the record is refused.
     pub(crate) async fn state_program(self: Arc<Self>) -> Result<(), String> {
         let program =
             self.context.tuning.executable_sha256.filter(|_| self.context.trust.election().rules_version >= 2);

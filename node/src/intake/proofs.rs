@@ -26,16 +26,18 @@ use crate::shared::answer::Answer;
 use crate::shared::proofs::SLOTS;
 use crate::shared::verify::digest;
 
-/// The maximum number of cell proofs that are queued or being verified. With their parsed copies they take at most 16
-/// MiB.
+/// The maximum number of cell proofs that are queued or being verified. Together they use at most 16 MiB, including
+/// their parsed forms.
 const QUEUED_MAX: usize = 24;
-/// The queue only takes as many proofs as can get a slot within this time, which is how long a device waits by default.
+/// The longest that a cell proof should wait for a verification slot. The queue accepts no more proofs than can get a
+/// slot in this time. It equals a device's default wait.
 const QUEUE_WAIT: Duration = Duration::from_secs(2);
-/// The bounds on the measured time between two proofs. The upper one keeps an outage from distorting the average.
+/// The lower bound on the measured time between two cell proofs. The upper bound, `SERVICE_INTERVAL_MAX`, keeps an
+/// outage from distorting the average.
 const SERVICE_INTERVAL_MIN: Duration = Duration::from_millis(30);
 const SERVICE_INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// The number of retries that this node schedules for each proof that it can take. A station asks every node, so most
-/// stations are served elsewhere before their retry is due.
+/// The number of retries that this node schedules for each cell proof that it has capacity to process. It overbooks
+/// because a station asks every node, so most stations are served by another node before their retry is due.
 const RETURNS_PER_PROOF: u32 = 3;
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
@@ -58,7 +60,8 @@ struct UnitQueue {
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
     /// The retry time that was most recently assigned to a station whose cell proof could not be queued.
     last_return: Option<Instant>,
-    /// A moving average of the time between two proofs when all slots are in use.
+    /// A moving average of the interval between consecutive cell proofs, measured while all verification slots are in
+    /// use.
     service_interval: Duration,
 }
 
@@ -125,7 +128,8 @@ pub(super) struct ProofSlot {
 }
 
 impl ProofSlot {
-    /// Frees the slot of an applied proof, and adds its time to the average. Invalid proofs are not measured.
+    /// Frees the slot once its cell proof has been applied, and updates the average processing time. Invalid proofs are
+    /// not measured.
     fn finish(self) {
         let interval = (self.taken_at.elapsed() / SLOTS as u32).clamp(SERVICE_INTERVAL_MIN, SERVICE_INTERVAL_MAX);
         let mut units = self.queue.units.lock();
@@ -136,8 +140,8 @@ impl ProofSlot {
 impl ProofQueue {
     /// Returns a "busy" answer if the queue is full and the record's header says that it is a cell proof.
     ///
-    /// This runs before the record is authenticated, so it must not touch any unit's place or back-off. A forged header
-    /// can only lengthen the retry times of a full queue, up to [`RETURN_AFTER_MAX`].
+    /// This runs before the record is authenticated, so it must not change any unit's queue position or back-off. A
+    /// forged header can only lengthen the retry times of a full queue, up to [`RETURN_AFTER_MAX`].
     pub(super) fn defer_if_full(&self, signed: &SignedRecord) -> Option<Answer> {
         let is_full = self.units.lock().is_full();
         let must_wait = is_full && signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
@@ -263,7 +267,7 @@ mod tests {
         assert_eq!(retry_after(&queue, 100), None);
     }
 
-    /// Passes enough proofs through the slots for the average to settle, each taking `held` until it is applied.
+    /// Simulates enough cell proofs for the average processing time to converge. Each proof occupies a slot for `held`.
     async fn serve_proofs(queue: &Arc<ProofQueue>, held: Duration) {
         for _ in 0..100 {
             let slot = queue.take_slot(Instant::now() + QUEUE_WAIT).await.unwrap();

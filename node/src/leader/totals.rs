@@ -17,8 +17,8 @@ use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
 /// How long the leader keeps dropping a record whose total of remote ballots is outdated. If the record is still being
-/// resent after this time, a node with older software must have promised it. The leader then accepts it into a batch,
-/// because otherwise that node would break its promise and depose the leader.
+/// resent after this time, a node with older software must have promised it. The leader then includes the record in a
+/// batch. Otherwise that node could not keep its promise, and would depose the leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
 /// The maximum number of dropped records that the leader remembers. These records were dropped because their totals of
 /// remote ballots were outdated.

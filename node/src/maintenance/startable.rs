@@ -13,7 +13,7 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The result of a successful check of the files in a data folder that cannot be restored from a peer.
+/// The result of successfully checking a data folder's irreplaceable files, which no peer can supply.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
     /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.

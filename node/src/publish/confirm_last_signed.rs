@@ -159,7 +159,8 @@ impl Checkpoints {
         self.context.fail(&rollback::rollback_error(self.context.node).to_string());
     }
 
-    /// Answers a peer with the largest known checkpoint that `key` has signed, or an empty string if there is none.
+    /// Handles a peer's request for the largest known checkpoint that `key` has signed. Returns an empty string if
+    /// there is none.
     pub(crate) async fn highest_cosigned(self: &Arc<Self>, key: &PublicKey) -> String {
         let in_hand = {
             let inner = self.cosigning.inner.lock().await;

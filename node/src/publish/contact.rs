@@ -83,7 +83,7 @@ impl PeerContact {
         Self { context, members, disk_space, tracker: ContactTracker::new() }
     }
 
-    /// Returns the clock difference from the leader at which this node withholds its cosignature.
+    /// Returns how far this node's clock may differ from the leader's before the node withholds its cosignature.
     fn skew_limit(&self) -> Duration {
         Duration::from_millis(self.context.tuning.skew_withhold_ms)
     }

@@ -124,8 +124,8 @@ impl Checkpoints {
         (!cleaned.note().signatures().is_empty()).then_some(cleaned)
     }
 
-    /// Checks the roots of a peer's checkpoint against this node's ledger, for a size that the ledger has reached but
-    /// that has no pending checkpoint.
+    /// Checks the roots of a peer's checkpoint against this node's ledger. This is used when the ledger has reached the
+    /// checkpoint's size, but this node has no pending checkpoint of that size.
     async fn compare_with_ledger(self: &Arc<Self>, from: Option<u32>, theirs: &UnverifiedCheckpoint) {
         let size = theirs.claimed().size;
         if size > self.ledger.store.size() || size.is_empty() {
@@ -201,7 +201,7 @@ impl Checkpoints {
         }
     }
 
-    /// Resends to the peers the newest checkpoint that this node has signed, if it is still unpublished.
+    /// If the newest checkpoint that this node has signed is still unpublished, sends it to the peers again.
     pub(super) async fn offer_again(self: &Arc<Self>) {
         let (due, newest) = {
             let inner = self.cosigning.inner.lock().await;

@@ -28,7 +28,7 @@ const MAGIC: &[u8; 8] = b"TAMGACM1";
 const SLOT_BYTES: u64 = 4_096;
 const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 
-/// The size and text hash of a signed checkpoint.
+/// A signed checkpoint's tree size, and the hash of its text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct CheckpointSummary {
     pub(crate) size: u64,

@@ -88,7 +88,7 @@ pub(crate) struct CosignerState {
     /// Serialises signing and publishing, whose file writes must happen in order.
     inner: Mutex<SigningState>,
     standing: Lock<CosigningStatus>,
-    /// The instant at which this process first needed the cluster's time.
+    /// When this process first started waiting to compare its clock with a peer's.
     time_first_needed: OnceLock<Instant>,
 }
 
@@ -112,8 +112,8 @@ pub(crate) struct CosigningStatus {
     pub(crate) diverged: bool,
     /// Whether a peer has proven that this node's data folder is an outdated copy, such as a restored backup.
     pub(crate) rolled_back: bool,
-    /// Whether enough organisations have told this node which checkpoint they last saw signed with its keys. Until they
-    /// have, the node signs no checkpoints.
+    /// Whether enough organisations have reported the latest checkpoint that they know this node has signed. Until
+    /// then, the node signs no checkpoints.
     pub(crate) confirmed: bool,
     /// The reason that one of this node's cosigner keys has stopped signing, or `None` if none has stopped.
     pub(crate) silent: Option<String>,
@@ -168,8 +168,8 @@ impl CosignerState {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
 
-    /// Returns those of this node's log keys that `policy` lists. There may be none, if the node lacks its registered
-    /// key.
+    /// Returns this node's log keys that are listed in `policy`. The result may be empty if the node does not have its
+    /// registered key.
     fn logs_under<'a>(&'a self, policy: &'a Policy) -> impl Iterator<Item = &'a NodeSigner> {
         self.logs.iter().filter(|key| policy.logs().iter().any(|log| *log.key.key_bytes() == key.public_key().0))
     }

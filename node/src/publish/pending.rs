@@ -20,8 +20,8 @@ const EARLY_NOTES_MAX: usize = 16;
 pub(super) enum Permission {
     /// The node must not sign, because its clock and the leader's disagree too much.
     Withheld,
-    /// The node may sign the checkpoint only after a peer has signed it. This applies to the checkpoint that the node
-    /// creates at startup, because it cannot tell whether the leader proposed a checkpoint of that size.
+    /// The node may sign the checkpoint only after a peer has signed it. This applies to the checkpoint created at
+    /// startup, because the node cannot tell whether the leader proposed a checkpoint of that size.
     WhenShown,
     /// The node may sign the checkpoint, because the node created it while applying a batch.
     Granted,

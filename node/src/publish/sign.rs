@@ -106,8 +106,8 @@ impl CheckpointSigner {
         false
     }
 
-    /// Cosigns a checkpoint with one key, under each name that the trust policies give that key. Returns false if they
-    /// do not list it or it must not sign.
+    /// Cosigns a checkpoint with one key, under each name that the trust policies give that key. Returns false if no
+    /// policy lists the key, or if the key must not sign this checkpoint.
     async fn sign_with(
         self: &Arc<Self>,
         inner: &mut SigningState,

@@ -94,7 +94,7 @@ impl NewEpoch {
         }
     }
 
-    /// Checks that the organisations signed the decision, according to the registry and policy in `trust`.
+    /// Checks that the organisations signed the decision, using the keys and the trust policy in `trust`.
     pub(crate) fn check(&self, trust: &Trust) -> Result<(), NotAnEpoch> {
         SignedDecision::verify(&self.bytes, trust).map(drop).ok_or(NotAnEpoch::NotSigned)
     }
@@ -157,8 +157,8 @@ impl Epoch {
         self.number
     }
 
-    /// Returns the decision that starts this epoch if it is not in the ledger yet. It must be sequenced before anything
-    /// else.
+    /// Returns the decision that starts this cluster epoch, or `None` if it is already in the ledger. The decision must
+    /// be sequenced before any other record.
     pub(crate) fn due(&self, ledger: &Nodes) -> Option<(RecordId, Bytes)> {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }

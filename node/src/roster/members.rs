@@ -42,7 +42,7 @@ pub(crate) struct Members {
     /// The status that each peer last announced.
     pub(crate) peer_status: PeerStatuses,
     pub(crate) peers: Peers,
-    /// The current cosigning policy.
+    /// Tracks the trust policy that is currently in force.
     pub(crate) trusted: TrustTracker,
 }
 
@@ -118,9 +118,9 @@ impl Members {
         self.roster.adopt_decisions(&verified.into_iter().flatten().collect::<Vec<_>>());
     }
 
-    /// Adopts a peer's list of all governance decisions, on a node that so far knows only the genesis record. Unlike
-    /// [`adopt_decisions`](Self::adopt_decisions), it verifies each decision with the keys that were current when it
-    /// was signed. Returns the valid ones.
+    /// Adopts a peer's complete list of governance decisions, and returns the valid ones. Use this when this node knows
+    /// only the genesis record. Unlike [`adopt_decisions`](Self::adopt_decisions), it verifies each decision with the
+    /// keys that were current when that decision was signed.
     pub(crate) async fn adopt_all_decisions(&self, mut decisions: Vec<Bytes>) -> Vec<SignedDecision> {
         decisions.truncate(DECISIONS_MAX);
         let genesis = Arc::clone(&self.context.trust);

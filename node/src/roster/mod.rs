@@ -52,7 +52,7 @@ const SHOWN_MAX: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Roster {
     ledger: Arc<Nodes>,
-    /// The nodes that this node has only learned about from its peers' records. They do not appear in `ledger`.
+    /// The nodes that are known only from records that peers have sent. They are not in `ledger`.
     shown: BTreeMap<u32, NodeEntry>,
     /// Raft's voters, as known to this node. A removed node stays connected until it is no longer a voter, because its
     /// vote may be needed to commit its own removal.
@@ -182,8 +182,8 @@ impl SignedDecision {
     /// Verifies a peer's list of all decisions since genesis, in order. Each is checked against the keys and policy
     /// that result from the earlier ones.
     ///
-    /// Use this only when nothing newer than the genesis record is known. A peer that omits a key replacement, or
-    /// replays an old one, can make a replaced key count.
+    /// Use this only when nothing newer than the genesis record is known. By omitting a key replacement or replaying an
+    /// old one, a peer can make this function accept a key that has been replaced.
     pub(crate) fn walk(shown: &[Bytes], genesis: &Trust) -> Vec<Self> {
         let mut trust = genesis.clone();
         let mut nodes = Nodes::of_genesis(genesis.election());
@@ -261,7 +261,7 @@ impl LiveRoster {
         self.0.subscribe()
     }
 
-    /// Updates the roster after the ledger recorded a decision or was replayed.
+    /// Updates the roster of nodes. Called after the ledger records a governance decision or is replayed.
     pub(crate) fn follow(&self, ledger: Arc<Nodes>) {
         self.change(|roster| roster.follow(ledger));
     }

@@ -32,8 +32,8 @@ impl PeerStatuses {
         self.latest(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
 
-    /// Estimates each node's current time from the status that it sent recently. Skips nodes for which `counts` returns
-    /// false.
+    /// Estimates the current time on each node's clock, based on that node's recent status message. Skips nodes for
+    /// which `counts` returns false.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
         let heard = self.heard.lock();
         let is_fresh = |at: &Instant, status: &Standing| at.elapsed() < FRESH && status.clock_ms > 0;

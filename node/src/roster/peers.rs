@@ -30,7 +30,7 @@ use crate::proto::{
 
 /// The default size limit for a reply, which is enough for a signed checkpoint.
 const REPLY_BYTES_MAX: usize = 128 * 1024;
-/// The size limit for a reply to an announcement, which carries signed decisions about nodes.
+/// The maximum size of a peer's reply to a status announcement. The reply carries signed decisions about nodes.
 pub(crate) const ANNOUNCE_BYTES_MAX: usize = 2 << 20;
 /// The size limit for a reply that contains a batch.
 const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_096;
@@ -136,7 +136,7 @@ impl Peers {
         self.limited(to, client.take_entries(request)).await
     }
 
-    /// Sends this node's status to `to` and returns its reply.
+    /// Sends this node's status to node `to`, and returns that node's reply.
     pub(crate) async fn announce(&self, to: u32, request: AnnounceRequest) -> Result<AnnounceReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
         self.limited(to, client.announce(request)).await

@@ -150,8 +150,8 @@ pub enum RunError {
     /// The node's core failed to start.
     #[error(transparent)]
     Core(#[from] CoreError),
-    /// The node must never use its id again, because its data folder was lost or rolled back, or another process has
-    /// that id.
+    /// The node must never run under this id again. Either its data folder was lost or rolled back, or another process
+    /// is using the same id.
     #[error("the node had to stop: {0}")]
     LivedBefore(String),
     /// The node had to stop, because its storage failed or it diverged from a quorum.

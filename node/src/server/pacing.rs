@@ -31,8 +31,8 @@ pub(super) struct Pacer(Arc<Mutex<Unsent>>);
 #[derive(Debug, Default)]
 struct Unsent {
     next_id: u64,
-    /// The time at which each unsent slice of a response was queued on the connection, keyed by slice id. Later slices
-    /// have higher ids.
+    /// The response slices that are queued on the connection but not yet sent. Maps each slice's id to the time at
+    /// which it was queued. Later slices have higher ids.
     since: BTreeMap<u64, Instant>,
 }
 

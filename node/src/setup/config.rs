@@ -257,8 +257,8 @@ pub struct Witnesses {
     /// The path of a C2SP tlog-policy file, with `witness NAME VKEY URL` lines, groups and `quorum`. The quorum is only
     /// used for reporting.
     pub policy: PathBuf,
-    /// The regular interval at which each witness is asked, in seconds. Witnesses are also asked at stage seals, at the
-    /// official hours for turnout reports, and when all units have closed.
+    /// How often each witness is asked to cosign, in seconds. Witnesses are also asked at stage seals, at the official
+    /// hours for turnout reports, and when all units have closed.
     #[serde(default = "witness_interval_s")]
     pub interval_s: u64,
     /// How long one request may take, in milliseconds.

@@ -150,7 +150,7 @@ pub enum CoreError {
         /// A description of how the stored entry differs from the result of judging it again.
         what: String,
     },
-    /// An interrupted catch-up from other nodes could not be finished.
+    /// This node could not complete an interrupted catch-up.
     #[error("catching up with the other nodes: {0}")]
     CatchUp(String),
     /// Consensus failed to start.

@@ -26,8 +26,8 @@ use super::ledger::Ledger;
 /// How long a new leader waits for its peers to report their time before it timestamps its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// How far a batch's timestamp may lag behind the previous batch's, in milliseconds. A larger lag sets the ledger time
-/// back (RULES.md §1, "Time").
+/// If a batch's timestamp is more than this many milliseconds earlier than the previous batch's, the ledger time moves
+/// backwards (RULES.md §1, "Time").
 const SET_BACK_MS: u64 = 600_000;
 /// A clock that was far off counts as correct again only when its offset falls below 7/8 of the limit. This hysteresis
 /// keeps its status from flapping.
@@ -53,7 +53,7 @@ impl Clocks {
         self.off_ms.load(Ordering::Relaxed)
     }
 
-    /// Records the time of a batch that was appended to this node's log.
+    /// Records the timestamp of a batch that was appended to this node's Raft log.
     pub(crate) fn logged(&self, payload: &[u8]) {
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return };
         let logged_ms = self.logged_ms.load(Ordering::Relaxed);
@@ -151,8 +151,8 @@ impl TimeKeeper {
         self.corrected_ms(self.context.now_ms())
     }
 
-    /// Returns the start time for a promise's deadline. It is never earlier than the cluster's time. Do not call this
-    /// while the judging state is locked.
+    /// Returns the time from which a promise's deadline is calculated. It is never earlier than the cluster's time. Do
+    /// not call this while the judging state is locked.
     ///
     /// A promise backdated by a slow clock could be broken as soon as it is made: a checkpoint without the record may
     /// already have been cosigned after its deadline and published.

@@ -44,7 +44,7 @@ pub(crate) struct SpaceGauge {
     full: AtomicBool,
     /// The free bytes at the last measurement, on the ledger's or the outbox's disk, whichever has fewer.
     free: AtomicU64,
-    /// Bytes that the outbox may still write before the next measurement.
+    /// The number of bytes that the outbox may still write before free disk space is next measured.
     budget: AtomicI64,
 }
 

@@ -64,8 +64,8 @@ impl std::fmt::Debug for Ledger {
 pub(crate) enum RecordStatus {
     Absent,
     Judged(Judgement),
-    /// The ledger holds another record whose id has the same first half. The rules treat the requested record as a
-    /// duplicate, so it can never enter the ledger.
+    /// The ledger holds another record whose id shares its first half with the requested id. The rules treat the
+    /// requested record as a duplicate, so it can never enter the ledger.
     Collides,
 }
 

@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::verify::SubmissionDigest;
 
-/// The maximum number of cell proofs that a node has verified on submission but not yet applied to the ledger.
+/// The maximum number of submitted cell proofs that a node may have verified but not yet applied to the ledger.
 pub(crate) const SLOTS: usize = 4;
 /// The number of recent proofs whose results are kept. It is large enough for all proofs that have been admitted but
 /// not yet applied.
@@ -40,7 +40,7 @@ const REST_MAX: Duration = Duration::from_millis(100);
 /// The maximum number of cell proofs that are verified as one batch. Larger batches gain little, and would hold up an
 /// identification for longer.
 const BATCH_MAX: usize = 4;
-/// How long no identification must have arrived before cell proofs are verified in batches.
+/// Cell proofs are verified in batches only after this much time has passed without a voter identification.
 const QUIET_MIN: Duration = Duration::from_secs(10);
 
 /// Returns whether a record is a CellProof.
@@ -64,11 +64,13 @@ pub(crate) struct ProofVerifier {
     /// The time at which the verifying thread may resume. It pauses after checking a cell proof that is not in the Raft
     /// log yet. The lock is held during a verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
-    /// The proofs that are waiting for the lock on `rests_until`, in order of arrival.
+    /// The cell proofs that are waiting to be verified, in order of arrival. Each is waiting for the lock on
+    /// `rests_until`.
     waiting: Mutex<Vec<Arc<Authentic>>>,
     sequenced_threads: Semaphore,
     identifications: AtomicU64,
-    /// The last value read from `identifications`, and when it was first read. `None` until an identification arrives.
+    /// The last observed value of the `identifications` counter, and when that value was first seen. `None` until an
+    /// identification arrives.
     last_identification: Mutex<Option<(u64, Instant)>>,
 }
 
@@ -149,7 +151,7 @@ impl ProofVerifier {
         join_all(verifications).await;
     }
 
-    /// Returns how many proofs may be verified together now: only one while identifications are arriving.
+    /// Returns the current batch size for verifying cell proofs. It drops to one while identifications are arriving.
     fn batch_size(&self) -> usize {
         let count = self.identifications.load(Ordering::Relaxed);
         let mut last = self.last_identification.lock();
@@ -159,7 +161,7 @@ impl ProofVerifier {
         if last.is_some_and(|(_, at)| at.elapsed() < QUIET_MIN) { 1 } else { BATCH_MAX }
     }
 
-    /// Verifies a batch of proofs, which caches each result in its proof.
+    /// Verifies a batch of cell proofs. Each proof caches its own result.
     async fn verify(&self, batch: Vec<Arc<Authentic>>, stage: &'static str) {
         let count = batch.len();
         let started = Instant::now();

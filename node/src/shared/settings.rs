@@ -74,8 +74,8 @@ pub struct NodeSigners {
     pub other: OtherKeys,
 }
 
-/// A node's upcoming and previous keys. The ledger determines which key signs, so key files need not be swapped at the
-/// exact moment that a governance decision takes effect.
+/// A node's upcoming and previous keys. The node uses the ledger to decide which key to sign with, so key files need
+/// not be swapped at the exact moment that a governance decision takes effect.
 #[derive(Clone, Default)]
 pub struct OtherKeys {
     /// Keys that cosign checkpoints whenever a policy in force lists them.
@@ -162,7 +162,7 @@ pub struct Tuning {
     pub outbox_bytes_max: u64,
     /// Maximum total size of the records waiting to be sequenced, including those forwarded by peers.
     pub pending_bytes_max: usize,
-    /// Maximum number of submissions that the node checks for admission at the same time.
+    /// Maximum number of incoming submissions that the node validates concurrently.
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,

@@ -14,7 +14,7 @@ pub enum Stall {
     Disk,
     /// Committed entries are not being applied.
     Apply,
-    /// This node can call the other nodes, but they cannot call it.
+    /// This node can connect to the other nodes, but they cannot connect to it.
     Unreachable,
     /// This node has no contact with a leader that has a quorum.
     NoQuorum,

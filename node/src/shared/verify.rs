@@ -106,8 +106,8 @@ impl PreparedBatches {
         Some(send)
     }
 
-    /// Waits for the prepared batch at exactly this log position, if its preparation was started. Discards all earlier
-    /// results.
+    /// Waits until the batch at exactly this log position has been prepared, and returns it. Returns `None` if its
+    /// preparation was never started. Discards the results for all earlier positions.
     async fn take(&self, position: LogPosition) -> Option<PreparedBatch> {
         let slot = {
             let mut inner = self.lock();

@@ -124,7 +124,7 @@ pub(crate) fn caught<T>(folder: &Path, work: impl FnOnce() -> Result<T, ViewStor
     })
 }
 
-/// Removes sled's files from its folder and its one subfolder.
+/// Removes the files of the `sled` database, both from its folder and from its only subfolder.
 fn remove_files(disk: &dyn Disk, folder: &Path) -> std::io::Result<()> {
     for name in disk.list(folder)? {
         let path = folder.join(name);

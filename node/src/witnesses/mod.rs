@@ -55,8 +55,8 @@ const WITNESSES_MAX: usize = 16;
 const RETRY: Duration = Duration::from_secs(15);
 /// How long to wait for all log keys to sign a checkpoint before sending it to a witness anyway.
 const LOG_SIGNED_WITHIN: Duration = Duration::from_secs(2);
-/// The maximum number of requests to send to a witness that keeps answering HTTP 409 (Conflict), per attempt. A second
-/// 409 means that another node is submitting a checkpoint of this ledger at the same time.
+/// The maximum number of requests per attempt when a witness keeps answering HTTP 409 (Conflict). A second 409 means
+/// that another node is submitting a checkpoint of this ledger at the same time.
 const FOLLOWED_MAX: usize = 3;
 
 /// An error in the configuration of witnesses.

@@ -137,8 +137,8 @@ impl Day {
         self.published.push(self.world.state.size().get());
     }
 
-    /// Returns whether to plant the falsification `lie` now, which happens at most once per run. If so, saves the next
-    /// leaf index as its location.
+    /// Returns whether the error `lie` should be planted now. If so, saves the next leaf index as the error's location.
+    /// An error is planted at most once per run.
     fn begin_lie(&mut self, lie: Lie) -> bool {
         let now = self.lie == Some(lie) && self.place.is_none();
         if now {

@@ -18,7 +18,7 @@ pub struct Set {
     pub genesis: String,
     /// The files of the honest copy.
     pub honest: Files,
-    /// The copies with errors, in the order in which they are numbered.
+    /// The copies of the ledger that have planted errors, sorted by copy number.
     pub copies: Vec<PlantedCopy>,
 }
 

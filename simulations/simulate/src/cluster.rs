@@ -53,7 +53,7 @@ pub enum NodeReply {
 pub struct Process {
     /// The number of times that the process has been started.
     pub incarnation: u64,
-    /// The running core.
+    /// The node's core, or `None` if it is not running.
     pub core: Option<Arc<Core>>,
     /// The reason why the process failed to start or had to stop.
     pub ended: Option<ProcessExit>,

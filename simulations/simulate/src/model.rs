@@ -28,12 +28,12 @@ pub struct Model {
     stale_read: Option<String>,
     /// The number of reads that were answered.
     pub reads: u64,
-    /// For each node, the number of records in the largest read that it answered.
+    /// For each node, the largest number of records in any read request that the node has answered.
     read: BTreeMap<u32, usize>,
 }
 
 impl Model {
-    /// Registers a newly created record.
+    /// Adds a newly created record to the simulation's model.
     pub fn add_record(&mut self, id: RecordId, voter: Option<Voter>) {
         self.records.entry(id).or_default().voter = voter;
     }

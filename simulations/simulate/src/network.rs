@@ -28,9 +28,9 @@ use crate::random::SplitMix;
 
 /// The port on which every node listens for its peers.
 pub const PORT: u16 = 7_000;
-/// The interval of keep-alive pings on an idle connection, as in the product's listener.
+/// The interval of keep-alive pings on an idle connection. It matches the real node's listener.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
-/// The HTTP/2 connection window, as in the product's peer listener.
+/// The HTTP/2 connection window. It matches the real node's peer listener.
 const WINDOW_BYTES: u32 = 16 << 20;
 /// The time that it takes to discover that a peer is unreachable.
 const UNREACHABLE: Duration = Duration::from_millis(100);

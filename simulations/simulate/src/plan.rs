@@ -42,7 +42,7 @@ pub struct NetworkPlan {
     pub latency_ms_max: u64,
     /// How often sending a message triggers a brief outage of its link, per million messages.
     pub loss_per_million: u64,
-    /// The number of calls per thousand that arrive twice.
+    /// The number of calls that are delivered twice, per thousand calls.
     pub twice_permille: u64,
     /// The number of calls per thousand that arrive late, and therefore out of order.
     pub late_permille: u64,
@@ -69,7 +69,8 @@ impl Default for NetworkPlan {
 pub struct Load {
     /// The number of concurrent clients.
     pub clients: u32,
-    /// The number of voters on each of the two rolls. Keep it small, so that clients race to identify the same voters.
+    /// The number of voters on each of the simulation's two rolls. Keep it small, so that clients race to identify the
+    /// same voters.
     pub voters: u32,
     /// The total number of identifications.
     pub identifications: u32,
@@ -270,7 +271,7 @@ pub enum Fault {
     },
     /// The device can reach only one node.
     DeviceReachesOnly {
-        /// The node that the device still reaches.
+        /// The only node that the device can still reach.
         node: Target,
         /// If true, the device's requests still arrive at the other nodes, and only their replies are lost.
         #[serde(default)]

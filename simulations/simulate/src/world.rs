@@ -43,7 +43,8 @@ const START_SPREAD_MS: u64 = 300;
 /// How long a failing process takes to exit, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// The probability, per thousand, that a randomly failed link recovers each time a message is sent.
+/// The chance, per thousand, that a link recovers from a random failure. The chance applies each time a message is
+/// sent.
 const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
@@ -79,7 +80,7 @@ pub struct Figures {
     pub acknowledged: u64,
     /// The number of reads answered.
     pub reads: u64,
-    /// The number of process starts.
+    /// The total number of times that node processes were started.
     pub starts: u64,
     /// The number of Raft terms, including those in which no leader was elected.
     pub terms: u64,

@@ -34,7 +34,7 @@ pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
 pub struct Claims {
     /// The sets of ballots whose counts the attack has recovered, although they are too small to be published.
     pub opened: Vec<ExposedBallots>,
-    /// The people whom the attack has found on a voter roll.
+    /// The people whom the attacker managed to find on a voter roll.
     pub named: Vec<NamedPerson>,
 }
 

@@ -11,7 +11,7 @@ use tamga_ledger::record::UnitId;
 /// The ground truth of the election, such as how each person voted. The attacker does not know it.
 #[derive(Debug, Default)]
 pub struct Truth {
-    /// Each voter's constituency and ballot position, keyed by the leaf that admitted the voter.
+    /// Each voter's constituency and ballot position, keyed by the leaf index of the voter's admission.
     pub votes: BTreeMap<u64, (u32, usize)>,
     /// The personal numbers of the people who did not vote.
     pub stayed_at_home: BTreeSet<String>,
@@ -27,8 +27,8 @@ pub struct Report {
     pub voters: u64,
     /// The number of votes that the attack guessed correctly.
     pub right: u64,
-    /// The baseline score: the number of votes that anyone could get right by assigning each voter the most popular
-    /// choice in the published result that includes their ballot.
+    /// The baseline score: the number of votes that can be guessed correctly without an attack. The guess for each
+    /// voter is the most popular choice in the published result that includes their ballot.
     pub by_guessing: u64,
     /// The number of ballot groups whose counts the attack recovered even though the groups are too small for their
     /// counts to be published.

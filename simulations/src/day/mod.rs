@@ -43,8 +43,8 @@ use tokio_util::task::TaskTracker;
 /// The maximum number of stations whose members submit records at the same time.
 const STATIONS_AT_ONCE: usize = 256;
 
-/// The maximum number of devices that restart at the same time after a power cut. Each then fetches two hours' worth of
-/// receipts, so without a limit the nodes would have no time for voters.
+/// The maximum number of devices that restart at the same time after a power cut. Each restarted device fetches two
+/// hours' worth of receipts. Without a limit, the nodes would be too busy to process identifications.
 const RESTARTS_AT_ONCE: usize = 16;
 
 /// An error that stops the simulated day.
@@ -141,7 +141,7 @@ impl Day {
         .await
     }
 
-    /// Runs the phases that precede the first voter.
+    /// Runs the phases of the election that take place before the first voter arrives.
     ///
     /// # Errors
     /// Same as [`run`](Self::run).

@@ -19,14 +19,14 @@ use tokio::task::block_in_place;
 
 const RISK_LIMIT_PPM: u32 = 50_000;
 const BOARDS_AT_ONCE: usize = 32;
-/// The time allowed for the audit plan to reach the ledger. It is doubled each time the plan arrives too late, as it
-/// can on a slow machine.
+/// The time allowed for the audit plan to reach the ledger, in milliseconds. On a slow machine the plan may arrive too
+/// late, in which case the allowance is doubled for the next attempt.
 const PLAN_DELAY_MS: u64 = 1_000;
 const PLAN_DELAY_MS_MAX: u64 = 64_000;
 
 impl Day {
-    /// Audits every constituency whose outcome is decided in `state`. The draw comes from `office`'s own audit of the
-    /// ledger.
+    /// Audits every constituency whose outcome is decided in `state`. The sample of units is computed from the ledger
+    /// as audited by the holder `office`.
     pub(super) async fn audit_paper(
         &self,
         state: &State,

@@ -26,9 +26,9 @@ pub(crate) struct ProvenDay {
 }
 
 impl Day {
-    /// Runs all phases of an election under rules version 4. Holders keep their files below `folder`, and each of them
-    /// reads the ledger from a different one of the nodes' public `addresses`. The day ends with the paper audit if
-    /// `audits_paper` is set.
+    /// Runs all phases of an election under rules version 4. Holders keep their files under `folder`. `addresses` lists
+    /// the nodes' public addresses, and each holder reads the ledger from a different node. The day ends with the paper
+    /// audit if `audits_paper` is set.
     pub(crate) async fn run_version_4(
         &self,
         parts: &[DefinitionPart],
@@ -80,7 +80,7 @@ impl Day {
         Ok(state)
     }
 
-    /// Creates the holders' keys, names them on the ledger, and has each of them pass the key test.
+    /// Creates the holders' keys, appoints the holders in the ledger, and has each holder pass the key test.
     async fn appoint_holders(
         &self,
         folder: &Path,

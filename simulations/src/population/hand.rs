@@ -33,8 +33,8 @@ pub fn hand_count(randomness: &Randomness, station: u32, machine: &[u64]) -> Vec
     counts
 }
 
-/// Returns the choice marked on ballot number `at`, with the ballots sorted by choice. `counts` has the number of
-/// ballots for each choice.
+/// Returns the choice on the ballot at index `at`, assuming that the ballots are sorted by choice. `counts` has the
+/// number of ballots for each choice.
 fn position_of(counts: &[u64], mut at: u64) -> usize {
     for (position, count) in counts.iter().enumerate() {
         if at < *count {

@@ -46,7 +46,7 @@ pub struct Population {
     constituencies: Vec<Constituency>,
     /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
     has_single_ballot: bool,
-    /// The number of the first voter on the roll of each ordinary station, followed by the total number of voters.
+    /// The index of the first voter on each ordinary station's roll, followed by the total number of voters.
     first_voter: Vec<u64>,
     order: Permutation,
     cumulative: [u64; INTERVALS],
@@ -236,7 +236,8 @@ impl Population {
     }
 }
 
-/// Returns how many of every million voters before 20:00 vote remotely. After 20:00, all voters are remote voters.
+/// Returns the number of remote voters per million among those who vote before 20:00. Everyone who votes later does so
+/// remotely.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)

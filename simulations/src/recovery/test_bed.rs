@@ -128,7 +128,7 @@ impl TestBed {
         Ok(())
     }
 
-    /// Returns a voter's visit to their home station.
+    /// Returns a simulated event in which the voter arrives at their home station.
     pub(crate) fn visit(&self, voter: u64) -> Visit {
         let voter = Voter(voter);
         Visit { voter, station: self.day.world.population.home_station(voter), remote: false }

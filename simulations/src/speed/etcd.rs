@@ -15,7 +15,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic_prost::ProstCodec;
 
 const MEMBERS: usize = 3;
-/// The size of each value written, which matches an identification's entry in the ledger.
+/// The size of each value written to etcd. It equals the size of an identification entry in the ledger.
 const VALUE_BYTES: usize = 300;
 const READY_WITHIN: Duration = Duration::from_secs(30);
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);

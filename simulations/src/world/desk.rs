@@ -55,7 +55,7 @@ pub(super) struct Ballot {
     pub(super) constituency: u32,
     pub(super) positions: usize,
     pub(super) choice: usize,
-    /// The position under which the station counts the ballot. It is `choice`, unless the station cheats.
+    /// The ballot position for which the station counts this ballot. It equals `choice` unless the station cheats.
     pub(super) counted_as: usize,
     pub(super) own: bool,
     pub(super) spoiled_before: bool,

@@ -63,7 +63,7 @@ pub enum WorldError {
 pub struct World {
     /// The simulated voters.
     pub population: Population,
-    /// The schedule that says when the simulation reaches each official hour of the election day.
+    /// The timetable of the simulated election day, including the time of each official hour.
     pub schedule: Schedule,
     /// The election's definition.
     pub definition: Definition,

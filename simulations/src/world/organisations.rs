@@ -31,7 +31,7 @@ impl World {
         self.organisations.get(1).ok_or(WorldError::Order("no second organisation"))
     }
 
-    /// Returns the names of the organisations that each run one of the holders.
+    /// Returns the names of the organisations that act as holders.
     pub fn holder_organisations(&self) -> impl Iterator<Item = &str> {
         self.trust.election().organisations.iter().take(HOLDERS).map(|organisation| organisation.name.as_str())
     }

@@ -71,7 +71,7 @@ impl World {
         Ok(self.scribe.write(Scope::Election, &self.organisations.iter().collect::<Vec<_>>(), plan)?)
     }
 
-    /// Rolls the dice, and builds their record.
+    /// Simulates the dice roll that seeds the paper audit, and builds the record for it.
     pub(crate) fn audit_seed(&self, plan: RecordId) -> Result<Submission, WorldError> {
         let dice = (0..DICE).map(|die| below(self.population.randomness().fact("dice", die), 10).to_string()).collect();
         let signers: Vec<&SigningKey> = self.organisations.iter().collect();

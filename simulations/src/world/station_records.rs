@@ -179,7 +179,8 @@ impl World {
         Ok(self.scribe.protocol(&members.iter().collect::<Vec<_>>(), desk.unit, &self.form, &protocol, None)?)
     }
 
-    /// Returns the station's counts for its own constituency, if it has enough ballots to show them.
+    /// Returns the station's counts for its own constituency, or `None` if there are too few ballots for the counts to
+    /// be published.
     fn shown(&self, desk: &Desk, boxes: &Boxes) -> Option<Vec<u64>> {
         let counts = boxes.counted.get(&desk.home?)?;
         (counts.iter().sum::<u64>() >= self.cell_papers_min).then(|| counts.clone())

@@ -28,8 +28,8 @@ pub enum Role {
     Batch,
 }
 
-/// The settings that differ between test elections. All have two constituencies of three candidates each, and one node
-/// per organisation.
+/// The settings that differ between test elections. Every test election has two constituencies of three candidates
+/// each, and one node per organisation.
 #[derive(Debug, Clone)]
 pub struct ElectionSettings {
     pub organisations: u32,

@@ -124,8 +124,8 @@ impl FaultyGround {
         work(locked(&self.disks).get_mut(&node).unwrap())
     }
 
-    /// Runs a node under the command `under` (program and arguments) from its next start. An empty command removes the
-    /// wrapper.
+    /// Sets a wrapper command (`under`, a program and its arguments) to run the node with, starting at the node's next
+    /// launch. An empty command removes the wrapper.
     pub fn trace(&self, node: u32, under: &[String]) {
         locked(&self.tracers).insert(node, under.to_vec());
     }

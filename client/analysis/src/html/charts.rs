@@ -54,7 +54,8 @@ pub(super) fn dots<'a>(id: &str, points: impl IntoIterator<Item = &'a Point>, st
     }
 }
 
-/// Returns a path with a zero-length segment in each cell. The segment's line cap is the dot.
+/// Returns an SVG path that draws a dot in each of the given grid cells. Each dot is the line cap of a zero-length
+/// segment.
 fn dots_path(cells: &[usize]) -> String {
     let mut path = String::new();
     let mut previous = None;
@@ -146,7 +147,8 @@ pub(super) struct TimeAxes {
 pub(super) type Series = (&'static str, Vec<(u64, f64)>);
 
 impl TimeAxes {
-    /// The maximum number of bins: two days, which covers home voting and the stations abroad.
+    /// The maximum number of time bins. They span two days, which is enough to cover home voting and the stations
+    /// abroad.
     const BINS_MAX: usize = 192;
 
     /// Fits the axes to the bins' start times, which must be in ascending order. If they span more than two days, the
@@ -166,8 +168,8 @@ impl TimeAxes {
         self.bins.contains(&(start_ms / BIN_MS))
     }
 
-    /// Draws the series in order, and the limit as a dashed line. `labels_max` is the approximate limit on time axis
-    /// labels.
+    /// Draws each series in order, and then the limit as a dashed line. `labels_max` is the approximate maximum number
+    /// of labels on the time axis.
     pub(super) fn draw(&self, series: &[Series], description: &str, labels_max: u64) -> Markup {
         let width = self.bins.end - self.bins.start;
         let step = (width / 4).div_ceil(labels_max - 1) * 4;

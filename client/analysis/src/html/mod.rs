@@ -18,7 +18,7 @@ use tamga_words::{Language, say};
 const STYLE: &str = include_str!("style.css");
 /// The maximum number of stations that are described under one chart.
 const NAMED_MAX: usize = 24;
-/// The maximum number of station ids in a sentence.
+/// The maximum number of station ids that the report lists in one sentence.
 const IDS_MAX: usize = 12;
 
 impl Analysis {
@@ -167,12 +167,12 @@ fn anchor(topic: Topic, language: Language) -> String {
     format!("{}-{name}", code(language))
 }
 
-/// Adds the word "station" to a station's number, unless a table already labels it.
+/// Prefixes `name` with the word "Station" if it starts with a digit. Any other name is returned unchanged.
 fn station_label(name: &str, language: Language) -> String {
     if name.starts_with(char::is_numeric) { say!(language, "Station {name}", name) } else { name.to_owned() }
 }
 
-/// Renders the number of stations, followed by the first few ids.
+/// Renders how many stations `ids` lists, followed by the first few station ids.
 fn list(ids: &[impl AsRef<str>], language: Language) -> Markup {
     let shown = ids.iter().take(IDS_MAX).map(AsRef::as_ref).chain((ids.len() > IDS_MAX).then_some("…"));
     html! { (number(ids.len(), language)) " " span.quiet { "(" (shown.collect::<Vec<_>>().join("; ")) ")" } }

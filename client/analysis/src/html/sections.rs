@@ -18,7 +18,7 @@ use tamga_words::{Language, say};
 
 /// The maximum number of territories or constituencies that get a chart of their own.
 const PANELS_MAX: usize = 30;
-/// The maximum number of candidates in one constituency's quick count.
+/// The maximum number of candidates shown for one constituency in the quick count.
 const SHARES_MAX: usize = 20;
 /// The maximum number of desks that get a chart of their own.
 const DESKS_MAX: usize = 6;
@@ -27,9 +27,10 @@ const DESKS_MAX: usize = 6;
 pub(super) struct Sections<'a> {
     analysis: &'a Analysis,
     dataset: &'a Dataset,
-    /// The territories that get a chart.
+    /// The territories that are plotted in separate charts.
     panels: Vec<&'a Panel>,
-    /// The charted candidate's share against the offline share, for the stations that worked offline.
+    /// One chart point for each station that worked offline. It plots the selected candidate's vote share against the
+    /// share of identifications made offline.
     offline_points: Vec<Point>,
 }
 
@@ -53,7 +54,7 @@ impl<'a> Sections<'a> {
         Self { analysis, dataset, panels, offline_points }
     }
 
-    /// Renders the SVG definitions of the dots, which the scatter plots refer to.
+    /// Renders the shared SVG definitions from which the scatter plots draw their data points.
     pub(super) fn shared_dots(&self) -> Markup {
         let width = |stations: usize| if stations > 1_000 { 1.1 } else { 1.7 };
         html! {

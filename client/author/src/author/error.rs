@@ -83,8 +83,8 @@ pub enum AuthorError {
         place: usize,
         /// The line code that the protocol has at the mismatched position, or an empty string if the line is missing.
         found: String,
-        /// The line code that the form expects at the mismatched position, or an empty string if the form has no line
-        /// there.
+        /// The line code that the form expects at the mismatched position, or an empty string if the form ends
+        /// before that position.
         due: String,
     },
     /// The hardware device that holds the key failed to sign.

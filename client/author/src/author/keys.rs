@@ -209,8 +209,8 @@ impl RecordBuilder {
     /// Drafts a record that replaces keys of a station or unit (rules version 4). Each item of `keys` is an old key and
     /// the new key's registration request, which must have the old key's class and scope.
     ///
-    /// `signers` are either a quorum of the members whose keys stay, or the commission or a territorial commission
-    /// together with another organisation.
+    /// `signers` must be one of two groups. The first is a quorum of the members whose keys are not being replaced. The
+    /// second is the central or a territorial commission, together with another organisation.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

@@ -12,8 +12,8 @@ use tamga_ledger::submission::Submission;
 use zeroize::Zeroizing;
 
 impl RecordBuilder {
-    /// Drafts the record that names the holders, of whom `threshold` can open a total. `organisations` must be a quorum
-    /// that includes each holder's organisation.
+    /// Drafts the record that appoints the holders. `threshold` is the number of holders needed to open a total.
+    /// `organisations` must be a quorum that includes each holder's organisation.
     ///
     /// # Errors
     /// Same as [`RecordBuilder::draft`].

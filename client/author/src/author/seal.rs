@@ -66,8 +66,8 @@ pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     Digest(tree.root().to_bytes())
 }
 
-/// An unmet prerequisite for sealing a stage, such as a missing protocol. Some prerequisites make the ledger reject the
-/// seal. The others do not, but can no longer be met once the stage is sealed.
+/// An unmet prerequisite for sealing a stage, such as a missing protocol. Some prerequisites are mandatory, and the
+/// ledger rejects the seal if they are unmet. The others do not block the seal, but can no longer be met after it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
@@ -86,7 +86,7 @@ pub enum Lack {
         /// The latest closing time of any unit, in milliseconds since the Unix epoch.
         until_ms: u64,
     },
-    /// Units that are not closed.
+    /// Some units have not closed yet.
     Open {
         /// The units that are not closed.
         units: Vec<UnitId>,
@@ -102,17 +102,17 @@ pub enum Lack {
         /// The stations without a roll.
         stations: Vec<u32>,
     },
-    /// Units that have not opened.
+    /// Some units have not opened.
     NeverOpened {
         /// The units that have not opened.
         units: Vec<UnitId>,
     },
-    /// Units whose hand protocol is missing or excluded from the totals.
+    /// Some units' hand protocols are missing or excluded from the totals.
     Protocols {
         /// The units whose hand protocol is missing or excluded.
         units: Vec<UnitId>,
     },
-    /// Units that are awaiting a recount.
+    /// Some units are still awaiting a recount.
     Recounts {
         /// The units that await a recount.
         units: Vec<UnitId>,
@@ -122,7 +122,7 @@ pub enum Lack {
         /// The constituencies whose total has not been opened.
         constituencies: Vec<u32>,
     },
-    /// Complaints and incidents that have not been decided.
+    /// Some complaints or incidents have not been decided yet.
     Cases {
         /// The number of undecided complaints and incidents.
         open: u64,

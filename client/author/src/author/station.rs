@@ -66,7 +66,7 @@ pub fn replace_phase(old: &str, new: &str) -> StationPhase {
 pub enum Mode {
     /// The ballot for the station's own constituency.
     Local,
-    /// The ballot for another constituency.
+    /// The voter receives the ballot of a constituency other than the station's own.
     Remote,
 }
 

@@ -36,7 +36,8 @@ pub enum TimeError {
 }
 
 impl TypedTime {
-    /// Resolves the time to milliseconds since the Unix epoch. A time of day is placed on the local date of `day_ms`.
+    /// Resolves the time to milliseconds since the Unix epoch. If only a time of day was given, the date is the local
+    /// date of `day_ms`.
     #[must_use]
     pub const fn on_day_of(self, day_ms: u64) -> u64 {
         match self {

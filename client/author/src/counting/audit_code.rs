@@ -48,7 +48,8 @@ impl AuditCode {
         Zeroizing::new(Zeroizing::new(groups).join(" "))
     }
 
-    /// Returns the commitment that the unit's hand protocol has for `constituency` if `counts` are its hidden counts.
+    /// Computes the commitment to `counts` for `constituency`. It matches the one in the unit's hand protocol if these
+    /// are the hidden counts.
     ///
     /// # Errors
     /// [`CountingError`] if the counts are too large or too many.

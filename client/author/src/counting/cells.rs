@@ -78,7 +78,8 @@ fn hidden_constituencies<'a>(
     Ok(definition.constituencies().iter().filter(move |constituency| Some(constituency.number) != shown))
 }
 
-/// Builds the commitment for one constituency's cell in the hand protocol that `number` identifies.
+/// Builds the commitment for one constituency's cell in a hand protocol. `number` identifies the protocol, and is used
+/// to derive the blinding factor.
 fn commit_hand_cell(
     seed: &UnitSeed,
     number: u64,

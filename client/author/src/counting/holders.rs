@@ -32,8 +32,8 @@ pub const HOLDERS: usize = 3;
 /// data.
 const INFO: &[u8] = b"tamga/holders/v1";
 
-/// An error in a holder's card, a list of holders, a holder's answer to a drill (a test of its decryption key), or a
-/// unit's encrypted counts.
+/// An error in the data exchanged with holders: a holder's card, a list of holders, a unit's encrypted counts, or a
+/// holder's answer to a drill. A drill is a test of the holder's decryption key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("holder")]
 #[non_exhaustive]
@@ -126,7 +126,7 @@ pub struct HolderCard {
     pub name: String,
     /// The key that verifies the holder's signatures.
     pub record_key: PublicKey,
-    /// The public key that files are encrypted to.
+    /// The public key used to encrypt files for this holder.
     pub opening_key: Digest,
     /// The record key's signature over the holder's name, `record_key` and `opening_key`.
     pub proof: Signature,

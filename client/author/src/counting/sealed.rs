@@ -81,8 +81,8 @@ impl SealedPart {
         if embargo_ms.is_some() { "tamga-sealed-part/v2" } else { "tamga-sealed-part/v1" }
     }
 
-    /// Encrypts a unit's secret counts for holders that were checked against the ledger. The encrypted file also
-    /// records when the embargo ends.
+    /// Encrypts a unit's secret counts to the holders, whose list must have been checked against the ledger. The
+    /// encrypted file also records when the embargo ends.
     ///
     /// # Errors
     /// [`HolderError`], if the holders belong to another election or their keys are unusable.

@@ -34,7 +34,7 @@ pub struct WithSpan<T> {
 }
 
 impl<'t> Document<'t> {
-    /// Creates a document. `name` is the file name shown in problems.
+    /// Creates a TOML document. `name` is the file name shown in error messages.
     #[must_use]
     pub fn new(name: &'t str, text: &'t str) -> Self {
         let starts = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1);
@@ -103,7 +103,7 @@ pub struct Section<'d, 't> {
     document: &'d Document<'t>,
     table: &'d DeTable<'d>,
     span: Range<usize>,
-    /// The table's path as shown in problems. Empty for the root table.
+    /// The TOML table's path, as shown in error messages. Empty for the root table.
     path: String,
     read_keys: RefCell<Vec<String>>,
 }

@@ -85,7 +85,7 @@ pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Re
 #[non_exhaustive]
 pub struct ActNumberError;
 
-/// Checks the number that an act's issuer gave it.
+/// Validates a legal act's official number, as assigned by its issuer.
 ///
 /// # Errors
 /// Fails if the ledger would reject the number.

@@ -37,8 +37,8 @@ pub struct NextBatch {
     pub part: Part,
     /// The record's body.
     pub body: BallotBatch,
-    /// Whether the caller must make sure that no other unit or election uses this seed. Before rules version 3, equal
-    /// seeds give equal blinding factors, which reveal how single ballots were filled in.
+    /// Whether the caller must make sure that no other unit or election uses this seed. Before rules version 3, reusing
+    /// a seed produces the same blinding factors, which reveals how individual ballots were marked.
     pub needs_unique_seed: bool,
     number: u32,
     /// Whether this batch follows one that was marked as the last.
@@ -69,8 +69,8 @@ impl NextBatch {
         Ok(Self { part, body, needs_unique_seed, number, follows_last })
     }
 
-    /// If this batch follows one that was marked as the last, checks that the unit has resumed voting. That is recorded
-    /// only in the ledger, so the check needs a node's `preview` of the batch.
+    /// If this batch follows one that was marked as the last, checks that the unit has resumed voting. Only the ledger
+    /// records whether voting has resumed, so the check needs a node's `preview` of the batch.
     ///
     /// # Errors
     /// Returns [`CountingError::AfterLast`] if the unit is still closed, or if no node was asked.

@@ -66,7 +66,7 @@ pub enum DraftError {
         /// The code of the repeated form line.
         code: String,
     },
-    /// A line of the form was not given.
+    /// No value was given for one of the form's lines.
     MissingLine {
         /// The code of the missing form line.
         code: String,
@@ -305,7 +305,7 @@ pub enum PartProblem {
     /// The file of secret counts is for another unit or the wrong kind of count (machine or hand), or it lacks some
     /// batches. The string describes the file without revealing its secrets.
     Incomplete(String),
-    /// Counts from the scanner were given for the hand total, or the other way round.
+    /// Machine counts were supplied for a total of hand counts, or vice versa.
     OtherBasis,
     /// The ledger has no cell for this unit.
     CellNotRecorded(UnitId),

@@ -38,7 +38,8 @@ impl KeyRequestProblem {
     }
 }
 
-/// Returns the index and the problem of each invalid request. Without a `definition`, places are not checked.
+/// Checks key registration requests, and returns the index of each invalid one with its problem. If `definition` is
+/// `None`, this does not check that each key's scope exists.
 #[must_use]
 pub fn check_key_requests(
     election: &ElectionId,

@@ -11,7 +11,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::verdict::Refusal;
 
-/// Checks that counts about `scope` may be shown at `now_ms`. Call it before opening any counts.
+/// Checks that the vote counts for `scope` may be published at `now_ms`. Call it before revealing any counts.
 ///
 /// # Errors
 /// Returns [`DraftError::Embargo`] until the embargo and every extension of voting have ended.

@@ -75,7 +75,7 @@ fn check_holders_ready(state: &State) -> Result<(), DraftError> {
     if organisations.is_empty() { Ok(()) } else { Err(DraftError::HoldersUntested { organisations }) }
 }
 
-/// Describes something that is still missing before a stage is sealed.
+/// Describes an unmet prerequisite for sealing a stage.
 #[must_use]
 pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
     match lack {

@@ -7,8 +7,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::summary::{check_territorial_table, compute_territorial_table};
 
-/// Drafts a territory's summary table from the protocols in the audited `state`. It replaces the table in force, if
-/// any. Also returns the units whose protocols the table lacks.
+/// Drafts a territory's summary table from the protocols in the audited `state`. The new table replaces the current
+/// one, if any. Also returns the units whose protocols are missing from the new table.
 ///
 /// # Errors
 /// Fails in the same cases as [`RecordBuilder::draft`].

@@ -25,7 +25,8 @@ pub(super) fn check(main_file: &MainFile, lists: &mut Lists, problems: &mut Prob
     }
 }
 
-/// Reports seat rules that do not fit the constituencies.
+/// Reports seat allocation rules that are inconsistent with the constituencies, such as a quota above the number of
+/// seats.
 fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency>], problems: &mut Problems) {
     let seats = constituencies.iter().map(|one| one.value.seats).max().unwrap_or(0);
     if let (Some(rule), Some(at)) = (&main_file.seat_rule, &main_file.same_sex_max)

@@ -28,7 +28,7 @@ pub struct Follows {
     pub size: u64,
     /// The SHA-256 root of the checkpoint at which the first round's result was computed.
     pub sha256: Digest,
-    /// The digest of the first round's result, as a Results seal would carry it.
+    /// The digest of the first round's result, computed in the same way as for a Results seal.
     pub tally: Digest,
 }
 

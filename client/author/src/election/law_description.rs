@@ -9,9 +9,9 @@ use tamga_ledger::definition::{
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// Returns one line for each legal choice that applies, with its article of law and whether it is confirmed. The
-/// tolerance for wrongly issued ballots and the commission's grace period after closing come last. Returns nothing for
-/// a definition without legal choices.
+/// Returns one line for each legal choice that applies, with its article of law and whether it is confirmed. The last
+/// lines give the tolerance for wrongly issued ballots and the commission's grace period after closing. Returns an
+/// empty list if the definition has no legal choices.
 #[must_use]
 pub fn describe_choices(definition: &Definition, language: Language) -> Vec<String> {
     if !definition.has_choices() {

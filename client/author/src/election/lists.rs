@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 pub const STATIONS_MAX: usize = 50_000;
 /// The highest station number.
 const STATION_NUMBER_MAX: u64 = 999_999;
-/// The maximum number of polling rooms in a station, and also of mobile boxes.
+/// The maximum number of polling rooms in a station. The same limit applies to its mobile boxes.
 const UNITS_MAX: u64 = 16;
 /// The maximum length of a name, in bytes.
 const NAME_BYTES_MAX: usize = 200;
@@ -214,7 +214,8 @@ impl Lists {
     }
 }
 
-/// Whether a name seems to have lost letters. Windows-1251 lacks the Kyrgyz letters, so they are saved as `?`.
+/// Returns whether some letters of a name appear to have been replaced by `?`. This happens when a file is saved as
+/// Windows-1251, which lacks the letters specific to Kyrgyz.
 pub(super) fn has_lost_letters(name: &str) -> bool {
     let letters: Vec<char> = name.chars().collect();
     name.contains('\u{fffd}')

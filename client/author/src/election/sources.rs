@@ -22,7 +22,7 @@ pub struct DefinitionFolder<'a> {
 }
 
 impl<'a> DefinitionFolder<'a> {
-    /// Splits a path into its folder and its file name.
+    /// Creates a reader for the folder that contains the definition's main file. Also returns the main file's name.
     #[must_use]
     pub fn from_main_file(disk: &'a dyn Disk, file: &Path) -> (Self, String) {
         let folder = file.parent().unwrap_or_else(|| Path::new("")).to_owned();
@@ -45,7 +45,7 @@ impl DefinitionSource for ShippedElection {
     }
 }
 
-/// Reads a file as text. A failure is reported at the location that refers to the file.
+/// Reads a file as text. If that fails, the error is reported at the place in the definition that references the file.
 pub(super) fn read_text(
     files: &dyn DefinitionSource,
     name: &str,

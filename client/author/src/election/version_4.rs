@@ -10,8 +10,8 @@ use tamga_ledger::definition::{CarriedKeys, ExtraParts, TieRule, Visitors};
 use tamga_ledger::kinds::Form;
 use tamga_ledger::record::Scope;
 
-/// Checks the settings that need rules version 4, and returns the definition parts that record them. There are none
-/// under version 3.
+/// Checks the settings that need rules version 4, and returns the definition parts that record them. Under rules
+/// version 3, no parts are returned.
 pub(super) fn extra_parts(
     main_file: &MainFile,
     lists: &Lists,

@@ -17,7 +17,7 @@ const ANNULLED_FRACTION: u64 = 10;
 #[serde(tag = "concern", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Concern {
-    /// Some units may still add or change hidden cells, which a release now would leave out.
+    /// Some units may still add or change hidden cells. A release made now would not include those changes.
     Outstanding {
         /// Units whose hand protocol is missing or blocked.
         protocols: Vec<UnitId>,
@@ -28,7 +28,7 @@ pub enum Concern {
     },
     /// Annulments remove more than a tenth of a constituency's hidden ballots.
     Annulments {
-        /// The constituency in which the annulments remove ballots.
+        /// The constituency that loses ballots through the annulments.
         constituency: u32,
         /// The number of hidden ballots in the annulled units.
         annulled_ballots: u64,
@@ -57,13 +57,14 @@ pub enum Concern {
     Repair {
         /// The constituency whose release is being replaced.
         constituency: u32,
-        /// The units that are left out because they have not replaced their invalid shares. Their counts may become
-        /// known.
+        /// The units that are left out of the new release because they have not replaced their invalid shares. Leaving
+        /// them out may reveal their counts.
         removed: Vec<UnitId>,
     },
 }
 
-/// Returns the units that still owe a protocol, a recount or a proof, or `None` if there are none.
+/// Returns a concern listing the units whose protocol, recount or cell proof is still outstanding, or `None` if there
+/// are none.
 pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
     let select = |is_outstanding: &dyn Fn(UnitId) -> bool| -> Vec<UnitId> {
         state.definition().units().filter(|unit| !legal.is_annulled(*unit) && is_outstanding(*unit)).collect()
@@ -108,7 +109,7 @@ pub(super) fn second_release(state: &State, first: &ReleaseSet, next: &ReleaseSe
     }
 }
 
-/// Describes the replacement of an unopened release, if `next` is such a replacement.
+/// If the set `next` would replace an unopened release of hidden cells, returns a concern that describes the change.
 pub(super) fn repair(state: &State, next: &ReleaseSet) -> Option<Concern> {
     let constituency = next.constituency;
     state.repaired_release_set(constituency).filter(|repaired| repaired == next)?;

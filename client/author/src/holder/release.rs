@@ -92,7 +92,7 @@ pub enum TotalStage {
     AwaitingApprovals,
     /// This holder has published the sum of its shares, and is waiting for enough other holders to publish theirs.
     AwaitingSums,
-    /// The total is open, and nothing more can be released.
+    /// The total has been opened, and no more cells can be released.
     Opened,
 }
 

@@ -162,8 +162,8 @@ fn relevant_proofs(state: &State) -> Vec<&RecordedProof> {
     proofs.into_iter().filter_map(|(leaf, unit)| state.cell_proof(unit, leaf)).collect()
 }
 
-/// Reads the records of `wanted` from a source, one bundle of entries at a time, and passes each to `visit`. A record
-/// that the source withholds or alters is skipped, so the holder will ask for it again.
+/// Reads the cell proof records listed in `wanted` from a source, one entry bundle at a time, and passes each record to
+/// `visit`. A record that the source withholds or alters is skipped, so the holder will ask for it again.
 ///
 /// # Errors
 /// [`VerifyError`] if a bundle cannot be read.

@@ -43,7 +43,7 @@ pub enum CheckError {
         /// The underlying error.
         error: io::Error,
     },
-    /// A finding cannot be written.
+    /// Writing a finding to the output failed.
     #[error("findings cannot be written: {0}")]
     Write(io::Error),
     /// The column mapping names columns that the table does not have.
@@ -248,8 +248,8 @@ impl<'a> Checker<'a> {
         self.check_protocol(row, faults, true, sink).map_err(CheckError::Write)
     }
 
-    /// Verifies the table's rows of totals. Rows that were set aside as possible totals, and turn out not to be, are
-    /// checked as protocols.
+    /// Verifies the table's totals rows. If a suspected totals row turns out not to be one, it is checked as a
+    /// protocol.
     fn finish(&mut self, sink: &mut impl FnMut(TableFinding) -> io::Result<()>) -> io::Result<()> {
         for (row, is_sum) in self.stated.release() {
             let row = row.row();

@@ -8,8 +8,9 @@ use tamga_tables::read::{Encoding, Format, Table, TableError, plain};
 /// The maximum number of a table's columns that are listed in a draft mapping file.
 const COLUMNS_LISTED_MAX: usize = 300;
 
-/// Detects a table's file format and drafts a mapping for `form`. The draft lists the table's columns as comments and
-/// has a blank (`""`) for each form line. A line whose title exactly matches a heading is filled in.
+/// Detects a table's file format and drafts a column mapping for `form`. The draft lists the table's columns in
+/// comments, and maps each form line to an empty string (`""`). If a form line's title exactly matches a column
+/// heading, it is mapped to that column instead.
 ///
 /// # Errors
 /// [`TableError`] if the file cannot be read as a table.
@@ -55,8 +56,8 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
     Ok(text)
 }
 
-/// Like [`draft_of`], but takes the first bytes of a text table. If the table cannot be read, the returned text is a
-/// TOML comment with the error message.
+/// Like [`draft_of`], but takes the first bytes of a table in a text format such as CSV. If the table cannot be read,
+/// the returned text is a TOML comment with the error message.
 #[must_use]
 pub fn draft(form: &Form, head: &[u8]) -> String {
     draft_of(form, head, &Format::default()).unwrap_or_else(|error| format!("# {error}\n"))

@@ -120,7 +120,7 @@ pub struct RelationReport {
     pub expression: String,
     /// Whether a protocol that violates this relation is excluded from the totals.
     pub hard: bool,
-    /// Why the relation could not be tested in this table, or `None` if it could.
+    /// The reason why the control relation could not be tested on this table, or `None` if it could be tested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
     /// The number of rows in which the relation was tested.
@@ -159,7 +159,7 @@ pub struct CheckReport {
 }
 
 impl CheckReport {
-    /// Whether no row is malformed or violates a relation.
+    /// Returns whether all rows are well-formed and satisfy the control relations.
     #[must_use]
     pub const fn is_clean(&self) -> bool {
         self.malformed == 0 && self.broken_hard == 0 && self.broken_soft_only == 0

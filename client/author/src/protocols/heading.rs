@@ -6,8 +6,7 @@ use super::mapping::Mapping;
 use std::io::Read;
 use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
-/// The number of additional rows to search for the column names when they are not in the row given by the column
-/// mapping.
+/// The number of extra rows to search for column names if the row that the mapping specifies does not contain them.
 const ROWS_MORE: usize = 20;
 
 /// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.

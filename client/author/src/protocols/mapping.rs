@@ -70,7 +70,7 @@ pub struct Mapping {
     pub(super) file: (String, String),
     /// The table's format. Unspecified settings are detected.
     pub(super) format: Format,
-    /// The number of header rows, or `None` to detect it.
+    /// The number of header rows, or `None` to detect the number automatically.
     pub(super) header_rows: Option<u64>,
     pub(super) names_row: u64,
     pub(super) thousands: Vec<char>,
@@ -89,7 +89,7 @@ pub struct Mapping {
 }
 
 impl Mapping {
-    /// Parses a mapping for `form`. `name` is the file name shown in problems.
+    /// Parses a column mapping for `form`. `name` is the file name shown in error messages.
     ///
     /// # Errors
     /// [`Problems`] lists every error with its line and column, including references to lines that the form does not

@@ -11,7 +11,8 @@ use std::collections::HashMap;
 const ROWS_MIN: u64 = 10;
 /// Stations with fewer votes than this are never reported as having shifted vote columns.
 const VOTES_MIN: u64 = 50;
-/// Maximum number of constituencies tracked, to bound memory use. At the limit, all totals are reset.
+/// Maximum number of constituencies whose running vote totals are kept in memory. If another one appears, all running
+/// totals are discarded.
 const CONSTITUENCIES_MAX: usize = 512;
 
 /// A region and a constituency's number or name, as written in the table. The region is needed because some regions
@@ -26,8 +27,8 @@ pub(super) struct Neighbours {
 }
 
 impl Neighbours {
-    /// Sets the current row's region and constituency. An empty cell repeats the one above, which is how merged cells
-    /// are saved.
+    /// Sets the current row's region and constituency. An empty cell takes the value from the row above, because
+    /// spreadsheets save a merged cell's value only in its first row.
     pub(super) fn set_constituency(&mut self, cells: [&[u8]; 2]) {
         for (current, cell) in self.current.iter_mut().zip(cells) {
             if !cell.is_empty() {

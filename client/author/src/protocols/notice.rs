@@ -8,7 +8,7 @@ use tamga_words::{Language, say};
 /// The maximum number of rows listed for each kind of warning. Further rows are only counted.
 const PLACES_MAX: usize = 100;
 
-/// The reason for a warning.
+/// The reason why a row in a table of protocols gets a warning.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -40,7 +40,7 @@ pub enum Unlikely {
     },
     /// The row is a subheading, and was skipped.
     Subheading,
-    /// The row has no station number, although other rows do. It may be a total, but was checked as a protocol.
+    /// The row has no station number, although other rows do. It was checked as a protocol, but it may be a totals row.
     Unnumbered,
 }
 
@@ -83,7 +83,7 @@ pub struct Notice {
     pub what: Unlikely,
     /// The number of affected rows.
     pub rows: u64,
-    /// The locations of the first rows that this warning applies to.
+    /// The locations of the first few affected rows.
     pub places: Vec<RowLocation>,
 }
 

@@ -10,7 +10,7 @@ pub const KEPT_ROWS_MAX: usize = 250_000;
 /// The maximum number of figures that [`read`](super::read) keeps, over all protocols.
 pub const KEPT_FIGURES_MAX: usize = 20_000_000;
 
-/// The protocols of a table.
+/// The protocols that were read from a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProtocolTable {
@@ -20,17 +20,17 @@ pub struct ProtocolTable {
     pub has_line: Vec<bool>,
     /// Whether the mapping names a column of invalid ballots under `[votes]`.
     pub has_invalid: bool,
-    /// For each of region, constituency and commission, whether it is needed to identify a station.
+    /// Three flags that say whether the region, the constituency and the commission are needed to identify a station.
     pub is_identifying: [bool; 3],
-    /// The distinct combinations of region, constituency and commission. Unmapped ones are empty.
+    /// The distinct combinations of region, constituency and commission. A value is empty if no column is mapped to it.
     pub areas: Vec<[String; 3]>,
     /// The protocols, including blank, malformed and repeated ones.
     pub rows: Vec<ProtocolRow>,
-    /// The numbers of rows and of broken control relations. This report omits the notices about unlikely figures.
+    /// Counts of the rows and of the violated control relations. The report omits warnings about implausible figures.
     pub report: CheckReport,
 }
 
-/// One protocol of a table.
+/// A table row, which holds one protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProtocolRow {
@@ -38,7 +38,8 @@ pub struct ProtocolRow {
     pub area: usize,
     /// The station's number or name. It is empty if the row names no station.
     pub station: String,
-    /// The row's figures, or the first reason why they cannot be used. Repeating a station is not such a reason.
+    /// The row's figures, or the first reason why they cannot be used. The figures remain usable if the row merely
+    /// repeats an earlier station.
     ///
     /// The figures are the form's lines, the candidates, "against all" and invalid ballots. Unmapped ones are 0.
     pub figures: Result<Vec<u64>, FaultKind>,
@@ -68,7 +69,8 @@ impl RowCollector {
         self.table.rows.push(ProtocolRow { area, station, figures });
     }
 
-    /// Returns the index of the row's area. An empty cell repeats the one above, which is how merged cells are saved.
+    /// Returns the index of the row's area (region, constituency and commission). An empty cell takes the value of the
+    /// cell above, because that is how merged cells are saved.
     fn find_area(&mut self, row: &Row<'_>, columns: &Columns) -> usize {
         for ((bytes, text), column) in self.previous.iter_mut().zip(columns.identity) {
             let Some(column) = column else { continue };

@@ -85,7 +85,7 @@ impl AmendedRoll {
         ((self.imported.len() - amended.count()) as u64).saturating_sub(comparison.matching)
     }
 
-    /// Returns each station's current roll, in ascending order.
+    /// Returns each station's current roll as a sorted list of roll leaves.
     pub(super) fn by_station(&self) -> BTreeMap<u32, Vec<RollLeaf>> {
         let kept = self.imported.iter().filter(|entry| !self.amended.contains_key(*entry));
         let added = self.amended.iter().filter(|(_, amendment)| amendment.is_listed).map(|(entry, _)| entry);

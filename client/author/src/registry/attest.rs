@@ -33,7 +33,7 @@ impl Registry {
         sign::public_key(&self.key).id()
     }
 
-    /// Returns the signing key, which also signs the roll.
+    /// Returns the registry's signing key. The same key signs both attestations and the roll.
     #[must_use]
     pub const fn key(&self) -> &SigningKey {
         &self.key

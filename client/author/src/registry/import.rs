@@ -125,7 +125,7 @@ impl ImportedRoll {
         &self.election
     }
 
-    /// Returns each station's roll, as the values that the ledger stores for its voters, in ascending order.
+    /// Returns each station's roll as a sorted list of roll leaves.
     #[must_use]
     pub const fn stations(&self) -> &BTreeMap<u32, Vec<RollLeaf>> {
         &self.stations

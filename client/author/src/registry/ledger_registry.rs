@@ -59,7 +59,8 @@ pub struct RegistrySummary {
     pub updated_ms: Option<u64>,
 }
 
-/// Counts of the voters on whom an imported roll and the ledger disagree, after allowing for amendments.
+/// The numbers of voters whose entries differ between an imported roll and the ledger, with amendments taken into
+/// account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RollDifference {

@@ -83,7 +83,7 @@ pub struct RollColumns {
 pub struct RollRead {
     /// The number and heading of the column that holds the voters' personal numbers.
     pub pin: (usize, String),
-    /// The number and heading of the column of station numbers.
+    /// The position and heading of the column that holds station numbers.
     pub station: (usize, String),
     /// The line number of the first voter in the table.
     pub first_line: u64,
@@ -136,7 +136,7 @@ pub struct RollFile<R> {
     /// The checker that detects defective rows, such as hidden ones. It is `None` before the heading and after the last
     /// row.
     screen: Option<Screen>,
-    /// The columns that the user has agreed to leave unread.
+    /// The columns that the user has chosen to ignore.
     ignored: Vec<String>,
     omitted: Option<Omissions>,
     /// Errors that were only detected after the last row. They are stored in reverse, so that `pop` yields them in
@@ -473,8 +473,8 @@ pub(super) fn read_roll_with(
 #[derive(Default)]
 struct FaultCollector {
     listed: BTreeMap<u64, RollFault>,
-    /// The kinds of error listed so far. They are tracked so that spreadsheet damage, which affects a whole column, is
-    /// reported only once.
+    /// The kinds of error that have been reported so far. A spreadsheet program can corrupt a whole column in the same
+    /// way, and this list ensures that such an error is reported only once.
     listed_kinds: Vec<RollFaultKind>,
     total: u64,
 }

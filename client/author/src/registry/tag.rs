@@ -80,8 +80,8 @@ fn keyed_hash(key: &[u8; 32], domain: &[u8], election: &ElectionId, value: &[u8]
     *blake3::Hasher::new_keyed(key).update(domain).update(election.as_ref()).update(value).finalize().as_bytes()
 }
 
-/// The registry's and the commission's tag keys for one election, for cases where one party may hold both (a rehearsal,
-/// or a physically sealed device at the registry).
+/// Both tag keys of an election: the registry's and the commission's. One party may hold both only in special cases,
+/// such as a rehearsal or a physically sealed device at the registry.
 #[derive(Debug, Clone)]
 pub struct TagKeys {
     election: ElectionId,

@@ -107,7 +107,7 @@ struct Board {
     ledger: Box<dyn BoardLedger>,
     members: Vec<BoardMember>,
     view: Mutex<Arc<AuditView>>,
-    /// The counts that a node has accepted from this board. They may not be published yet.
+    /// This audit board's counts that a node has accepted. They might not have been published yet.
     signed: Mutex<BTreeSet<Task>>,
 }
 

@@ -53,7 +53,8 @@ impl Pile<'_> {
 /// The piles of ballots and other figures that the board has to count in one unit.
 pub(super) struct CountSheet<'a> {
     pub(super) task: Task,
-    /// The piles to count: the shown constituency's first, then those of the hidden cells in ascending order.
+    /// The piles of ballots to count. The shown constituency's pile comes first, then the hidden cells' piles in
+    /// ascending order.
     pub(super) piles: Vec<Pile<'a>>,
     state: &'a State,
     audit: &'a PaperAudit,
@@ -67,8 +68,8 @@ pub(super) struct BoardEntry {
 }
 
 impl<'a> CountSheet<'a> {
-    /// Creates the count sheet for a task. Returns `None` if the plan's dice roll is not recorded yet, or if the plan
-    /// does not cover the unit.
+    /// Creates the count sheet for a task. Returns `None` if the dice roll that seeds the paper audit's sample has not
+    /// been recorded yet, or if the audit plan does not cover the unit.
     pub(super) fn new(state: &'a State, task: Task) -> Option<Self> {
         let audit = state.paper_audits().iter().find(|audit| audit.leaf == task.plan_leaf && audit.seed.is_some())?;
         let frozen = audit.frozen.units.get(&task.unit)?;
@@ -86,7 +87,8 @@ impl<'a> CountSheet<'a> {
         self.piles.iter().any(|pile| pile.commitment.is_some())
     }
 
-    /// Returns the label of the form line that the board has to count, if a majority is measured against one.
+    /// If a protocol line is the base of the majority, returns the label of that line, which the audit board has to
+    /// count.
     pub(super) fn line_label(&self, language: Language) -> Option<String> {
         let definition = self.state.definition();
         let code = majority_line(definition)?;
@@ -105,7 +107,7 @@ impl<'a> CountSheet<'a> {
         names
     }
 
-    /// Reads the form. Returns `None`, with the errors in `form`, if the board has to correct something.
+    /// Parses the audit board's web form. If the input needs correcting, adds the errors to `form` and returns `None`.
     pub(super) fn read(&self, form: &mut FormData, language: Language) -> Option<BoardEntry> {
         let Some(condition) = form.text("condition").parse().ok().and_then(BallotCondition::from_number) else {
             form.reject("condition", language.say("Fill in this field."));
@@ -153,7 +155,7 @@ impl<'a> CountSheet<'a> {
         code
     }
 
-    /// Rejects counts of so few ballots that publishing them would reveal votes.
+    /// Rejects a pile's counts if it has so few ballots that publishing them would reveal individual votes.
     fn check_publishable(&self, pile: &Pile<'_>, counts: &[u64], form: &mut FormData, language: Language) {
         let minimum = self.state.election().map_or(0, |election| u64::from(election.cell_papers_min));
         if counts.iter().sum::<u64>() < minimum {

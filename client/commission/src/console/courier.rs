@@ -27,7 +27,8 @@ const ROUND_EVERY: Duration = Duration::from_secs(2);
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 /// The maximum number of messages that the console fetches from the enrolment service in one poll.
 const LETTERS_MAX: usize = 64;
-/// The number of open items that one signer can add by letter. A signer who reaches it does not affect the others.
+/// The maximum number of open queue items that one signer can add through messages from another console. The limit
+/// applies to each signer separately.
 pub(super) const SIGNER_ITEMS_MAX: usize = 2 * RECORDS_MAX;
 
 /// The outcomes of recent attempts to deliver the queue's items.
@@ -35,9 +36,10 @@ pub(super) const SIGNER_ITEMS_MAX: usize = 2 * RECORDS_MAX;
 pub(super) struct Deliveries {
     /// When a node last gave a verdict on each record.
     submitted: BTreeMap<RecordId, Instant>,
-    /// When each item was last posted to its other signers, and how many signatures it had then.
+    /// For each item in the console's queue, when it was last sent to its other signers and how many signatures it had
+    /// at that time.
     posted: BTreeMap<Digest, (Instant, usize)>,
-    /// Why the last attempt failed, by item.
+    /// For each item in the console's queue, the error from its last failed delivery attempt.
     pub(super) errors: BTreeMap<Digest, Message>,
 }
 
@@ -74,7 +76,7 @@ pub(super) async fn keep_submitting(console: &Arc<Console>) -> Infallible {
     }
 }
 
-/// Submits a queue item's records in order. It skips records that were already submitted or would be rejected.
+/// Submits a queue item's records in order. Skips records that were already submitted or would be rejected.
 async fn submit(console: &Console, trust: &Trust, state: &Arc<State>, item: &QueueItem) -> Result<(), Message> {
     let mut client = None;
     for (index, draft) in item.set.drafts().iter().enumerate() {
@@ -143,7 +145,7 @@ pub(super) fn receive(console: &Console, letter: &[u8]) {
     console.signed.notify_one();
 }
 
-/// Sends the item to every other party whose signature is missing.
+/// Sends a queue item to every other party that has not signed it yet.
 async fn post(console: &Console, service: &ServiceClient, state: &State, item: &QueueItem) -> Result<(), Message> {
     let signed = item.signatures.len();
     let last = console.deliveries.lock().posted.get(&item.id).copied();

@@ -34,11 +34,11 @@ pub(super) struct LedgerView {
     pub(super) trust: Option<Trust>,
     /// When the state was last found to be up to date, in milliseconds since the Unix epoch.
     pub(super) checked_ms: u64,
-    /// Why the state is out of date, if it is.
+    /// The reason why the audited state is behind the ledger, or `None` if it is up to date.
     pub(super) delay: Option<Delay>,
 }
 
-/// Why the audited state is behind the ledger.
+/// The reason why the console's audited state lags behind the ledger.
 #[derive(Clone)]
 pub(super) enum Delay {
     /// The first audit is still running.

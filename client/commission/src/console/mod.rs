@@ -73,7 +73,7 @@ pub struct ConsolePlan {
     pub keys: Vec<KeyFile>,
     /// The folder for the queue and for the documents of acts and cases. It is created if it is missing.
     pub folder: PathBuf,
-    /// The disk that holds the folder.
+    /// The disk that holds the console's folder.
     pub disk: Arc<dyn Disk>,
     /// The clock against which opening hours and deadlines are compared.
     pub clock: Arc<dyn Clock>,
@@ -89,7 +89,7 @@ pub struct Console {
     view: Mutex<Arc<LedgerView>>,
     queue: Mutex<Queue>,
     deliveries: Mutex<Deliveries>,
-    /// Wakes the task that delivers queued records whenever a record gains a signature.
+    /// Notified whenever a queued record gains a signature, to wake the delivery task.
     signed: Notify,
     /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
     numbering: Mutex<()>,
@@ -122,7 +122,7 @@ impl Console {
         pages::router(Arc::clone(self))
     }
 
-    /// Follows the ledger and delivers the queue's records until the future is dropped.
+    /// Reads new ledger entries and submits the queued records. Runs until the future is dropped.
     pub async fn run(self: &Arc<Self>) -> Infallible {
         tokio::select! {
             never = follower::keep_following(self) => never,

@@ -19,9 +19,9 @@ use tamga_platform::disk::Disk;
 
 const HEADER: &[u8] = b"tamga queue item v1\n";
 const EXTENSION: &str = ".item";
-/// The maximum size of an item's file, and of a file that is added to the queue.
+/// The maximum size, in bytes, of a queue item's file. The same limit applies to files that are added to the queue.
 pub(super) const ITEM_BYTES_MAX: usize = 8 << 20;
-/// The maximum number of records in one item.
+/// The maximum number of records in one item of the console's signing queue.
 pub(super) const RECORDS_MAX: usize = 120;
 /// The kinds of record that the console can describe. It accepts no others, so that nobody signs blindly.
 const KINDS: [Kind; 12] = [
@@ -39,7 +39,8 @@ const KINDS: [Kind; 12] = [
     Kind::AuditSeed,
 ];
 
-/// The content of an item's file: its time, whether it is discarded, the drafts, and each signer's signatures.
+/// The contents of a queue item's file: its timestamp, whether it is discarded, its drafts, and each signer's
+/// signatures.
 type StoredItem = (u64, bool, ByteVec, Vec<(PublicKey, Vec<Signature>)>);
 
 /// Why the queue did not accept a file or a signature.

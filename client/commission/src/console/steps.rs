@@ -73,7 +73,7 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
     blockers
 }
 
-/// Describes the missing items that can no longer be added once `stage` is sealed. They do not prevent sealing.
+/// Describes the missing prerequisites that do not block sealing `stage`, but can no longer be added once it is sealed.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
     lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
@@ -175,7 +175,7 @@ impl Planner<'_> {
         steps
     }
 
-    /// Describes the protocols that are still due. Stations need not wait for the Voting seal to send them.
+    /// Describes the protocols that are still outstanding. Stations can submit protocols before the Voting seal.
     fn missing_protocols(self) -> Vec<String> {
         let Self { state, now_ms, language } = self;
         let tally = tally_at(state, now_ms);
@@ -189,7 +189,8 @@ impl Planner<'_> {
         missing.iter().chain(&recounts).map(|lack| describe_prerequisite(lack, language)).collect()
     }
 
-    /// Describes the selected prerequisites of a stage's seal, or says that an earlier seal must come first.
+    /// Describes those unmet prerequisites of a stage seal that match `select`. A missing earlier seal is always
+    /// reported.
     fn describe(self, stage: Stage, select: impl Fn(&Lack) -> bool) -> Vec<String> {
         let lacks = lacking(stage, self.state, self.now_ms);
         let selected = lacks.iter().filter(|lack| matches!(lack, Lack::Stage { .. }) || select(lack));
@@ -228,7 +229,7 @@ pub(super) fn table_constituencies(state: &State, territory: u32) -> Vec<u32> {
     shown
 }
 
-/// Returns whether the territory has a table that still matches all its protocols.
+/// Returns whether the territory has a summary table that still matches all of the territory's protocols.
 pub(super) fn has_current_table(state: &State, territory: u32, constituency: u32) -> bool {
     state.territorial_table(territory, constituency).is_some_and(|table| {
         let check = check_territorial_table(state, &table.body, &state.legal());

@@ -41,7 +41,7 @@ fn draft_annulment(election: ElectionId, signers: &[PublicKey]) -> Draft {
     RecordBuilder::new(election, Arc::new(OsEntropy)).legal_act(signers, Scope::Station(1), &act).unwrap()
 }
 
-/// Returns an item for `signers`, which only the first of them has signed.
+/// Returns a queue item that needs the signatures of all `signers` but has only the first one's.
 fn signed_item(world: &World, signers: &[ed25519_dalek::SigningKey]) -> QueueItem {
     let election = world.state.election_id();
     let draft = draft_annulment(election, &signers.iter().map(public).collect::<Vec<_>>());

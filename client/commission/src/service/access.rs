@@ -26,13 +26,13 @@ const PARTY_ID_DIGITS: usize = 32;
 pub enum Party {
     /// The central commission, which sees every station.
     Central,
-    /// The commission of this territory, which sees only its own stations.
+    /// The commission of the territory with this number. It can see only its own stations.
     Territory(u32),
     /// The organisation with this name. It may only send and receive drafts.
     Organisation(String),
 }
 
-/// The error for a party that the election does not have.
+/// The error returned when the election has no such territory or organisation.
 #[derive(Debug, Clone, Copy, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("unknown_party")]
 #[error("the election has no such territory or organisation")]
@@ -138,7 +138,7 @@ pub(super) fn prepare_central_access(
     }
 }
 
-/// Returns the party whose current token this is.
+/// Returns the party that `token` belongs to, or `None` if the token is not currently valid.
 pub(super) fn authenticate(disk: &dyn Disk, folder: &Path, token: &str) -> Option<Party> {
     let id = token.get(..PARTY_ID_DIGITS).filter(|id| id.bytes().all(|digit| digit.is_ascii_hexdigit()))?;
     let grant: AccessGrant = read_json(disk, &grant_path(folder, id)).ok()??;

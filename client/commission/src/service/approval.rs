@@ -28,7 +28,7 @@ pub struct PendingRequest {
     pub(super) appointed: Vec<Appointee>,
     /// The request's keys that the ledger already has.
     pub(super) registered: Vec<PublicKey>,
-    /// The valid key of another enrolled computer of the same unit.
+    /// The id of the still-valid key of another computer that is already enrolled for this unit, if there is one.
     pub(super) old_device: Option<KeyId>,
     /// The still-valid keys of the unit's enrolled members that are missing from this request.
     pub(super) old_members: Vec<KeyId>,
@@ -48,7 +48,7 @@ pub struct RequestRow {
 }
 
 impl RequestRow {
-    /// Whether the request has a key for somebody whom the table does not list.
+    /// Returns whether this row's key belongs to someone who is not in the table of appointed members.
     #[must_use]
     pub const fn name_differs(&self) -> bool {
         self.appointed.is_none()
@@ -95,7 +95,7 @@ impl PendingRequest {
         self.replaces_machine() || !self.old_members.is_empty()
     }
 
-    /// Splits the new keys into those that take an old key's place and those that are simply added.
+    /// Splits the new keys into replacements for old keys and plain additions.
     fn split_new_keys(&self) -> (Vec<ReplacementKey>, Vec<KeyGrant>) {
         let own: Vec<KeyId> = self.request.keys().map(|key| key.id()).collect();
         let mut old_members = self.old_members.iter().copied().filter(|old| !own.contains(old));
@@ -136,14 +136,15 @@ pub enum ApprovalProblem {
     InvalidKey { line: usize, station: u32 },
 }
 
-/// The records that register the confirmed requests.
+/// The result of approving enrolment requests: the records that register their keys, and any problems.
 #[derive(Debug, Clone, Default)]
 pub struct Approval {
     /// The stations whose requests were approved, in the order in which their form codes were typed.
     pub stations: Vec<u32>,
-    /// One problem for each typed form code that did not lead to an approval.
+    /// For each form code that the user entered and that was not approved, the reason why.
     pub problems: Vec<ApprovalProblem>,
-    /// The bodies of Key records for the whole election. One computer's keys are never split between two of them.
+    /// The bodies of the Key records to submit. Each record has election-wide scope. One computer's keys are never
+    /// split across two records.
     pub registrations: Vec<KeyRegistration>,
     /// The bodies of KeyReplacement records, with their scopes.
     pub replacements: Vec<(Scope, KeyReplacement)>,

@@ -9,7 +9,8 @@ use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, SignedMess
 
 pub(super) const COMMISSION_PATH: &str = "/v1/commission";
 
-/// A call, named after the method of [`ServiceClient`](super::ServiceClient) that makes it.
+/// A request to the enrolment service. Each variant is named after the [`ServiceClient`](super::ServiceClient) method
+/// that sends it.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum CommissionCall {
@@ -44,7 +45,7 @@ pub struct StationStatus {
     pub state: EnrolmentState,
     /// The number of enrolment requests awaiting approval, including those from mobile boxes.
     pub waiting_requests: u32,
-    /// The chair, according to the table of members.
+    /// The chair of the station's commission, according to the table of appointed members.
     pub chair: Option<Appointee>,
     /// The last heartbeat of the registered computer.
     pub contact: Option<Contact>,
@@ -56,11 +57,11 @@ pub struct StationStatus {
 pub enum EnrolmentState {
     /// The table of members has no rows for the station.
     NoMembers,
-    /// No computer has sent a request.
+    /// None of the station's computers has sent an enrolment request yet.
     NotStarted,
     /// An enrolment request is awaiting approval.
     Waiting,
-    /// The ledger has the key of a computer that enrolled.
+    /// One of the station's computers has enrolled, and its key is registered in the ledger.
     Enrolled,
 }
 

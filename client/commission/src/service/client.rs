@@ -63,7 +63,8 @@ impl ServiceClient {
         self.call(&CommissionCall::ImportMembers(table.clone())).await
     }
 
-    /// Returns one station's sheet, or the sheets of all stations that have members and have not used their code.
+    /// Returns the enrolment sheet for `station`. If that is `None`, returns a sheet for every station that has
+    /// appointed members and has not used its enrolment code yet.
     pub async fn sheets(&self, station: Option<u32>) -> Result<Vec<Sheet>, EnrolmentError> {
         self.call(&CommissionCall::Sheets(station)).await
     }
@@ -73,7 +74,7 @@ impl ServiceClient {
         self.call(&CommissionCall::Reissue(station)).await
     }
 
-    /// Returns the requests that wait for approval, ordered by station.
+    /// Returns the enrolment requests that are awaiting approval, ordered by station.
     pub async fn requests(&self) -> Result<Vec<PendingRequest>, EnrolmentError> {
         self.call(&CommissionCall::Requests).await
     }

@@ -69,8 +69,8 @@ const fn polling_room(station: u32) -> UnitId {
 }
 
 impl EnrolmentService {
-    /// Handles a commission's call. It blocks on disk I/O. When building an answer file, it also waits for the
-    /// registry.
+    /// Handles a call from a commission. This function blocks on disk I/O, and also waits for the registry if it has to
+    /// build an answer file.
     pub(super) fn answer_commission(&self, party: &Party, body: &[u8]) -> Vec<u8> {
         let Ok(call) = serde_json::from_slice(body) else {
             return encode_result::<()>(&Err(Rejection::RequestInvalid));

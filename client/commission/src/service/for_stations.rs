@@ -32,7 +32,7 @@ fn device_status(request: &EnrolmentRequest, keys: &KeyIndex) -> KeyStatus {
 }
 
 impl StationFile {
-    /// Whether a computer for this unit has been registered with the current code.
+    /// Whether a computer for this unit has been registered with the current enrolment code.
     pub(super) fn is_code_spent(&self, unit: UnitId, keys: &KeyIndex) -> bool {
         let mut own = self.computers.iter().filter(|computer| computer.request.unit() == unit);
         own.any(|computer| computer.generation == self.generation && computer.status(keys) != KeyStatus::Unregistered)

@@ -14,7 +14,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_station::enrolment::HexBytes;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
-/// A key's status in the ledger, for one role.
+/// Whether a key is unregistered, valid or revoked for a particular role, according to the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyStatus {
     Unregistered,
@@ -37,12 +37,12 @@ pub(super) struct KeyIndex {
     registry_keys: Vec<PublicKey>,
     /// The receipt of each record that has been applied, by leaf.
     receipts: BTreeMap<u64, HexBytes>,
-    /// The governance decisions at the largest checkpoint that has been read, and that checkpoint's size.
+    /// The size of the largest checkpoint read so far, and the history of governance decisions as of that checkpoint.
     history: (u64, HexBytes),
 }
 
 impl KeyIndex {
-    /// Creates an index that knows only the keys which `definition` carries over.
+    /// Creates an index that contains only the keys carried over from the first round, as listed in `definition`.
     pub(super) fn new(definition: &Definition) -> Self {
         let mut index = Self::default();
         for carried in definition.carried_keys().into_iter().flat_map(|carried| &carried.keys) {

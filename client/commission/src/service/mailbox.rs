@@ -8,7 +8,8 @@ use tamga_station::enrolment::Rejection;
 
 /// The maximum size of one message between consoles.
 pub const LETTER_BYTES_MAX: usize = 8 << 20;
-/// The limits on one sender's undelivered messages. A sender who reaches a limit does not affect other senders.
+/// The maximum total size of one sender's undelivered messages. `SENDER_LETTERS_MAX` limits their number. Other senders
+/// are not affected when one sender reaches a limit.
 const SENDER_BYTES_MAX: usize = 4 * LETTER_BYTES_MAX;
 const SENDER_LETTERS_MAX: usize = 256;
 /// How long an undelivered message is kept. Resending the message restarts this period.

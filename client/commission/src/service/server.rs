@@ -114,8 +114,8 @@ impl EnrolmentService {
 
     /// Opens the service's folder, and creates its keys and the central commission's access file on first use.
     ///
-    /// # Errors
-    /// [`EnrolmentError`] if the definition is incomplete, or the folder is in use, unreadable or another election's.
+    /// # Errors [`EnrolmentError`] if the definition is incomplete, or if the folder is in use, is unreadable or
+    /// belongs to another election.
     pub fn open(plan: ServicePlan, election: ElectionData) -> Result<Self, EnrolmentError> {
         let ServicePlan { folder, address, addresses, disk, clock, entropy } = plan;
         let verified = election.verify(&election.id).map_err(|_| EnrolmentError::DefinitionMissing)?;
@@ -159,8 +159,8 @@ impl EnrolmentService {
         })
     }
 
-    /// Reads new keys, revocations and replacements from leaf `from`, and returns the leaf to continue from. Call it
-    /// once before serving and then periodically, with a separate `from` for each source.
+    /// Reads new key registrations, revocations and replacements, starting at leaf `from`. Returns the leaf at which to
+    /// continue. Call this once before serving, and periodically after that. Track `from` separately for each source.
     ///
     /// # Errors
     /// [`VerifyError`] if the source cannot be read or a proof fails. Records that were already proven stay applied.
@@ -173,8 +173,8 @@ impl EnrolmentService {
         KeyIndex::update(&self.keys, opened, from, progress)
     }
 
-    /// Returns the address of a registry instance that stations would refuse, because no valid registry key has signed
-    /// its TLS key. Call it after [`update`](Self::update).
+    /// Returns the address of a registry instance whose TLS key is not signed by any valid registry key. Stations would
+    /// refuse to use such an instance. Call this after [`update`](Self::update).
     #[must_use]
     pub fn find_unsigned_registry(&self) -> Option<&str> {
         let keys = self.keys.read().valid_registry_keys();

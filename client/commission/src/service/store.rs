@@ -27,7 +27,7 @@ pub(super) const CONTACTS_FILE: &str = "contacts.json";
 const STATIONS_FOLDER: &str = "stations";
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
-/// The service's identity, and what is needed to issue an access file without a ledger.
+/// The enrolment service's identity, and the data needed to issue an access file without reading the ledger.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct ServiceSettings {
     pub(super) election: ElectionId,
@@ -65,7 +65,7 @@ pub(super) struct StationFile {
     pub(super) computers: Vec<Computer>,
 }
 
-/// One computer's latest request.
+/// The latest enrolment request from one station computer.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Computer {
     pub(super) request: EnrolmentRequest,
@@ -76,7 +76,7 @@ pub(super) struct Computer {
     pub(super) earlier_keys: Vec<PublicKey>,
 }
 
-/// The table of members and the stations' requests, in memory and on disk.
+/// Stores the table of appointed members and the stations' enrolment requests, both in memory and on disk.
 pub(super) struct Store {
     disk: Arc<dyn Disk>,
     folder: PathBuf,

@@ -47,7 +47,7 @@ struct Country {
     running: RunningService,
 }
 
-/// Publishes the world's ledger, and passes it to `read`.
+/// Publishes the test election's ledger to a temporary folder, and passes it to `read`.
 fn read_ledger<T>(world: &World, trust: &Trust, read: impl FnOnce(&VerifiedSource<'_>) -> T) -> T {
     let folder = tempfile::tempdir().unwrap();
     copy::Copy { note: audited::publish(trust, world, 4), ..copy::Copy::from_leaves(&world.leaves) }
@@ -121,7 +121,7 @@ impl Country {
         ServiceClient::from_access_file(&std::fs::read(out).unwrap()).unwrap()
     }
 
-    /// Sets up a computer with a station's current sheet. `seed` determines its keys.
+    /// Sets up a computer from a station's current enrolment sheet. `seed` determines the computer's keys.
     async fn computer(&self, unit: UnitId, seed: u32) -> Computer {
         let sheet = self.central().sheets(Some(unit.station)).await.unwrap().remove(0);
         let code = EnrolmentCode::parse(&sheet.code, unit.station).unwrap();

@@ -10,7 +10,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 /// How long to wait for one registry instance before also sending the request to the next.
 const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
-/// How long to wait for the other registry instances once one has answered without an attestation.
+/// How long to wait for the other registry instances after one instance has replied without providing an attestation.
 const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
 
 /// An [`Attestor`] that fails over between several registry instances, and returns the first attestation it gets.

@@ -7,7 +7,8 @@ use tamga_ledger::ids::RollLeaf;
 const MINUTE_MS: u64 = 60_000;
 /// The maximum number of wrong guesses that a device may make at one voter's surname.
 const MISSES_PER_VOTER_MAX: u8 = 3;
-/// How many wrong guesses a device may make while the server runs. A busy desk makes a few dozen in a day.
+/// The maximum number of wrong surname guesses per device since the server started. A busy desk makes a few dozen in a
+/// day.
 const MISSES_MAX: u32 = 300;
 
 /// A token bucket that holds one minute's worth of requests and starts full.
@@ -35,7 +36,7 @@ impl RequestBudget {
     }
 }
 
-/// The wrong surname guesses of one device. They never expire, so an attacker cannot search the register by waiting
+/// Counts one device's wrong surname guesses. The counts never expire, so an attacker cannot avoid the limit by waiting
 /// between guesses.
 #[derive(Debug, Default)]
 pub(super) struct GuessLimit {
@@ -44,7 +45,7 @@ pub(super) struct GuessLimit {
 }
 
 impl GuessLimit {
-    /// Returns whether the device may make another guess about this voter.
+    /// Returns whether the device may make another guess at this voter's surname.
     pub(super) fn allows(&self, voter: &RollLeaf) -> bool {
         self.total < MISSES_MAX && self.by_voter.get(voter).is_none_or(|misses| *misses < MISSES_PER_VOTER_MAX)
     }

@@ -29,7 +29,8 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-/// How many voters one device may look up per minute by default: one every two seconds, more than a desk can serve.
+/// The default number of voters that one device may look up per minute. This is one every two seconds, which is faster
+/// than a desk can serve voters.
 pub const DEFAULT_REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(30).unwrap();
 /// The maximum number of concurrent connections.
 const CONNECTIONS_MAX: u32 = 2_048;

@@ -8,13 +8,15 @@ use crate::{Desk, Field, Figures, Sheet};
 use std::collections::BTreeMap;
 use tamga_words::{Language, say};
 
-/// A discrepancy between the hand count and a form line, the ballots handed out, or the scanner's count.
+/// A discrepancy between the hand count and one of three other figures: a form line, the number of ballots handed out,
+/// or the scanner's count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BallotRemark {
-    /// The form's line for the ballots of other constituencies differs from the sum of their votes. The protocol
-    /// contradicts itself, so it cannot be signed.
+    /// The number of other constituencies' ballots entered on the form differs from the sum of the votes entered for
+    /// those constituencies. The protocol contradicts itself, so it cannot be signed.
     LineDiffers { field: Field, stated: u32, counted: u64 },
-    /// More ballots were counted than handed out. This need not be a typo, so members may sign after confirming it.
+    /// More ballots were counted than handed out. The figure may still be correct, so members can sign after confirming
+    /// it.
     AboveHandedOut { constituency: u32, counted: u64, handed_out: u32 },
     /// Fewer ballots were counted than handed out, for example because a voter took one home.
     BelowHandedOut { constituency: u32, counted: u64, handed_out: u32 },
@@ -76,7 +78,7 @@ impl BallotRemark {
 
 /// The ballots that a unit has handed out.
 pub(crate) struct HandedOut {
-    /// The number of ballots of each constituency that are known to have been handed out.
+    /// How many ballots are known to have been handed out, by constituency.
     known: BTreeMap<u32, u32>,
     /// The number of voters from other stations whom the unit's other machines admitted. Their constituencies are not
     /// known here.
@@ -97,8 +99,8 @@ impl HandedOut {
 }
 
 impl Desk {
-    /// Returns the number of ballots handed out in this unit, or `None` if this machine has no record that the day
-    /// began.
+    /// Returns the number of ballots handed out in this unit, or `None` if election day has not started on this
+    /// machine.
     pub(crate) fn handed_out(&self) -> Option<HandedOut> {
         let day = Some(self.day()).filter(|day| day.has_begun())?;
         let [own, other] = day.admitted();

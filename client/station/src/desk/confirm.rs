@@ -8,7 +8,7 @@ use crate::{AttestationRequest, SurnameCheck};
 use tamga_author::registry::PersonalNumber;
 use tokio::time::timeout;
 
-/// How the clerk confirms that a number belongs to the person at the desk.
+/// How the clerk confirms that a personal number belongs to the person at the desk.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Confirmation {
     /// Compare this name, which comes from the station's own voter list, with the voter's identity document.

@@ -199,7 +199,7 @@ impl Desk {
         Ok(self.builder.identification(&self.key, &self.identification_facts(tag, self.unit.station, method)?)?)
     }
 
-    /// Returns the identification fields for a local voter, without an attestation.
+    /// Builds the details of a local voter's identification, leaving the attestation empty.
     fn identification_facts(&self, tag: Tag, home_station: u32, method: u8) -> Result<IdentificationFacts, DeskError> {
         // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
         let device_counter = self.device.used_numbers(&self.device_id())?.identifications + 1;

@@ -26,7 +26,7 @@ pub struct ElectionData {
     pub parts: Vec<HexBytes>,
 }
 
-/// An election that matches its genesis digest.
+/// An election's keys, trust policy and definition, verified against its genesis digest.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct VerifiedElection {
@@ -63,15 +63,15 @@ impl ElectionData {
 pub struct Addresses {
     /// Each node's id and `HOST:PORT`.
     pub nodes: Vec<(u32, String)>,
-    /// The registry's instances.
+    /// The address and signed TLS key of each registry server.
     pub registries: Vec<RegistryPin>,
-    /// The public site, for the QR code on the printed protocol.
+    /// The address of the public results site. It is used in the QR code on the printed protocol.
     pub site: Option<String>,
 }
 
 impl Addresses {
-    /// Drops the registry instances whose TLS keys none of `registry_keys` has signed. Fails if that drops them all, so
-    /// that a false answer does not replace working addresses.
+    /// Removes each registry instance whose TLS key is not signed by one of `registry_keys`. Fails if this removes
+    /// every instance, so that a forged answer cannot replace working addresses.
     pub(super) fn without_unsigned_registries(
         mut self,
         election: &ElectionId,
@@ -86,13 +86,13 @@ impl Addresses {
 /// The addresses and proofs that a computer needs once its keys are in the ledger.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Answer {
-    /// The servers to use.
+    /// The addresses of the nodes, the registry and the public site.
     pub addresses: Addresses,
     /// The organisations' governance decisions, with their proofs.
     pub history: HexBytes,
     /// The receipts of the records that registered the station's keys and the registry's.
     pub receipts: Vec<HexBytes>,
-    /// The election, for a computer that does not have it yet.
+    /// The election's data. It is only included for a computer that does not have it yet.
     pub election: Option<ElectionData>,
 }
 
@@ -100,7 +100,7 @@ pub struct Answer {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct ProvenKeys {
-    /// All proven keys, whatever their class.
+    /// All keys whose registration is proven, regardless of their role.
     pub all: BTreeSet<PublicKey>,
     /// The keys that may sign an offline voter list, or a registry instance's TLS key.
     pub registry: BTreeSet<PublicKey>,
@@ -147,8 +147,8 @@ impl Answer {
 
 /// The file that is carried to a station without a connection.
 ///
-/// It has a section for each of the station's computers. A MAC under the sheet's code protects the servers' addresses,
-/// which nothing else authenticates.
+/// It has a section for each of the station's computers. The servers' addresses are protected by a MAC keyed with the
+/// enrolment sheet's one-time code, because nothing else authenticates them.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct AnswerFile {
     sections: Vec<(String, Digest)>,

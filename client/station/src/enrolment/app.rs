@@ -38,7 +38,7 @@ pub struct StationPlan {
     pub folder: PathBuf,
     /// The loopback port for the pages, or 0 for any free one.
     pub port: u16,
-    /// The language of the first page.
+    /// The language in which the station's pages initially open.
     pub language: Language,
     /// The computer's disk.
     pub disk: Arc<dyn Disk>,
@@ -51,7 +51,7 @@ pub struct StationPlan {
 /// A station's local web server. It enrols the computer if necessary, and then serves the desk.
 pub struct StationApp {
     server: LocalServer,
-    /// The election that the program starts with.
+    /// The program's state for the election that it opens at startup.
     app: Arc<App>,
     _lock: Option<LockGuard>,
 }
@@ -104,7 +104,7 @@ impl StationApp {
     }
 }
 
-/// The parts of the program that stay when it switches to another election.
+/// The program state that is kept when the computer switches to another election.
 struct Computer {
     /// The station's folder, which contains the files of all elections.
     root: Folder,
@@ -124,9 +124,9 @@ impl Computer {
 /// The computer's start-up state: new, locked or unlocked.
 #[derive(Clone)]
 pub(super) enum Stage {
-    /// The folder has no keys.
+    /// The computer's folder contains no keys yet.
     New,
-    /// The folder has keys, and no member has entered a passphrase yet.
+    /// The computer's folder contains keys, but no member has unlocked them with a passphrase yet.
     Locked(Box<SettingsFile>),
     Unlocked(Box<Session>),
 }
@@ -134,7 +134,7 @@ pub(super) enum Stage {
 /// One election's state, which the pages and the background tasks share.
 pub(super) struct App {
     computer: Arc<Computer>,
-    /// The election's position among those that this computer has served.
+    /// The election's sequence number on this computer: 1 for the first election that it is used for, and so on.
     number: NonZeroU32,
     pub(super) folder: Folder,
     stage: Mutex<Stage>,
@@ -160,8 +160,8 @@ impl App {
         }))
     }
 
-    /// Replaces the pages and the background tasks with this election's. Nothing else refers to the election that was
-    /// active before, so its desk closes and its device key is dropped.
+    /// Switches the pages and the background tasks to this election. This drops the last reference to the previously
+    /// active election, which closes its desk and drops its device key.
     fn activate(self: Arc<Self>) {
         let mut tasks = JoinSet::new();
         tasks.spawn(sync::keep_reporting(Arc::clone(&self)));
@@ -171,7 +171,8 @@ impl App {
         self.computer.server.mount(pages::setup_routes(&self));
     }
 
-    /// Returns the number of the next election, or `None` if this one has not been enrolled yet.
+    /// Returns the sequence number of this computer's next election, or `None` if it has no keys for the current one
+    /// yet.
     pub(super) fn next_election(&self) -> Option<NonZeroU32> {
         self.number.checked_add(1).filter(|_| !matches!(*self.stage(), Stage::New))
     }
@@ -180,7 +181,8 @@ impl App {
         NonZeroU32::new(self.number.get() - 1)
     }
 
-    /// Switches the computer to another election. Once it is unlocked, this does nothing until the day is finished.
+    /// Switches the computer to another election. Does nothing if the computer is unlocked and its election day is not
+    /// finished yet.
     ///
     /// A locked computer may switch, because its members may have changed or forgotten their passphrases since the
     /// last election.
@@ -208,7 +210,7 @@ impl App {
         self.desk.get()
     }
 
-    /// Returns a copy of the session, or `None` unless the computer is unlocked.
+    /// Returns a copy of the session, or `None` if the computer has not been unlocked.
     pub(super) fn session(&self) -> Option<Session> {
         match &*self.stage() {
             Stage::Unlocked(session) => Some((**session).clone()),
@@ -216,7 +218,8 @@ impl App {
         }
     }
 
-    /// Changes the session, and tells the desk who can sign now. Does nothing unless the computer is unlocked.
+    /// Applies `change` to the enrolment session, and then updates the desk's list of members who can sign. Does
+    /// nothing unless the computer is unlocked.
     pub(super) fn change(
         &self,
         change: impl FnOnce(&mut Session) -> Result<(), EnrolmentError>,
@@ -238,8 +241,8 @@ impl App {
         carried.voter_list.map_or(Ok(()), |list| self.install_voter_list(&list.0))
     }
 
-    /// Whether a new offline voter list may be used. The journal refers to voters by their place in one list, so the
-    /// list does not change once the polls have opened.
+    /// Whether a new offline voter list may be used. The station journal refers to voters by their index in the current
+    /// list, so that list cannot be replaced once the polls have opened.
     pub(super) fn wants_voter_list(&self) -> bool {
         self.desk().is_none_or(|pages| pages.desk().listed().is_none() || !pages.desk().day().has_begun())
     }
@@ -258,7 +261,8 @@ impl App {
         })
     }
 
-    /// Replaces the enrolment pages with the desk, if enough keys are registered and that has not happened yet.
+    /// Switches from the enrolment pages to the desk's pages once enough keys are registered. Does nothing if the desk
+    /// is already open.
     pub(super) async fn open_desk(self: &Arc<Self>) -> Result<(), EnrolmentError> {
         let _opening = self.opening.lock().await;
         let Some(session) = self.session().filter(|session| session.can_open_desk() && self.desk().is_none()) else {
@@ -349,7 +353,7 @@ fn rotate_for<T>(station: u32, mut servers: Vec<T>) -> Vec<T> {
     servers
 }
 
-/// Lists every member who has a registered key as a signer on the station's pages.
+/// Makes every member who has a registered key available as a signer on the station's pages.
 fn set_signers(pages: &StationPages, session: &Session) {
     let mut members = Vec::new();
     let mut roles = Vec::new();

@@ -23,7 +23,8 @@ const CHECKSUM: Range<usize> = 23..CODE_BYTES;
 const FORM_CODE_DIGITS: usize = 20;
 const GROUP_DIGITS: usize = 5;
 
-/// The one-time code on a station's sheet. It lets a computer ask to be enrolled, and registers nothing by itself.
+/// The one-time code on a station's enrolment sheet. It only allows a computer to request enrolment, and does not by
+/// itself register any keys.
 #[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct EnrolmentCode([u8; CODE_BYTES]);
 
@@ -118,7 +119,8 @@ impl fmt::Display for FormCode {
     }
 }
 
-/// Returns a key's fingerprint as the key form prints it: the first half of its id on the ledger.
+/// Returns a key's fingerprint as printed on the key form. The fingerprint is the first half of the key's id in the
+/// ledger.
 #[must_use]
 pub fn fingerprint(key: &PublicKey) -> String {
     grouped(&hex::encode(&key.id().0[..8]))

@@ -72,7 +72,7 @@ impl ServiceConnection {
         self.call(STATION_PATH, None, to_json(&StationCall::Hello { unit, code_proof: code.prove(&[]) })).await
     }
 
-    /// Submits or revises a computer's request.
+    /// Submits or revises a station computer's enrolment request.
     ///
     /// # Errors
     /// The same as for [`call`](Self::call).

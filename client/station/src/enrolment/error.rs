@@ -40,7 +40,7 @@ pub enum Rejection {
         /// The station's number.
         station: u32,
     },
-    /// Too few members have made a key.
+    /// Too few members have created a key to form a quorum.
     #[error("at least {quorum} members must create a key")]
     NoQuorum {
         /// The number of members who must sign a report.

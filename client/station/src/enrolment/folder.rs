@@ -52,7 +52,8 @@ pub(super) struct Settings {
     pub(super) registration: Option<Registration>,
 }
 
-/// The saved part of the service's answer.
+/// The data that the station saves from the enrolment service's answer: addresses, governance history and the
+/// registry's keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Registration {
     pub(super) addresses: Addresses,
@@ -63,17 +64,17 @@ pub(super) struct Registration {
 /// A seat on the station's commission, and the keys of the member who holds it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Member {
-    /// The person who was appointed when the computer was enrolled.
+    /// The person who held this seat on the commission when the computer was enrolled.
     pub(super) appointed: Seat,
     /// Whether the member was skipped during enrolment.
     pub(super) is_absent: bool,
-    /// The key that signs at the desk.
+    /// The key with which the member currently signs records.
     pub(super) current: Option<MemberKey>,
     /// A key that is awaiting registration. Once registered, it replaces `current`.
     pub(super) pending: Option<MemberKey>,
 }
 
-/// A member's public key, and the copy of the device key that the member's secret key decrypts.
+/// A member's public key, along with an encrypted copy of the device key. The member's secret key decrypts that copy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MemberKey {
     pub(super) public: RequestedMember,
@@ -132,7 +133,7 @@ impl Folder {
         }
     }
 
-    /// Returns the saved election, or `None` if there is no valid copy. The service can send it again.
+    /// Returns the saved election data, or `None` if it is missing or invalid. The enrolment service can send it again.
     pub(super) fn read_election(&self, pinned: &ElectionId) -> Option<VerifiedElection> {
         let bytes = self.read(ELECTION_FILE, FILE_BYTES_MAX).ok()??;
         serde_json::from_slice::<ElectionData>(&bytes).ok()?.verify(pinned).ok()

@@ -26,14 +26,14 @@ const DOMAIN: &[u8] = b"tamga/enrolment/v1\n";
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StationCall {
-    /// Asks for the election and the appointed members. The response is a [`Welcome`].
+    /// Requests the election's data and the list of appointed members. The response is a [`Welcome`].
     Hello {
         /// The unit that the computer will serve.
         unit: UnitId,
         /// A MAC of the empty message, keyed with the enrolment code. It proves that the caller knows the code.
         code_proof: Digest,
     },
-    /// Submits or revises a request. The response is empty.
+    /// Submits or revises an enrolment request. The response is empty.
     Enrol(SignedMessage<EnrolmentRequest>),
     /// Sends a heartbeat and asks for the status of the enrolment request. The response is a [`Progress`].
     Poll(SignedMessage<Poll>),
@@ -91,17 +91,18 @@ impl Role {
 pub struct Poll {
     /// The unit that the computer serves.
     pub unit: UnitId,
-    /// The revision of the computer's latest request.
+    /// The revision number of the station computer's latest enrolment request.
     pub revision: u64,
     /// The state of the desk, once it is open.
     pub heartbeat: Option<Heartbeat>,
     /// Whether the computer needs an [`Answer`].
     pub wants_answer: bool,
-    /// Whether the answer must include the election's data, because the computer was set up without a connection.
+    /// Whether the enrolment service's answer must include the election's data, because the computer was set up without
+    /// a connection.
     pub wants_election: bool,
 }
 
-/// The state of a computer's request.
+/// The state of a station computer's enrolment request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Progress {
@@ -109,14 +110,14 @@ pub enum Progress {
     Missing,
     /// The computer's key is not in the ledger yet.
     Waiting,
-    /// The computer's key is in the ledger. The answer is present if it was asked for.
+    /// The computer's key is in the ledger. Holds the service's `Answer` if the computer requested it.
     Registered(Option<Box<Answer>>),
 }
 
 /// A desk's state, as shown on the commission's status board. It contains no figures about voters or ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
-    /// How far the day has progressed.
+    /// The unit's current phase of election day.
     pub stage: DayStage,
     /// Whether the members have reported that the unit is working offline.
     pub is_offline: bool,
@@ -140,7 +141,8 @@ pub enum DayStage {
     Closed,
 }
 
-/// A message that is signed with a computer's device key. It is kept as JSON text, so that the signed bytes are exact.
+/// A message that is signed with a computer's device key. It is kept as JSON text to preserve the exact bytes that were
+/// signed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SignedMessage<T> {
     device: PublicKey,

@@ -15,7 +15,7 @@ const DOMAIN: &[u8] = b"tamga/registry-tls-key/v1\n";
 /// One registry instance's address and signed TLS key, written as `HOST:PORT#KEY#SIGNATURE`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegistryPin {
-    /// The instance's `HOST:PORT`.
+    /// The registry server's address, as `HOST:PORT`.
     pub address: String,
     /// The SHA-256 of the instance's TLS key.
     pub tls_key: Digest,

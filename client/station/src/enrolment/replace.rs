@@ -13,8 +13,8 @@ use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::Signer;
 
 impl App {
-    /// Signs and sends the record that puts the pending key of the member at `index` in the place of their current one.
-    /// Returns `None` if the member does not have both.
+    /// Signs and sends a record that replaces a member's current key with their pending key. `index` selects the
+    /// member. Returns `None` if the member lacks either key.
     ///
     /// The new key is used at once, even offline. Records are delivered in order, so the ledger learns of it first.
     pub(super) async fn replace_member(

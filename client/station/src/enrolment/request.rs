@@ -20,8 +20,8 @@ pub const NAME_BYTES_MAX: usize = 200;
 /// The maximum size of a station's call to the enrolment service, and of an enrolment request file.
 pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
-/// The public keys of one computer and of the members who sign on it. It states no permissions: the approver derives
-/// them from the unit.
+/// The public keys of one computer and of the members who sign on it. The request does not specify the keys'
+/// permissions. The approver derives those from the unit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EnrolmentRequest {
     /// The computer's unit and public keys.
@@ -30,7 +30,8 @@ pub struct EnrolmentRequest {
     pub possession: Signature,
     /// The members who have created a key.
     pub members: Vec<RequestedMember>,
-    /// A counter that rises with each change. The service keeps only a computer's highest revision.
+    /// The request's revision number, which increases with each change. The service keeps only the latest revision from
+    /// each computer.
     pub revision: u64,
     /// A MAC of the computer's public key, keyed with the enrolment code.
     pub code_proof: Digest,
@@ -60,7 +61,7 @@ impl RequestedMember {
     }
 }
 
-/// Returns a grant that never expires, with the usual permissions of its class.
+/// Returns a key grant that never expires and has the default permissions for the role `class`.
 fn standard_grant(class: HolderClass, scope: Scope, key: PublicKey, possession: Signature) -> KeyGrant {
     let kinds = kinds_of(class).iter().map(|kind| *kind as u16).collect();
     KeyGrant { key, class: class as u8, scope, kinds, valid_from_ms: 0, valid_until_ms: codec::INTEGER_MAX, possession }
@@ -74,7 +75,7 @@ pub const fn member_scope(unit: UnitId) -> Scope {
 }
 
 impl EnrolmentRequest {
-    /// Creates the request of the computer that has `card` and the key `device`.
+    /// Creates the enrolment request for a computer, given its `card` and its `device` key.
     #[must_use]
     pub fn new(
         election: &ElectionId,
@@ -94,7 +95,7 @@ impl EnrolmentRequest {
         self.card.unit_id()
     }
 
-    /// Whether the request was made with this code.
+    /// Whether the enrolment request was made with the given enrolment code.
     #[must_use]
     pub fn has_code(&self, code: &EnrolmentCode) -> bool {
         code.verify(&self.card.record_key.0, &self.code_proof)
@@ -105,7 +106,7 @@ impl EnrolmentRequest {
         std::iter::once(self.card.record_key).chain(self.members.iter().map(|member| member.key))
     }
 
-    /// Returns the grants to register, in the order of [`keys`](Self::keys).
+    /// Returns a registration request for each key, in the order of [`keys`](Self::keys).
     #[must_use]
     pub fn grants(&self) -> Vec<KeyGrant> {
         let device =
@@ -124,7 +125,8 @@ impl EnrolmentRequest {
             && self.grants().iter().all(is_registrable)
     }
 
-    /// Returns the code of the key form. It changes with any name, role or key, but not with the sheet's code.
+    /// Returns the key form's code. It depends on every name, role and key, but not on the enrolment sheet's one-time
+    /// code.
     #[must_use]
     pub fn form_code(&self, election: &ElectionId) -> FormCode {
         let members = self.members.iter().map(|member| (&member.seat.name, member.seat.role as u8, member.key));

@@ -15,7 +15,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 
-/// The number of keys that a computer needs while it does not know the election's quorum.
+/// The member quorum that a station's computer assumes until it learns the election's actual quorum.
 const QUORUM_ASSUMED: usize = 2;
 
 /// The unit, service address and enrolment code, as typed from the enrolment sheet.
@@ -39,7 +39,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// Resumes from the saved settings.
+    /// Resumes an enrolment session from its saved settings.
     pub(super) fn new(folder: Folder, settings: Settings, device: SigningKey) -> Result<Self, EnrolmentError> {
         let identity = Arc::new(TlsIdentity::open(&*folder.disk, &folder.path)?);
         let election = folder.read_election(&settings.election).map(Arc::new);
@@ -59,7 +59,7 @@ impl Session {
         Ok(Self { is_confirmed: false, ..session })
     }
 
-    /// Starts to enrol without a connection, from a typed genesis digest.
+    /// Starts an offline enrolment, using a genesis digest that the user has typed in.
     pub(super) fn from_digest(folder: Folder, sheet: Invitation, election: ElectionId) -> Result<Self, EnrolmentError> {
         let Invitation { unit, service, code } = sheet;
         let key = folder.generate_key();
@@ -153,7 +153,8 @@ impl Session {
         self.election.is_some() && self.settings.registration.is_some() && signers >= self.quorum()
     }
 
-    /// Verifies an answer, saves its addresses, and starts to use every key whose registration it proves.
+    /// Verifies the enrolment service's answer and saves the server addresses in it. Starts using each key that the
+    /// answer proves to be registered.
     pub(super) fn apply_answer(&mut self, answer: Answer) -> Result<(), EnrolmentError> {
         if let Some(data) = answer.election.as_ref().filter(|_| self.election.is_none()) {
             let election = data.verify(&self.settings.election)?;

@@ -16,7 +16,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// How often the desk's state is compared with the last one that was reported.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
-/// The interval between the first polls after a request. Approval may take days, so the interval then grows.
+/// The initial interval for polling the status of an enrolment request. The interval grows over time, because approval
+/// may take days.
 const POLL_EVERY_MIN: Duration = Duration::from_secs(2);
 /// How often the station refreshes the server addresses and the registry's keys from the enrolment service.
 const REFRESH_EVERY: Duration = Duration::from_secs(600);
@@ -133,7 +134,8 @@ async fn download_voter_list(app: &App) -> Download {
     best
 }
 
-/// Fetches the offline voter list just after registration, when the registry may not know the computer yet.
+/// Fetches the offline voter list right after this computer has been registered. Retries for as long as the registry
+/// does not know the computer yet.
 pub(super) async fn await_voter_list(app: &App) {
     while download_voter_list(app).await == Download::TooEarly {
         sleep(CHECK_EVERY).await;

@@ -12,8 +12,8 @@ use tamga_author::registry::PersonalNumber;
 use tamga_ledger::ids::RollLeaf;
 use tamga_platform::entropy::random_bytes;
 
-/// How many of the desk's answers are remembered. A browser page that shows an older answer can no longer change
-/// anything.
+/// How many recent identification results the desk remembers. A browser page that shows an older result can no longer
+/// be used to make changes.
 const ANSWERS_MAX: usize = 8;
 /// How many trailing digits of the personal number are shown with the desk's answer, to tell voters apart.
 const LABEL_DIGITS: usize = 3;
@@ -24,8 +24,8 @@ pub(super) enum BallotState {
     Unconfirmed,
     HandedOut,
     NotHandedOut,
-    /// The ballot's status can no longer be changed from this answer. Either the voter has since been identified again,
-    /// or the members have signed a report that makes the status final.
+    /// The ballot's status can no longer be changed through this identification result. Either the voter has since been
+    /// identified again, or the members have signed a report that makes the status final.
     Superseded,
 }
 
@@ -36,7 +36,7 @@ pub(super) enum RequestOrigin {
     Device,
 }
 
-/// An answer that the desk gave, with the id and label that distinguish it from the others.
+/// The desk's answer to one attempt to identify a voter, with an id and a label that distinguish it from other answers.
 #[derive(Clone)]
 pub(super) struct LoggedAnswer {
     /// The answer's id. It is random, so that a browser page loaded before a restart cannot refer to an answer given
@@ -64,7 +64,7 @@ impl LoggedAnswer {
         self.subject.filter(|_| has_voted).map(|subject| subject.voter)
     }
 
-    /// Returns whether staff can still use this answer from the desk to record whether the voter received a ballot.
+    /// Returns whether staff can still record, for this identification result, whether the voter received a ballot.
     pub(super) fn controls_ballot(&self) -> bool {
         matches!(self.state, BallotState::Unconfirmed | BallotState::HandedOut)
             && self.subject.is_some_and(|subject| subject.holds_ballot)
@@ -139,8 +139,8 @@ impl PageState {
         logged
     }
 
-    /// Adds a failure, such as a disk error, to the log of the desk's answers, so that the page displays it
-    /// prominently. Returns the new answer's id.
+    /// Adds a failure, such as a disk error, to the desk's log of identification results, so that the page displays it
+    /// prominently. Returns the id of the new log entry.
     pub(super) fn log_failure(&self, failure: DeskAnswer) -> String {
         let serial = self.answers().next_serial();
         let logged = self.new_answer(serial, failure);

@@ -35,7 +35,8 @@ pub(super) struct PendingVoter {
     number: PersonalNumber,
     typed_ms: u64,
     step: Confirmation,
-    /// Whether the registry has stopped comparing surnames for this number, because too many guesses were wrong.
+    /// Whether the registry has stopped checking surnames for this personal number, because too many guesses were
+    /// wrong.
     is_out_of_guesses: bool,
 }
 
@@ -206,7 +207,7 @@ async fn admit(site: &PageState, voter: &PendingVoter, language: Language) -> Re
     finish(site, voter, &logged.id, language)
 }
 
-/// Discards the pending personal number, and redirects to the desk's answer whose id is `answer`.
+/// Discards the pending personal number, and redirects to the identification result whose id is `answer`.
 fn finish(site: &PageState, voter: &PendingVoter, answer: &str, language: Language) -> Response {
     pending(site).retain(|waiting| waiting.id != voter.id);
     show_answer(language, answer)

@@ -60,7 +60,7 @@ fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bo
     }
 }
 
-/// Renders the page. `form` is a submission that was rejected, or empty.
+/// Renders the "Election day" page. `form` holds the user's input if it was rejected, and is otherwise empty.
 fn render_day(site: &PageState, language: Language, form: &FormData, status: &Markup) -> Response {
     let day = site.desk().day();
     let station = site.desk().station();
@@ -143,7 +143,7 @@ fn refusals(waiting: Vec<PendingRecord>) -> BTreeSet<String> {
     waiting.into_iter().filter_map(refusal).collect()
 }
 
-/// Returns a notice if the unit was opened or closed with the command line or on another machine.
+/// Returns a notice if the unit was opened or closed from the command line or from another machine.
 fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
     let about =
         |report: &&MemberReport| [Phase::Open as u8, Phase::Close as u8].contains(&report.phase) && report.refusal == 0;

@@ -24,17 +24,18 @@ pub(super) fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// A group of fields as on the paper form, each with its label.
+/// A group of labelled input fields that corresponds to a section of the paper form.
 pub(super) struct FieldGroup {
     /// The constituency whose votes these are, or 0 for the lines of the form.
     pub(super) constituency: u32,
-    /// Whether these are remote ballots. Most of their positions have no votes, so an empty field means zero.
+    /// Whether these fields count remote ballots. Most ballot positions get no remote votes, so an empty field means
+    /// zero.
     pub(super) is_remote: bool,
     pub(super) title: String,
     pub(super) fields: Vec<(Field, String)>,
 }
 
-/// Returns the form's lines, followed by the groups of [`vote_groups`].
+/// Returns the groups of input fields: one for the protocol form's lines, followed by those from [`vote_groups`].
 pub(super) fn field_groups(site: &PageState, sheet: &Sheet<'_>, language: Language) -> Vec<FieldGroup> {
     let label = |line: &FormLine| format!("{}. {}", line.code, line_title(line, language));
     let fields = (0..).zip(&sheet.form.lines).map(|(place, line)| (Field { constituency: 0, place }, label(line)));
@@ -43,7 +44,7 @@ pub(super) fn field_groups(site: &PageState, sheet: &Sheet<'_>, language: Langua
     std::iter::once(lines).chain(vote_groups(site, sheet, language)).collect()
 }
 
-/// Returns one group for each constituency's ballot, starting with the unit's own.
+/// Returns one group of vote fields per constituency, starting with the unit's own constituency.
 pub(super) fn vote_groups(site: &PageState, sheet: &Sheet<'_>, language: Language) -> Vec<FieldGroup> {
     let group = |ballot: &Constituency, is_remote| {
         let constituency = ballot.number;
@@ -79,7 +80,7 @@ pub(super) fn positions(constituency: &Constituency, language: Language) -> Vec<
 pub(super) struct FigureRow<'a> {
     pub(super) field: Field,
     pub(super) label: Markup,
-    /// The value to show if `form` has none.
+    /// The default value, which is shown if the submitted form has no value for this field.
     pub(super) known: Option<u32>,
     pub(super) is_optional: bool,
     /// Whether the input takes the focus if the form has no errors.
@@ -108,7 +109,7 @@ impl FigureRow<'_> {
     }
 }
 
-/// Parses the figures of these groups, and rejects each field that is not a number.
+/// Parses the figures that were entered in `groups`, and marks each non-numeric field as invalid.
 pub(super) fn parse_figures(groups: &[FieldGroup], form: &mut FormData, language: Language) -> Figures {
     let mut figures = Figures::new();
     for group in groups {
@@ -122,7 +123,8 @@ pub(super) fn parse_figures(groups: &[FieldGroup], form: &mut FormData, language
     figures
 }
 
-/// Renders a group's figures for checking. For remote ballots, only the positions with votes are listed.
+/// Renders the figures entered in a group of fields, so that members can check them. For remote ballots, only the
+/// positions with votes are listed.
 pub(super) fn render_table(group: &FieldGroup, figures: &Figures, language: Language) -> Markup {
     let rows = group.fields.iter().map(|(field, title)| (title, figures.get(field).copied().unwrap_or(0)));
     let rows: Vec<_> = rows.filter(|(_, figure)| *figure > 0 || !group.is_remote).collect();

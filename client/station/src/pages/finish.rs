@@ -167,7 +167,7 @@ async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(langua
     render_page(&site, language, "/finish/audit-code", &main)
 }
 
-/// Serves the file that opens the hidden counts under rules versions 1 to 3.
+/// Serves the unit's part, which is the secret file that opens its hidden cells under rules versions 1 to 3.
 async fn download_part(State(site): State<Arc<PageState>>) -> Response {
     let part = site.desk().promote_corrected_part().and_then(|()| site.desk().read_part());
     let Ok(Some((name, bytes))) = part else { return StatusCode::NOT_FOUND.into_response() };

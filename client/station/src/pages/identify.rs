@@ -92,7 +92,7 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
     }
 }
 
-/// Returns whether the station works offline although its records are reaching the ledger.
+/// Returns whether the station is still in offline mode even though its records are reaching the ledger.
 fn is_connection_back(site: &PageState, day: &Day) -> bool {
     let went_offline = day.reports.iter().rfind(|report| report.phase == Phase::OfflineStart as u8);
     day.is_offline() && went_offline.is_some_and(|report| report.leaf.is_some()) && site.desk().not_sent() == 0
@@ -143,8 +143,8 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
     }
 }
 
-/// Renders the label of one of the desk's answers: its serial number, its time and the last digits of the personal
-/// number. The clerk uses it to tell identical answers apart and to match an answer with the voter's document.
+/// Renders the label of an identification result: its serial number, its time and the last digits of the personal
+/// number. The clerk uses the label to tell similar results apart and to match a result with the voter's document.
 fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
         p.label {
@@ -200,7 +200,8 @@ fn query_for(id: &str) -> String {
     format!("?answer={id}")
 }
 
-/// Redirects to the page that shows the desk's answer `id`. If the id is unknown, the page says that it is out of date.
+/// Redirects to the page that shows the identification result `id`. If the id is unknown, that page says that the
+/// result is out of date.
 pub(super) fn show_answer(language: Language, id: &str) -> Response {
     redirect(language, &query_for(id))
 }

@@ -13,7 +13,7 @@ use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose}
 use tamga_ledger::ids::PublicKey;
 use tamga_words::{Language, say};
 
-/// The field name under which a form stores the error for too few signers.
+/// The form field name that is used to report the "too few signers" error.
 const QUORUM: &str = "quorum";
 
 /// A member who can sign the unit's reports on this machine.
@@ -95,7 +95,7 @@ impl PageState {
         self.members().into_iter().enumerate().map(|(index, member)| (index.to_string(), member.name)).collect()
     }
 
-    /// Returns the member who is chosen in a drop-down list of [`member_options`](Self::member_options).
+    /// Returns the member selected in a drop-down list that was built from [`member_options`](Self::member_options).
     pub(super) fn chosen_member(&self, form: &FormData, field: &str) -> Option<SigningMember> {
         self.members().into_iter().nth(form.text(field).parse().ok()?)
     }

@@ -87,10 +87,10 @@ struct PageState {
     /// The settings for the pages. Their member list is unused: the current one is in the `members` field.
     plan: SitePlan,
     members: Mutex<Vec<SigningMember>>,
-    /// The members' roles, by the path of their key.
+    /// Each member's role, paired with the path of their key file.
     roles: Mutex<Vec<(PathBuf, MemberRole)>>,
     links: Mutex<Vec<ExtraLink>>,
-    /// Renders what the checklist offers once the day is finished.
+    /// A callback that renders extra content for the end-of-day checklist once the day is finished.
     after_finish: OnceLock<fn(Language) -> Markup>,
     notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
@@ -132,7 +132,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 pub struct StationPages(Arc<PageState>);
 
 impl StationPages {
-    /// Creates the pages. The plan's browser token is not used, because the server has its own.
+    /// Creates the station's web pages. The browser token in `plan` is ignored, because the server has its own.
     #[must_use]
     pub fn new(mut plan: SitePlan) -> Self {
         Self(Arc::new(PageState {
@@ -165,13 +165,13 @@ impl StationPages {
         self.0.members()
     }
 
-    /// Replaces the members who can sign here.
+    /// Replaces the list of members who can sign on this computer.
     pub fn set_members(&self, members: Vec<SigningMember>) {
         *lock(&self.0.members) = members;
     }
 
-    /// Sets the members' roles, by the path of their key. Without roles, the first member is the chair and the second
-    /// is the secretary.
+    /// Sets the members' roles. Each member is identified by the path of their key file. If no roles are set, the first
+    /// member is the chair and the second is the secretary.
     pub fn set_roles(&self, roles: Vec<(PathBuf, MemberRole)>) {
         *lock(&self.0.roles) = roles;
     }
@@ -181,7 +181,7 @@ impl StationPages {
         lock(&self.0.links).push((path, title));
     }
 
-    /// Adds a section to the end-of-day checklist, which is shown once every step is done.
+    /// Adds a section to the end-of-day checklist. The section appears once every step is done.
     pub(crate) fn set_after_finish(&self, render: fn(Language) -> Markup) {
         self.0.after_finish.get_or_init(|| render);
     }

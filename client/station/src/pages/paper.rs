@@ -30,7 +30,7 @@ pub(super) const fn paper_languages(language: Language) -> &'static [Language] {
     }
 }
 
-/// Renders a text in each language of an official printout. Identical translations appear once.
+/// Renders a text in all the languages used on official printouts. Identical translations appear only once.
 pub(super) fn in_paper_languages<T: AsRef<str>>(language: Language, text: impl Fn(Language) -> T) -> Markup {
     let mut texts: Vec<_> = paper_languages(language).iter().map(|language| (*language, text(*language))).collect();
     texts.dedup_by(|(_, one), (_, other)| one.as_ref() == other.as_ref());

@@ -242,7 +242,8 @@ async fn sign_after_closing(site: &PageState, form: &mut FormData, language: Lan
     }
 }
 
-/// Signs and sends the counts that the members were shown. Fails if they have changed or the ledger rejects them.
+/// Signs and sends the scanner counts that the members reviewed. Fails if the counts have since changed or the ledger
+/// rejects them.
 pub(super) async fn sign(
     site: &PageState,
     signers: &[&dyn Signer],

@@ -27,7 +27,7 @@ pub(super) struct CountEntry {
 #[derive(Debug, Clone)]
 enum CountBody {
     Protocol(Box<Protocol>),
-    /// The counts that a unit's scanner committed to, as its members opened them.
+    /// The counts that a unit's scanner committed to and that the unit's members later revealed.
     Opening(Vec<u64>),
     /// An audit board's count of the paper ballots, which never replaces a protocol.
     Audit(AuditFinding),
@@ -110,15 +110,15 @@ pub(super) struct UnitCounts<'a> {
 }
 
 impl<'a> UnitCounts<'a> {
-    /// Returns the machine and hand entries if both have public counts.
+    /// Returns the unit's machine count and hand protocol, if both exist and both show their vote counts publicly.
     pub(super) fn comparable(self) -> Option<(&'a CountEntry, &'a CountEntry)> {
         let (machine, hand) = self.machine.zip(self.hand)?;
         (!hand.counts().is_empty() && hand.counts().len() == machine.counts().len()).then_some((machine, hand))
     }
 }
 
-/// The acts and counts of a bundle's subject. They come from the audited ledger if there is one, because the bundle may
-/// be incomplete or out of date.
+/// The legal acts and vote counts that concern a court bundle's subject. They come from the audited ledger if there is
+/// one, because the bundle may be incomplete or out of date.
 pub(super) struct Facts<'a> {
     pub(super) subject: &'a Subject,
     pub(super) definition: &'a Definition,
@@ -146,12 +146,13 @@ impl<'a> Facts<'a> {
         self.leaves_in_file.contains(&leaf)
     }
 
-    /// Returns the constituency whose counts the subject's units publish.
+    /// Returns the constituency whose counts are published by the units that this court bundle covers.
     pub(super) fn constituency(&self) -> Option<&'a Constituency> {
         subject_constituency(self.subject, self.definition)
     }
 
-    /// Returns the acts in force. Without the ledger it returns all of the bundle's acts, whose status is unknown.
+    /// Returns the legal acts that are in force. If the ledger is unavailable, their status is unknown, so all acts in
+    /// the court bundle are returned.
     pub(super) fn standing_acts(&self) -> impl DoubleEndedIterator<Item = &RecordedAct> {
         self.acts.iter().filter(|act| self.ledger.is_none_or(|ledger| ledger.acts_in_force.contains(&act.leaf)))
     }

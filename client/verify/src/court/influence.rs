@@ -16,9 +16,9 @@ pub(super) enum Answer {
     Yes,
     /// A change cannot be ruled out, because it depends on how uncounted or recounted ballots are marked.
     Possibly,
-    /// Neither an annulment, nor a reinstatement, nor any recount changes the outcome.
+    /// The outcome would be the same after an annulment, a reinstatement or any recount.
     No,
-    /// The outcome itself is not certain yet.
+    /// The station's influence is unknown, because the election's outcome is not certain yet.
     Undecided,
 }
 
@@ -26,12 +26,14 @@ pub(super) enum Answer {
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Influence {
     pub(super) answer: Answer,
-    /// The result in the station's own constituency if all its units were annulled, unless they already are.
+    /// The result that the station's own constituency would have if all of the station's units were annulled. `None` if
+    /// they are already annulled.
     pub(super) if_annulled: Option<CertainResult>,
-    /// The result in the station's own constituency if the station were reinstated. `None` if it has no annulments.
+    /// The result that the station's own constituency would have if the station were reinstated. `None` if the station
+    /// has no annulments.
     pub(super) if_reinstated: Option<CertainResult>,
-    /// Whether the outcome in the station's own constituency survives any recount of the station. A recount could find
-    /// any votes, up to the station's capacity.
+    /// Whether the outcome in the station's own constituency would stay the same after any recount of the station. The
+    /// recount is assumed to be able to find any distribution of votes, up to the station's capacity.
     pub(super) holds_in_any_recount: bool,
     /// The other constituencies whose outcome could depend on the station's remote ballots.
     pub(super) other_constituencies: Vec<u32>,

@@ -25,11 +25,12 @@ pub struct LedgerFindings {
     pub(super) size: u64,
     /// The time of the last audited entry, which determines the acts in force.
     pub(super) time_ms: u64,
-    /// The entries about the subject that the bundle's checkpoint covers but the bundle lacks.
+    /// The entries missing from the court bundle, although they concern its subject and its checkpoint covers them.
     pub(super) omitted_entries: Vec<u64>,
-    /// The entries about the subject that were recorded after the bundle's checkpoint.
+    /// The entries that concern the court bundle's station or constituency, but were recorded after the bundle's
+    /// checkpoint.
     pub(super) later_entries: Vec<u64>,
-    /// The leaves of the acts in force among `acts`.
+    /// The leaf indexes of those legal acts in `acts` that are in force.
     pub(super) acts_in_force: Vec<u64>,
     /// The result of the subject's constituency, unless the subject is a station that has none.
     pub(super) result: Option<CertainResult>,
@@ -37,12 +38,14 @@ pub struct LedgerFindings {
     pub(super) is_advisory: bool,
     /// Whether the bundle's station can change the outcome. `None` if the bundle is not about a station.
     pub(super) influence: Option<Influence>,
-    /// The acts about the subject, and those that cancel or suspend them, in ledger order.
+    /// The legal acts that concern the court bundle's subject, and any acts that cancel or suspend them, in ledger
+    /// order.
     #[serde(skip)]
     pub(super) acts: Vec<RecordedAct>,
     #[serde(skip)]
     pub(super) counts: Vec<CountEntry>,
-    /// The subject's units whose hand protocol is left out of the result because it fails a check.
+    /// The units covered by the court bundle whose hand protocol failed a check and is therefore excluded from the
+    /// result.
     #[serde(skip)]
     pub(super) blocked: BTreeSet<UnitId>,
     /// The full election definition, from the ledger. The copy in a court bundle may be incomplete.

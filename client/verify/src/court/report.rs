@@ -9,7 +9,7 @@ use crate::report::sheet::{document, head, languages_from, sheet};
 use maud::html;
 use tamga_ledger::court::{CourtBundle, VerifiedCourt};
 
-/// The styles of the summary sheets. In print, a summary is set small enough to fit on one A4 sheet.
+/// The CSS for the summary sheets. When printed, a summary uses a font small enough to fit on one A4 page.
 const SUMMARY_STYLE: &str = "\
 .status{font-size:1.15em;font-weight:bold;padding:.5em .7em;border:2px solid #555;border-left-width:10px}\
 .status.annulled{border-color:#a11}\

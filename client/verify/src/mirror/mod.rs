@@ -161,13 +161,13 @@ pub struct Update {
     pub checkpoint: VerifiedCheckpoint,
     /// The organisations' keys and the trust policy in force at the mirror's current checkpoint.
     pub trust: Trust,
-    /// The mirror's previous size, or `None` if it is new.
+    /// The number of entries in the mirror before this update, or `None` if the mirror is new.
     pub before: Option<TreeSize>,
     /// Whether anything was written: false if the source had nothing new.
     pub changed: bool,
     /// The number of files fetched, and their total size in bytes.
     pub fetched: (u64, u64),
-    /// Whether the update included confidential bodies, which only happens after the Voting seal.
+    /// Whether the update included confidential bodies. They are only included after the Voting seal.
     pub confidential: bool,
     /// The total number of pages and tables written.
     pub pages: u64,

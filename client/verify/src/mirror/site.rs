@@ -39,13 +39,13 @@ pub trait SiteGenerator {
     /// Fails if `put` fails or `ledger` cannot be read.
     fn write(&mut self, ledger: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError>;
 
-    /// Called when an update fails. Discard everything received since the last successful update, since it may be
-    /// false.
+    /// Called when a mirror update fails. Implementations must discard everything received since the last successful
+    /// update, because that data may be incorrect.
     fn forget(&mut self) {}
 }
 
-/// Generates the minimal set of pages that mirrors used to publish. Mirrors now publish the same full site as the
-/// nodes.
+/// The legacy site generator for mirrors, which produces only a minimal set of pages. Mirrors now publish the same full
+/// site as the nodes.
 pub(super) struct PlainSite;
 
 impl SiteGenerator for PlainSite {

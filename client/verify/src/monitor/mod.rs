@@ -59,7 +59,7 @@ pub struct MonitorOptions {
     pub missing_ms: u64,
     /// The maximum tolerated clock skew.
     pub skew_ms: u64,
-    /// Whether to audit every entry.
+    /// Whether the monitor audits every entry instead of verifying only checkpoints.
     pub follow: bool,
     /// A folder of promises to check, with one signed promise per file.
     pub promises: Option<PathBuf>,

@@ -28,9 +28,9 @@ pub enum PromiseStatus {
 
 /// Checks a promise against an opened ledger. `bytes` is the signed promise, and `promise` its verified content.
 ///
-/// A promise that names a leaf is compared with that leaf as soon as it is published. Otherwise, a missing record
-/// counts only once a quorum that includes the promising organisation has cosigned after the deadline. All entries are
-/// then read to prove its absence.
+/// If the promise names a leaf, it is compared with that leaf as soon as the leaf is published. Otherwise, a missing
+/// record breaks the promise only once a quorum has cosigned after the deadline. That quorum must include the
+/// organisation that made the promise. All entries are then read to prove that the record is absent.
 ///
 /// # Errors
 /// A message if the ledger cannot be read or verified.

@@ -34,7 +34,7 @@ pub struct Round {
     pub at_ms: u64,
 }
 
-/// One source's status in a round.
+/// One source's status in one of the monitor's polling rounds.
 #[derive(Debug, Clone, Serialize)]
 pub struct SourceView {
     /// The source's name.
@@ -103,8 +103,8 @@ impl Monitor {
         }
     }
 
-    /// Picks a source that serves the newest checkpoint. Prefers the one that served it first, and avoids the one whose
-    /// entries could not be audited last time.
+    /// Picks a source that serves the newest checkpoint. Prefers the source that served this checkpoint first. If a
+    /// source's entries could not be audited last time, that source is avoided.
     fn source_of_newest<'a>(&self, sources: &'a [Box<dyn Source>], views: &[SourceView]) -> Option<&'a dyn Source> {
         let size = Some(self.size());
         let mut fitting: Vec<&Box<dyn Source>> =

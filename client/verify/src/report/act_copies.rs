@@ -19,11 +19,12 @@ use tamga_ledger::state::{RecordedAct, in_force};
 pub struct SurvivingCopy {
     /// The act's number.
     pub number: String,
-    /// The leaf of the copy that is in force.
+    /// The leaf index of the act's record that is still in force. The same act was recorded more than once.
     pub leaf: u64,
-    /// The record id of the copy that is in force, in hexadecimal.
+    /// The record id, in hexadecimal, of the entry that keeps the legal act in force. The act was recorded more than
+    /// once.
     pub record: String,
-    /// The leaf of a copy that has been cancelled or suspended.
+    /// The leaf index of a duplicate record of the same legal act. That duplicate has been cancelled or suspended.
     pub set_aside_leaf: u64,
 }
 
@@ -60,7 +61,8 @@ fn first_copies(acts: &[RecordedAct]) -> BTreeMap<RecordId, RecordId> {
 
 /// Returns the duplicates of a legal act that would stay in force after `effect` cancels or suspends that act.
 ///
-/// Duplicates that are already cancelled are excluded. If `effect` is a suspension, so are those already suspended.
+/// Duplicates that are already cancelled are excluded. If `effect` is a suspension, duplicates that are already
+/// suspended are excluded too.
 #[must_use]
 pub fn copies_left_by<'a>(acts: &'a [RecordedAct], effect: &ActEffect) -> Vec<&'a RecordedAct> {
     let Some(target) = effect.about() else { return Vec::new() };

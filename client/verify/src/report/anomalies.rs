@@ -35,7 +35,7 @@ pub enum AnomalyKind {
     BalanceBroken,
     /// There are more ballots than voters.
     PapersAboveVoters,
-    /// A unit worked offline without declaring it, or beyond what is allowed.
+    /// A unit worked offline without declaring it, or exceeded the limits on offline work.
     OfflineUndeclared,
     /// A device's or a scanner's sequence numbers have gaps.
     NumberGap,

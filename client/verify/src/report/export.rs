@@ -155,7 +155,8 @@ impl TableBuilder<'_> {
         self.certain.is_some_and(CertainView::is_official)
     }
 
-    /// Returns a constituency's certain result, or `None` before rules version 4, where that result is only advisory.
+    /// Returns a constituency's certain result. Returns `None` under rules versions 1 to 3, because the result is then
+    /// only advisory.
     fn official(&self, number: u32) -> Option<&CertainResult> {
         self.certain?.official(number)
     }

@@ -108,7 +108,7 @@ pub struct Version {
     pub flags: Vec<u16>,
     /// The leaf index of the protocol version that this one replaces.
     pub replaces: Option<u64>,
-    /// The figures that differ from the replaced version.
+    /// The figures that have changed since the previous version of the protocol.
     pub changes: Vec<FigureChange>,
 }
 

@@ -59,7 +59,7 @@ pub struct DownloadSummary {
     pub kept: u64,
     /// The number of bytes written.
     pub bytes: u64,
-    /// Whether the copy has confidential bodies, which are only available after the Voting seal.
+    /// Whether the downloaded ledger includes confidential bodies, which are only available after the Voting seal.
     pub confidential: bool,
     /// The number of archived checkpoints in the copy, or `None` if the source has no archive.
     pub archived: Option<u64>,
@@ -335,8 +335,8 @@ impl Downloader<'_> {
     /// Returns whether a file is already on disk and need not be fetched.
     ///
     /// Full hash tiles never change, so only their length is checked. A full bundle is checked against its hashes, so
-    /// that downloading again repairs a damaged copy. That check is skipped if there is a base copy, because an audit
-    /// then follows the download.
+    /// that downloading again repairs a damaged copy. The hash check is skipped if the download builds on an existing
+    /// copy (`base`), because such a download is always followed by an audit.
     fn has(&self, resource: &Resource) -> bool {
         let length_of = |folder: &Path| {
             let file = self.disk.open(&folder.join(resource.to_string()), Open::Read);

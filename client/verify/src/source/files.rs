@@ -100,7 +100,7 @@ impl<'a> LedgerFiles<'a> {
         Ok(FetchOutcome::Absent)
     }
 
-    /// Returns the longer files from which this partial tile or bundle can be obtained by truncation: the full version,
+    /// Returns the larger files that can be truncated to obtain this partial tile or bundle. These are the full version
     /// and the version at the source's current ledger size.
     fn wider(&self, resource: Resource) -> Vec<Resource> {
         let full = resource.to_full();

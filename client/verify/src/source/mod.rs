@@ -166,7 +166,7 @@ pub enum FetchOutcome {
 pub struct LeafPage {
     /// The leaf indexes of the records on this page.
     pub leaves: Vec<u64>,
-    /// The leaf index at which the page ends (exclusive).
+    /// The leaf index at which this page of results ends (exclusive).
     pub end: u64,
 }
 

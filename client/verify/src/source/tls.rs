@@ -59,15 +59,16 @@ impl TrustedKeys {
         self.registered.lock().unwrap_or_else(PoisonError::into_inner).contains(key)
     }
 
-    /// Returns the key that the server presented, unless the system or the ledger now trusts that key.
+    /// Returns the untrusted TLS key that the server presented. Returns `None` if the system trusts the key or the
+    /// ledger now lists it.
     pub(super) fn unknown(&self) -> Option<Digest> {
         let key = *self.unknown.lock().unwrap_or_else(PoisonError::into_inner);
         key.filter(|key| !self.is_registered(key))
     }
 }
 
-/// Creates an HTTP agent that follows no redirects and treats no status as an error. If `strict`, it rejects unknown
-/// servers.
+/// Creates an HTTP agent that does not follow redirects and does not turn HTTP status codes into errors. If `strict` is
+/// set, it rejects unknown servers.
 pub(super) fn agent(timeout: Duration, known: Arc<TrustedKeys>, strict: bool) -> ureq::Agent {
     agent_with(timeout, known, strict, false)
 }

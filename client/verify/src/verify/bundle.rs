@@ -66,7 +66,7 @@ pub enum BundleFileError {
     /// The receipt is malformed.
     #[error("the receipt in the bundle: {0}")]
     Receipt(#[from] ReceiptError),
-    /// The history is malformed.
+    /// The governance history is malformed.
     #[error("the history in the bundle: {0}")]
     History(#[from] HistoryError),
 }

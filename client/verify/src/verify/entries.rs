@@ -5,8 +5,8 @@ use super::open::VerifiedSource;
 use crate::source::bundle_count;
 use tamga_ledger::tree::{TILE_WIDTH, TwinFrontier};
 
-/// Passes all entries to `read` in order, with their leaf indexes. Returns its result only if the entries hash to the
-/// checkpoint's roots.
+/// Passes all entries to `read` in order, with their leaf indexes. Returns the result of `read` only if the entries
+/// hash to the checkpoint's roots.
 ///
 /// This check is needed even after an audit, because a source can serve different data each time. Only one bundle is in
 /// memory at a time. `progress` receives the number of bundles read and their total.

@@ -83,7 +83,7 @@ pub enum VerifyError {
     /// An evidence file that proves nothing, or cannot be verified here.
     #[error("evidence: {0}")]
     Evidence(#[from] EvidenceError),
-    /// The source's entries do not match the checkpoint of this size.
+    /// The source's entries do not match the checkpoint. The field holds the checkpoint's size.
     #[error(
         "the source's entries do not hash to the checkpoint of size {0}: they are not what the organisations cosigned; \
          `tamga audit` names the place"

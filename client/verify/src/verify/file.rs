@@ -23,7 +23,7 @@ const REPLACED: &[u8] = b"\xef\xbf\xbd";
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProofFile {
-    /// A receipt with its genesis entry.
+    /// A receipt bundled with the ledger's genesis entry.
     Bundle(ProofBundle),
     /// A receipt on its own.
     Receipt(Receipt),
@@ -33,7 +33,8 @@ pub enum ProofFile {
     Tlog(TlogProof),
 }
 
-/// A change that was made to a file in transit and has been undone.
+/// A modification that a file underwent in transit, such as an added byte order mark, and that was reversed when the
+/// file was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum TransitChange {

@@ -56,7 +56,7 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
         std::mem::take(&mut self.faults)
     }
 
-    /// Returns a bundle's leaf hashes, or `None` if they do not hash to the published root.
+    /// Returns the leaf hashes for entry bundle `index`, or `None` if they do not hash to the published root.
     pub(super) fn leaves(&mut self, index: u64) -> Result<Option<Vec<Hash>>, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Hashes(0), index, self.size) else { return Ok(None) };
         self.sound(path)

@@ -11,7 +11,8 @@ use tamga_ledger::record::Scope;
 pub struct Wording {
     /// The language of the descriptions.
     pub language: Language,
-    /// Whether the whole election fills one office. If so, its only constituency is not named.
+    /// Whether the election is for a single office, such as the presidency. If so, descriptions do not mention its only
+    /// constituency.
     pub is_single_office: bool,
 }
 
@@ -22,14 +23,14 @@ impl Wording {
         Self { language, is_single_office: false }
     }
 
-    /// Creates the wording that suits an election.
+    /// Creates the wording for an election. If the election fills a single office, texts do not name its constituency.
     #[must_use]
     pub fn for_election(definition: &Definition, language: Language) -> Self {
         Self { language, is_single_office: is_single_office(definition) }
     }
 
-    /// Returns whether a constituency's number can be left out. A number that the election does not have is always
-    /// shown, so that a signer can see the mistake.
+    /// Returns whether a constituency's number can be omitted from text. An invalid number is never omitted, so that a
+    /// signer can see the mistake.
     #[must_use]
     pub const fn omits(self, constituency: u32) -> bool {
         self.is_single_office && constituency == 1

@@ -34,7 +34,7 @@ pub enum NoteError {
         /// The offending character.
         character: u8,
     },
-    /// The note has no text followed by a blank line.
+    /// The note lacks the required layout: some text, then a blank line.
     #[error("the note has no text followed by a blank line")]
     NoText,
     /// The text does not end in a newline.

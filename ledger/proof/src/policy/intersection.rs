@@ -177,8 +177,8 @@ impl Policy {
         members.filter_map(|(_, one)| place(&one.name)).fold(0, |bits, place| bits | 1 << place)
     }
 
-    /// Returns the quorums from which no organisation can be removed. Thresholds are monotone, so the policy's quorums
-    /// are exactly the supersets of these.
+    /// Returns the minimal quorums: those that stop being a quorum if any one organisation is removed. Adding an
+    /// organisation never breaks a threshold, so the policy's quorums are exactly the supersets of the minimal ones.
     fn minimal_sets(&self, count: u32) -> Vec<u32> {
         let satisfying: Vec<bool> = (0..1_u32 << count).map(|set| self.satisfied_by(set)).collect();
         let satisfies = |set: u32| satisfying.get(set as usize) == Some(&true);

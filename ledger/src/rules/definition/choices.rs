@@ -55,8 +55,8 @@ choice! {
 }
 
 choice! {
-    /// When a unit may show its counts (article 39). Totals of hidden cells are never opened before the last station
-    /// has closed.
+    /// The rule for when a unit may publish its counts (article 39). Totals of hidden cells are never opened before the
+    /// last station has closed.
     EmbargoRule {
         /// Counts may be shown once the embargo in the genesis record ends, after the last station has closed.
         #[default]
@@ -103,8 +103,8 @@ choice! {
 choice! {
     /// The rule for a constituency whose candidates are all of the same sex, if the seat rule has a gender quota.
     OneSexRule {
-        /// The vote is held even though all candidates are of the same sex. Any seats that the gender quota prevents
-        /// from being filled stay vacant.
+        /// The vote is held even though all candidates are of the same sex. Seats that cannot be filled because of the
+        /// gender quota stay vacant.
         #[default]
         Votes = 1,
         /// No vote is held in the constituency.
@@ -140,7 +140,8 @@ choice! {
         /// The ballot offers "against all".
         #[default]
         OnBallot = 1,
-        /// The ballot does not offer "against all". Lists of counts still include its position, with zero votes.
+        /// The ballot has no "against all" option. Lists of counts still include a position for it, which is always
+        /// zero.
         NotOnBallot = 2,
     }
 }
@@ -151,7 +152,7 @@ choice! {
         /// No lawyer has checked the choice.
         #[default]
         Unconfirmed = 0,
-        /// A lawyer has checked the choice, according to the election's founding organisations.
+        /// The election's founders state that a lawyer has checked this legal choice.
         Confirmed = 1,
     }
 }
@@ -164,7 +165,7 @@ choice! {
         Visitors = 1,
         /// Whether stations that belong to no constituency publish their counts ([`LegalChoices::visitor_counts`]).
         VisitorCounts = 2,
-        /// When a unit may show its counts ([`LegalChoices::embargo`]).
+        /// The rule for when a unit may publish its counts ([`LegalChoices::embargo`]).
         Embargo = 3,
         /// The figure from which a majority is calculated ([`LegalChoices::majority_base`]).
         MajorityBase = 4,
@@ -195,7 +196,7 @@ choice! {
 pub enum Base {
     /// The base is the number of valid ballots: votes for candidates and votes against all.
     ValidBallots,
-    /// The base is the number of all ballots counted, including invalid ones.
+    /// The base is the total number of ballots counted, including invalid ones.
     AllBallots,
     /// The base is the value of the given form line, summed over all protocols. For example, the line may count the
     /// voters who signed for a ballot. Only an election with a single constituency can use this base.
@@ -243,10 +244,12 @@ impl<'b, C> Decode<'b, C> for Base {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct CancelledLimit {
-    /// The numerator of the maximum share of cancelled votes, or 0 if there is no limit.
+    /// The numerator of the largest fraction of votes that may be cancelled without the election failing. It is 0 if
+    /// there is no limit.
     #[n(0)]
     pub numerator: u32,
-    /// The denominator of the maximum share of cancelled votes, or 0 if there is no limit.
+    /// The denominator of the largest fraction of votes that may be cancelled without the election failing. It is 0 if
+    /// there is no limit.
     #[n(1)]
     pub denominator: u32,
     /// Whether the votes for a disqualified candidate count as cancelled.
@@ -310,7 +313,7 @@ pub struct Deadlines {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct ChoiceSource {
-    /// The legal choice that this citation of the law applies to.
+    /// The legal choice for which the law is cited.
     #[n(0)]
     pub choice: Choice,
     /// The article of law on which the choice is based, or empty if none is known.
@@ -382,7 +385,8 @@ pub struct LegalChoices {
     /// commission.
     #[n(15)]
     pub closing_grace_ms: u64,
-    /// The legal basis of each choice, in ascending order of choice. A choice that is not listed is unconfirmed.
+    /// The legal basis of each legal choice, sorted by the choice's number. A choice that is not listed here is
+    /// considered unconfirmed.
     #[n(16)]
     pub sources: Vec<ChoiceSource>,
 }

@@ -8,7 +8,8 @@ use crate::state::State;
 use std::sync::Arc;
 
 impl KeyEntry {
-    /// Returns whether this key came from a Key or KeyReplacement record. No other key is carried into a second round.
+    /// Returns whether this key came from a Key or KeyReplacement record. Only such keys are carried into a second
+    /// round.
     const fn is_granted(&self) -> bool {
         !matches!(self.class, HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder)
     }

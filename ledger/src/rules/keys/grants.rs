@@ -48,7 +48,8 @@ pub(super) fn check_unregistered(state: &State, key: &PublicKey) -> Result<(), R
 }
 
 /// Returns a flag if any of these new keys could sign as a member of a unit that has already opened (since rules
-/// version 4). Enough such keys would form a quorum that the unit's own members did not agree to.
+/// version 4). With enough such keys, someone could form a member quorum without the consent of the unit's original
+/// members.
 pub(super) fn late_members_flag<'k>(state: &State, keys: impl Iterator<Item = &'k KeyEntry>) -> Option<Flag> {
     let covers_opened_unit = |scope: Scope| {
         let Some(station) = scope.station().and_then(|number| state.definition.station(number)) else { return false };

@@ -25,7 +25,7 @@ pub const MEMBER_REPLACEMENTS_MAX: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyReplacement {
-    /// 1 to 64 keys, in ascending order of the old key's id.
+    /// The key replacements, sorted by the id of the old key. There must be between 1 and 64.
     #[n(0)]
     pub keys: Vec<ReplacementKey>,
     /// Why the keys are replaced: a [`crate::kinds::RotationReason`], as a number.

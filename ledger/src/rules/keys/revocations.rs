@@ -18,8 +18,9 @@ use tamga_proof::governance::RotationReason;
 /// A record that copies a key revocation from the first round into the second. It is body version 2 of a key
 /// revocation, and needs rules version 4.
 ///
-/// Any one organisation may sign it, because the first round's quorum vouches for the receipt. Without this record, the
-/// commission could revoke a stolen key in the first round and leave it valid in the second.
+/// Any single organisation may sign it, because it includes a receipt for the original revocation, cosigned by the
+/// first round's quorum. Without this record, the commission could revoke a stolen key in the first round and leave it
+/// valid in the second.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CarriedRevocation {
@@ -35,7 +36,7 @@ pub struct CarriedRevocation {
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub history: Vec<u8>,
-    /// The receipt of the first round's revocation.
+    /// The receipt that proves that the revocation was recorded in the first round.
     #[n(3)]
     #[cbor(with = "minicbor::bytes")]
     pub receipt: Vec<u8>,

@@ -99,7 +99,7 @@ pub struct RecordedSeed {
     /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// The dice, as one ASCII digit each.
+    /// The values rolled, as one ASCII digit per die.
     #[n(1)]
     pub dice: String,
 }

@@ -84,8 +84,8 @@ impl Holder {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct RecordedHolders {
-    /// The id of the last Holders record before the Roll seal. Proofs are bound to this id, so it stays the same even
-    /// if a later Holders record replaces a signing key.
+    /// The id of the last Holders record before the Roll seal. Proofs are bound to this id, so this field does not
+    /// change even if a later Holders record replaces a signing key.
     #[n(0)]
     pub id: RecordId,
     /// The leaf index of the last Holders record before the Roll seal.

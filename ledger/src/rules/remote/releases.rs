@@ -82,7 +82,7 @@ pub struct Proposal {
     /// The numbers of the holders who have approved this proposal.
     #[n(4)]
     pub approvals: BTreeSet<u8>,
-    /// Whether this set would replace the latest release, which is unopened, instead of following it
+    /// Whether this set of cells would replace the latest, still unopened release, rather than be an additional release
     /// ([`State::repaired_release_set`]).
     #[n(5)]
     pub is_repair: bool,
@@ -364,8 +364,8 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     })
 }
 
-/// Opens a release's total and returns its counts if `sum` is the last of the holders' sums needed to reach the
-/// threshold. Otherwise returns `None`.
+/// If `sum` brings the number of holders' sums up to the threshold, opens the release's total and returns its counts.
+/// Otherwise returns `None`.
 fn complete_total(
     release: &TotalRelease,
     sum: &SummedShare,

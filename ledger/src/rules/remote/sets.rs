@@ -18,8 +18,9 @@ use std::collections::BTreeSet;
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
-/// If a second release adds cells, they must come from at least this many stations. The same minimum applies if it
-/// removes cells, and to a first release from which annulments have removed a station.
+/// The minimum number of stations from which a group of hidden cells must come. It applies to the cells that a second
+/// release adds, and separately to those that it removes. It also applies to all the cells of a first release, if
+/// annulments have removed a station from that release.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -108,7 +109,7 @@ struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
     /// Whether any unit's cell has different counts in the two sets. Such a corrected cell counts as neither added nor
-    /// removed. A correction may change just one ballot, so it cannot be relied on to conceal how anyone voted.
+    /// removed. A correction may affect as little as one ballot, so it does not help to conceal how anyone voted.
     has_corrections: bool,
 }
 

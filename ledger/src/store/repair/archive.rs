@@ -16,7 +16,7 @@ use super::{Job, ProvenHead, RepairError, read_around};
 
 /// The maximum size of a checkpoint archive that repair will read: enough for one checkpoint per second for two weeks.
 const ARCHIVE_BYTES_MAX: u64 = 4 << 30;
-/// Maximum size of a damaged range for which single-bit correction is attempted.
+/// The maximum length, in bytes, of a damaged range that the repair tries to fix by flipping a single bit.
 const CORRECTED_BYTES_MAX: usize = 16 << 10;
 
 /// A part of the checkpoint archive: an intact record or a damaged byte range.
@@ -87,7 +87,8 @@ pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, si
     swap.stage(&folders.archive(), &out)
 }
 
-/// Appends a record of the checkpoint archive to `out`. The record's header only changes if its offset has moved.
+/// Appends one checkpoint archive record to `out`. Its header is copied unchanged, unless the record is now at a
+/// different offset.
 fn put(out: &mut Vec<u8>, record: &ArchiveRecord, note: &str) {
     let at = out.len() as u64;
     let record = if record.offset == at { *record } else { ArchiveRecord { offset: at, synced: at, ..*record } };
@@ -189,8 +190,8 @@ fn correct_one_bit(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(ArchiveRec
     None
 }
 
-/// Fetches the checkpoints in `sizes` that the archive lacks. Each is given the time of its latest cosignature, because
-/// a time reported by a peer cannot be verified.
+/// Fetches the checkpoints in `sizes` that the archive lacks. Each checkpoint is timestamped with the time of its
+/// latest cosignature, because a time reported by a peer cannot be verified.
 fn from_peers(
     job: &Job<'_>,
     fetcher: &mut PeerFetcher<'_>,

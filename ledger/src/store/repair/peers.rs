@@ -11,8 +11,8 @@ use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, Repai
 use crate::store::ArchivedCheckpoint;
 use crate::tree::Hash;
 
-/// Maximum number of unusable peer responses that are recorded. A lying peer adds one, but an unresponsive peer may add
-/// one per request.
+/// Maximum number of unusable peer responses that are recorded. A peer that sends false data is recorded only once, but
+/// an unresponsive peer may be recorded once per request.
 const REFUSALS_MAX: usize = 64;
 /// Maximum number of checkpoints accepted in one response.
 const CHECKPOINTS_MAX: usize = 4096;
@@ -222,8 +222,8 @@ impl<'a> PeerFetcher<'a> {
         found
     }
 
-    /// Fetches verified checkpoints with sizes in the range, in ascending order. Prefers a response that includes the
-    /// size `wanted`, if any peer has it.
+    /// Fetches and verifies the checkpoints whose sizes are in `sizes`, in ascending order. Prefers a peer that has the
+    /// checkpoint of size `wanted`, if there is one.
     pub(super) fn checkpoints(
         &mut self,
         sizes: Range<TreeSize>,

@@ -48,7 +48,8 @@ impl Piece {
     }
 }
 
-/// Splits a segment into pieces. For a closed segment, `next_leaf` is the first leaf of the following segment.
+/// Splits a segment into intact frames, damaged frames and unreadable regions. For a closed segment, `next_leaf` is the
+/// first leaf of the following segment.
 pub(super) fn pieces(bytes: &[u8], segment: u32, first_leaf: u64, next_leaf: Option<u64>) -> Vec<Piece> {
     let mut found = Vec::new();
     let mut at = SEGMENT_HEADER_BYTES as usize;

@@ -71,7 +71,8 @@ struct LaterSegments {
     /// The Raft log position at which the segment under repair ends. It is read from the next segment's header, and is
     /// `None` if that header is unavailable.
     position: Option<LogPosition>,
-    /// The number of segments from the one under repair up to, but excluding, the one that contains `first_leaf`.
+    /// The number of segments in the range that starts at the segment under repair and ends just before the segment
+    /// that contains `first_leaf`.
     segments: u32,
 }
 

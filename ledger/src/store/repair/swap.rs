@@ -46,7 +46,8 @@ pub(super) struct Swap<'a> {
     disk: &'a Arc<dyn Disk>,
     folders: &'a Folders,
     quarantine: &'a Path,
-    /// Paths in the ledger's folder, each with `true` if a replacement is staged or `false` for a removal.
+    /// The affected paths in the ledger's folder. The flag is `true` if a replacement has been staged for the file, and
+    /// `false` if the file is to be removed.
     files: Vec<(PathBuf, bool)>,
 }
 

@@ -42,7 +42,7 @@ impl BaseKind {
 pub struct ShareBase {
     /// The kind of total that candidates' votes are divided by to get their percentages.
     pub kind: BaseKind,
-    /// The number that the votes are divided by, based on the results so far.
+    /// The denominator of the vote shares, computed from the results so far.
     pub value: u64,
 }
 
@@ -74,8 +74,8 @@ pub(super) struct Participation {
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
-    /// The denominator of vote shares: the value of one protocol line, summed over the units. The election's definition
-    /// names that line. This is zero if it chooses another kind of denominator.
+    /// The denominator of vote shares, if the election's definition specifies a protocol line for that purpose. It is
+    /// the sum of that line over the units. It is zero if the definition specifies another kind of denominator.
     pub(super) share_line: Interval,
     /// The number of voters who took part, computed by summing one protocol line over all units. The election's
     /// definition names that line. This is zero if the definition measures turnout another way.

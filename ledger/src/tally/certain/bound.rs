@@ -18,8 +18,8 @@ pub struct Bound {
     pub missing: u64,
     /// The number of ballots that the counts wrongly include, or that a recount may remove (`X`).
     pub excess: u64,
-    /// The causes of the uncertainty, largest first. A unit can appear under two causes, for example if its hidden cell
-    /// was corrected after being included in an opened total.
+    /// The reasons why ballots may be missing or wrongly included, largest first. A unit can appear under two causes,
+    /// for example if its hidden cell was corrected after being included in an opened total.
     pub causes: Vec<Cause>,
 }
 
@@ -45,7 +45,8 @@ pub struct Cause {
     /// The total number of ballots that are uncertain for this reason. If a unit has no usable protocol, its capacity
     /// is used as its number of ballots.
     pub ballots: u64,
-    /// The number of units with this cause, including any that were cut from `units`.
+    /// The number of units whose ballots are uncertain for this reason. It includes any that were omitted from the
+    /// `units` list.
     pub unit_count: u64,
     /// The units whose ballots are uncertain for this reason, in descending order of ballot count.
     pub units: Vec<UnitBallots>,
@@ -74,7 +75,7 @@ pub enum Reason {
     RecountAwaited,
     /// The unit's hidden cell has no valid proof, or a holder has shown that its share of the cell is invalid.
     CellUnproven,
-    /// The unit's hidden cell will count once a total that includes it is opened.
+    /// The unit's hidden cell is not counted yet, because it is not part of any total that has been opened.
     NotReleased,
     /// The unit's hidden cell cannot be opened, because the total would cover too few ballots or the limit on releases
     /// has been reached.
@@ -115,8 +116,8 @@ pub enum Effect {
     Missing,
     /// The ballots may be wrongly included in the counts ([`Bound::excess`]).
     Excess,
-    /// The ballots may turn out to count as cancelled votes, like the ballots of an annulled unit. This is reported
-    /// only if the election has a limit on cancelled votes, above which it fails.
+    /// The ballots may end up counting as cancelled votes, like those of an annulled unit. This effect is reported only
+    /// for elections that fail when too many votes are cancelled.
     Cancelled,
 }
 
@@ -137,12 +138,12 @@ impl Effect {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Remedy {
-    /// The unit's hand protocol, filed by its members or transcribed.
+    /// The uncertainty can be resolved by the unit's hand protocol, whether its members file it or it is transcribed.
     Protocol,
     /// The uncertainty can be resolved by a corrected protocol, a recount, or a legal act that raises the unit's
     /// capacity.
     Correction,
-    /// The protocol from a recount that has been ordered.
+    /// The uncertainty can be resolved by the protocol of a recount that has already been ordered.
     Recount,
     /// The uncertainty can be resolved by a new cell proof from the unit.
     CellProof,

@@ -34,8 +34,8 @@ impl Interval {
 /// How candidates with equal votes are ranked.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum TieBreak<'a> {
-    /// Ties are broken by drawing lots, and this holds the results of the draws so far. A draw settles one specific
-    /// tie, so draws are ignored until the counts are exact.
+    /// Ties are broken by drawing lots. The value lists the results of the draws so far. Each draw settles one specific
+    /// tie, so draws are ignored while the vote counts are still uncertain.
     Lots(&'a [Vec<u32>]),
     /// Ties are broken by this order of all ballot positions, which was fixed before the vote.
     Order(&'a [u32]),
@@ -112,7 +112,7 @@ impl Conclusion {
         Self { outcome, elected: Vec::new(), second_round: false, advancing: Vec::new(), contenders: Vec::new() }
     }
 
-    /// Marks the candidates who would be elected or reach the second round as merely possible winners, because the
+    /// Downgrades the candidates who would be elected or reach the second round to "possible winners", because the
     /// election might still fail.
     fn withhold(self) -> Self {
         if self.outcome == Outcome::Undecided && self.elected.is_empty() && !self.second_round {
@@ -316,8 +316,8 @@ impl<'a> BoundedContest<'a> {
     }
 }
 
-/// Returns whether `candidate` wins a seat if the candidates in `above`, and no others, rank higher. The order of
-/// `above` does not matter, and adding to it never helps `candidate`.
+/// Returns whether `candidate` wins a seat when outranked by exactly the candidates in `above`. The order of `above`
+/// does not matter, and adding a candidate to it can never turn a loss into a win.
 fn leaves_a_seat<'a>(
     above: impl Iterator<Item = Runner<'a>>,
     candidate: &Candidate,

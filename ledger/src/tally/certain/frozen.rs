@@ -18,7 +18,7 @@ use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// The decided results of some constituencies, and the protocols behind them.
+/// The decided results of selected constituencies, and the protocols that those results are based on.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -78,7 +78,8 @@ pub struct FrozenContest {
     /// The figure against which a majority is measured ([`CertainResult::base`]).
     #[n(9)]
     pub base: u64,
-    /// If the base is a protocol line, the highest value that missing protocols could give it. Otherwise `base`.
+    /// The highest value that `base` could reach once the missing protocols arrive. It equals `base` unless the base is
+    /// the sum of a protocol line.
     #[n(10)]
     pub base_max: u64,
     /// A lower bound on the number of ballots in the annulled units.
@@ -109,7 +110,7 @@ impl FrozenContest {
     }
 }
 
-/// The figures that one unit's hand protocol contributes to the frozen results.
+/// The figures from one unit's hand protocol, as they stood when the paper audit's plan was accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -127,14 +128,15 @@ pub struct FrozenUnit {
     /// constituencies.
     #[n(3)]
     pub counts: Vec<u64>,
-    /// The number of voters of the constituency `shown` whom the unit admitted.
+    /// The number of voters whom the unit admitted from its shown constituency (`shown`).
     #[n(4)]
     pub admitted: u64,
-    /// The unit's hidden cells in the frozen constituencies, in ascending order. Cells with neither ballots nor
-    /// admitted voters are omitted.
+    /// The unit's hidden cells in the constituencies whose results are frozen, in ascending order. Cells with neither
+    /// ballots nor admitted voters are omitted.
     #[n(5)]
     pub cells: Vec<FrozenCell>,
-    /// The unit's figure on the protocol line against which a majority is measured, or 0 if there is no such line.
+    /// The unit's value for the protocol line that is the base of the majority. It is 0 if the base is not a protocol
+    /// line.
     #[n(6)]
     pub line: u64,
 }

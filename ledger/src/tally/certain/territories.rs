@@ -30,7 +30,8 @@ pub struct TerritoryResult {
     /// The number of ballots in the hidden cells of the territory's counted protocols. Their votes appear only in
     /// national totals.
     pub hidden_ballots: u64,
-    /// The territory's published counts, for each constituency whose counts any of its stations publishes.
+    /// The territory's published counts, by constituency. A constituency is listed if any station in the territory
+    /// publishes counts for it.
     pub constituencies: Vec<TerritoryCounts>,
 }
 

@@ -109,9 +109,9 @@ impl<'a> TotalInForce<'a> {
 
 /// Infers which hidden cells an opened total includes. Rules versions 1 to 3 do not record this.
 ///
-/// If a unit's protocol was filed before the total was opened, its cell is included as it is. The remaining ballots
-/// came from protocols that have since been replaced. Their total is exact, but the number for each unit is an
-/// estimate.
+/// If a unit's current protocol was filed before the total was opened, the total includes that protocol's cell. The
+/// remaining ballots came from protocols that have since been replaced. Their sum is exact, but the number for each
+/// unit is an estimate.
 fn infer_cells(units: &TallyUnits<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
     let mut cells = BTreeMap::new();
     let mut replaced = Vec::new();

@@ -11,8 +11,8 @@ pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
     pub(super) all: Vec<TallyUnit<'a>>,
-    /// Whether every unit's number of ballots has an upper limit. Before the Voting seal, any number of voters may
-    /// still come.
+    /// Whether the number of ballots in every unit has an upper bound. Before the Voting seal there is none, because
+    /// more voters may still arrive.
     pub(super) are_bounded: bool,
 }
 

@@ -130,7 +130,8 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     starts.into_iter().map(scan_sheet).collect()
 }
 
-/// Returns the number of characters of each shared string. A string may continue in the next record.
+/// Returns the length, in characters, of each string in the workbook's shared string table. A string may continue into
+/// the next record of the file.
 fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'a [u8]>) -> Vec<u16> {
     let mut lengths = Vec::new();
     loop {

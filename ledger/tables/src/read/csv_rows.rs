@@ -63,11 +63,11 @@ enum QuoteState {
 /// rows into more cells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BetterSeparator {
-    /// The suggested separator.
+    /// The CSV separator that seems to fit the file better than the one that the user specified.
     pub separator: u8,
     /// The number of cells per row with the suggested separator.
     pub cells: usize,
-    /// The number of cells per row with the separator that the user specified.
+    /// The number of cells per row when rows are split at the user-specified separator.
     pub said_cells: usize,
 }
 

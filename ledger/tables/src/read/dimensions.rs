@@ -48,7 +48,7 @@ pub(super) fn check_declared_cells(parts: &mut Archive<'_>, wanted: Option<&str>
     Ok(())
 }
 
-/// Collects a value from each element with this name near the start of an XML file inside a workbook.
+/// Scans the beginning of an XML file inside a workbook, and collects a value from each element called `name`.
 fn collect_from_head<T>(
     parts: &mut Archive<'_>,
     path: &str,

@@ -20,7 +20,8 @@ pub struct Column<'a> {
     pub names: &'a [&'a str],
     /// Whether the column is required.
     pub due: bool,
-    /// Whether an empty cell takes the value of the cell above, which is how merged cells are saved.
+    /// Whether an empty cell takes the value of the cell above it. This handles merged cells, whose value is saved only
+    /// in the first row.
     pub down: bool,
     /// The importer's name for the column, used in messages.
     pub title: &'a str,
@@ -224,7 +225,7 @@ fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
 }
 
-/// Returns whether `row` is a further row of a heading that has merged cells. This is the case if the row contains only
+/// Returns whether `row` continues a multi-row header that has merged cells. This is the case if the row contains only
 /// words, and each word is below an empty heading cell or the first column of a merged cell.
 fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());

@@ -56,7 +56,8 @@ impl Record {
         kind.marks(self.marks.get(column).copied().unwrap_or_default())
     }
 
-    /// Parses a cell as a whole number. The other cells of its column determine what `1,000` means.
+    /// Parses a cell as a whole number. Whether `1,000` has a thousands separator or a decimal comma is inferred from
+    /// the rest of the column.
     ///
     /// # Errors
     /// Returns a [`NotWhole`] that says why the cell is not a whole number.
@@ -88,7 +89,7 @@ pub struct TableContents {
     pub subheadings: Vec<(u64, String)>,
     /// The rows and columns that were left out.
     pub omitted: Omissions,
-    /// Rows that cannot be trusted, by line. Nothing may be imported unless this is empty.
+    /// The defects found in the rows, each with its line number. Nothing may be imported unless this is empty.
     pub defects: Vec<(u64, Defect)>,
 }
 

@@ -51,7 +51,7 @@ pub struct Usage {
     pub summed: Vec<usize>,
 }
 
-/// A column that has values and was not read.
+/// A non-empty column that was not read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UnreadColumn {
@@ -83,7 +83,7 @@ pub struct Omissions {
     pub subheadings: Vec<u64>,
     /// The line numbers of the rows that repeat the heading.
     pub repeated_headings: Vec<u64>,
-    /// Columns that have values and were not read.
+    /// The columns that were ignored even though they contain values.
     pub columns: Vec<UnreadColumn>,
 }
 

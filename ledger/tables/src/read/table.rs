@@ -200,7 +200,7 @@ impl From<&Row<'_>> for OwnedRow {
 }
 
 impl OwnedRow {
-    /// Borrows the row.
+    /// Returns a borrowed view of this row.
     #[must_use]
     pub fn row(&self) -> Row<'_> {
         let Self { line, lines, too_long, ref bytes, ref ends, ref kinds, encoding, defect } = *self;

@@ -150,7 +150,8 @@ fn grid_from_range(cells: &Range<Data>, appearance: Appearance) -> Result<Grid, 
     Ok(grid)
 }
 
-/// Returns the named sheet, even if it is hidden, or else all visible sheets. Chart sheets are skipped.
+/// Returns the sheet called `name`, even if it is hidden. If `name` is `None`, returns all visible sheets. Chart sheets
+/// are skipped.
 fn select_sheets(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, TableError> {
     let tables = || sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names = |visible: bool| {

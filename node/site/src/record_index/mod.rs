@@ -25,8 +25,8 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 /// The maximum number of ledger entries read at once. `STEP_BYTES` limits their total size.
 const STEP_ENTRIES: u64 = 1_024;
 const STEP_BYTES: usize = 4 << 20;
-/// The maximum number of record summaries in the index, at about 40 bytes each. Further records are only counted. A
-/// national election has about 150,000.
+/// The maximum number of record summaries in the index. Records beyond this limit are counted but not listed. A summary
+/// takes about 40 bytes, and a national election produces about 150,000 of them.
 const LINES_MAX: usize = 2_000_000;
 /// The largest lag, in entries, that counts as normal. It applies to the record index lagging behind the checkpoint,
 /// and to one node lagging behind another. It is more than a few seconds' worth of entries at peak load.
@@ -326,8 +326,8 @@ pub fn check_leaf(leaf: u64, size: TreeSize) -> Option<LeafIndex> {
     LeafIndex::new(leaf).ok()?.within(size).ok()
 }
 
-/// Returns up to `limit` record summaries of a sorted list, starting at leaf `from`, and the leaf at which the next
-/// page starts.
+/// Returns one page of a sorted list of record summaries. The page starts at leaf `from` and has at most `limit` items.
+/// Also returns the leaf at which the next page starts.
 pub fn page(lines: &[Line], from: u64, limit: usize) -> (&[Line], Option<u64>) {
     let start = lines.partition_point(|line| line.leaf < from);
     let rest = lines.get(start..).unwrap_or_default();

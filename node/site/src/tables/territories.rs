@@ -15,8 +15,8 @@ fn rows(scene: &Scene) -> impl Iterator<Item = (&Territory, &TerritoryResult)> {
     results.filter_map(|result| Some((scene.definition.territory(result.territory)?, result)))
 }
 
-/// Returns the first columns of the tables of turnout and votes by territory. One column names a district's region, so
-/// that readers do not count both a region and its districts.
+/// Returns the leading columns of the per-territory turnout and vote tables. One column names each district's region,
+/// so that readers do not double-count a region and its districts.
 const fn territory_columns(scene: &Scene) -> [(&'static str, &'static str); 3] {
     [("territory", "№"), ("territory_title", scene.say("Territory")), ("region", scene.say("Part of region"))]
 }

@@ -35,7 +35,8 @@ const CLOSES_MS: u64 = OPENS_MS + 12 * HOUR_MS;
 const ROLL: u32 = 190;
 /// Fictitious candidates.
 const CANDIDATES: [&str; 5] = ["Асанов Азамат", "Бекова Айгүл", "Исаков Данияр", "Осмонова Бермет", "Саматов Нурлан"];
-/// Each region's names, its tile, and the candidates' votes at the first of its two stations.
+/// Each region's name in three languages, its position on the map, and the candidates' votes at the first of its two
+/// stations.
 const REGIONS: [([&str; 3], [u8; 2], [u64; 5]); 10] = [
     (["Бишкек шаары", "Город Бишкек", "Bishkek"], [3, 0], [33, 58, 9, 7, 3]),
     (["Чүй облусу", "Чуйская область", "Chuy region"], [2, 0], [39, 46, 10, 6, 3]),

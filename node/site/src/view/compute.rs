@@ -62,7 +62,7 @@ impl Views {
         &self.supplements
     }
 
-    /// Computes the view (the public figures) for `state`, and attaches the view's additional figures (`Supplement`).
+    /// Computes the view for `state`, together with its supplement.
     pub fn compute(&self, state: &State) -> Arc<View> {
         self.compute_with(state, ViewCache::figures)
     }

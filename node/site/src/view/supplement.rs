@@ -25,8 +25,8 @@ const CAUSE_UNITS_MAX: usize = 20;
 #[serde(default)]
 #[non_exhaustive]
 pub struct Supplement {
-    /// Each constituency's certain result, in ascending order. Under rules versions 1 to 3 these are advisory, and the
-    /// list is empty until the first hand protocol or the Voting seal.
+    /// The certain results, sorted by constituency number. Under rules versions 1 to 3 these are advisory, and the list
+    /// is empty until the first hand protocol or the Voting seal.
     pub certain: Vec<CertainResult>,
     /// The published counts and the turnout of each territory, sorted by territory.
     pub territories: Vec<TerritoryResult>,
@@ -41,7 +41,7 @@ pub struct Supplement {
     /// The details of all units, in ascending order. Empty before rules version 4.
     pub units: Vec<Arc<UnitDetailsView>>,
     /// Each constituency's turnout among the voters on its own roll, wherever they voted. It is empty until the Voting
-    /// seal, because updating it live would reveal where each visitor lives, and empty before rules version 4.
+    /// seal, because live updates would reveal where each visitor lives. Before rules version 4, it is always empty.
     pub home_turnout: Vec<HomeTurnout>,
     /// The status of the paper audit, once one is planned.
     pub paper_audit: Option<Arc<AuditStatus>>,
@@ -49,7 +49,7 @@ pub struct Supplement {
     audit_entries: u64,
 }
 
-/// The identified voters who are on the roll of one constituency.
+/// The turnout among the voters on one constituency's roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HomeTurnout {
@@ -204,7 +204,7 @@ impl Supplement {
     }
 }
 
-/// Computes the certain results, with shortened lists of units.
+/// Computes the certain results. Each cause of uncertainty lists at most `CAUSE_UNITS_MAX` units.
 pub(super) fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let mut results = certain_results_under(state, legal);
     results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));

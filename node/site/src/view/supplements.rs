@@ -14,7 +14,7 @@ use super::{Supplement, View};
 pub struct Supplements(Mutex<Vec<(Weak<View>, Arc<Supplement>)>>);
 
 impl Supplements {
-    /// Registers the additional figures for `view`, and drops those of views that no longer exist.
+    /// Stores the supplement for `view`, and drops the supplements of views that no longer exist.
     pub fn attach(&self, view: &Arc<View>, supplement: Arc<Supplement>) {
         let mut entries = self.0.lock();
         entries.retain(|(known, _)| known.strong_count() > 0);

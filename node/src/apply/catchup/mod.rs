@@ -144,7 +144,7 @@ pub(crate) struct CatchUp {
     pub(crate) compaction: Arc<Compaction>,
     pub(crate) waiters: Arc<Waiters>,
     pub(crate) outbox: Arc<Outbox>,
-    /// Write access to the judging state.
+    /// The judging state, which catch-up updates.
     pub(crate) state: Arc<Lock<State>>,
     pub(crate) transfers: Transfers,
 }

@@ -19,14 +19,15 @@ use crate::proto::EntriesPart;
 
 /// The maximum number of entries in one catch-up message.
 pub(super) const PART_ENTRIES_MAX: usize = 2_048;
-/// A catch-up message ends once its entries and confidential bodies reach this many bytes.
+/// The size threshold for a catch-up message, in bytes. No more entries are added once the entries and confidential
+/// bodies in the message reach this size.
 pub(super) const PART_BYTES: usize = 1 << 20;
 /// The maximum number of published checkpoints in one catch-up message.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
 /// An escape value for a confidential body's 16-bit length prefix: the real length follows as a `u32`.
 const LONG_BODY: u16 = u16::MAX;
 
-/// A defect in a catch-up message. An honest peer never causes one.
+/// A defect in a catch-up message. Messages from honest peers never have such defects.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum InvalidPart {
     #[error("a part begins at leaf {found} where leaf {expected} was due")]
@@ -57,8 +58,7 @@ pub(super) enum InvalidPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
-    /// The root hashes that the published ledger actually had when it was the same size as the contradicting
-    /// checkpoint.
+    /// The published ledger's real root hashes at the size of the checkpoint that contradicts it.
     pub(super) roots: Roots,
     /// The root hashes that the contradicting checkpoint claims.
     pub(super) claimed: Roots,

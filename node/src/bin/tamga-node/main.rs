@@ -18,7 +18,7 @@ macro_rules! eprint {
     ($($text:tt)*) => { $crate::write_stderr(&std::format!($($text)*)) };
 }
 
-/// Like `println!`, to standard error.
+/// Like `println!`, but writes to standard error.
 macro_rules! eprintln {
     ($($text:tt)*) => { $crate::write_stderr(&$crate::translate_line(&std::format!($($text)*))) };
 }
@@ -447,8 +447,8 @@ fn keygen(
     Ok(())
 }
 
-/// Returns the cosigner name for a node, or for an organisation's standby key, in the form used when an election is
-/// founded.
+/// Returns the cosigner name for a node or for an organisation's standby key. It follows the naming convention that is
+/// used when founding an election.
 fn cosigner_name_of(organisation: &str, node: u32, standby: bool) -> String {
     if standby { format!("{organisation}-standby") } else { format!("{organisation}/node-{node}") }
 }

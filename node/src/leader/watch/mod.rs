@@ -48,12 +48,13 @@ const ACCUSERS_MAX: usize = 1_024;
 /// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. It is 2
 /// because a record may have to wait for a full queue to drain before it can join the queue itself.
 const QUEUES: u64 = 2;
-/// The divisor applied to the time that a leader may delay a record, once this node has blocked that leader and it has
-/// stayed in office. Each node then blocks it again sooner, so that the nodes' blocking periods overlap.
+/// Shortens the time that a leader may delay a record. The time limit is divided by this value if this node has already
+/// blocked the same leader in the same term. Each node then blocks that leader again sooner, so that the nodes'
+/// blocking periods overlap.
 const SOONER: u32 = 4;
-/// The factor by which the leader's time limit for sequencing a record is extended if this node cannot tell why the
-/// record is delayed. That happens when the leader does not report its commit position, or its last batch has not been
-/// applied yet.
+/// A multiplier for the time that the leader is allowed to take to sequence a record. It applies when this node cannot
+/// tell why the record is delayed, because the leader does not report its commit position or its last batch has not
+/// been applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
 /// Tracks how long the leader has kept this node's records waiting, which `/status` reports. Also tracks the growth of
@@ -68,7 +69,7 @@ pub(crate) struct Starvation {
 }
 
 impl Starvation {
-    /// Records that a batch of this size was appended to this node's log.
+    /// Records that a batch of `batch_bytes` bytes was appended to this node's Raft log.
     pub(crate) fn logged(&self, batch_bytes: usize) {
         self.log.lock().add(batch_bytes);
     }
@@ -79,7 +80,7 @@ impl Starvation {
     }
 }
 
-/// The leaders whose messages this node has blocked because they delayed a record, and the records concerned.
+/// The leaders that this node has blocked for delaying a record, along with the delayed records.
 #[derive(Debug, Default)]
 struct Accusations {
     by_record: BTreeMap<RecordId, Vec<u64>>,

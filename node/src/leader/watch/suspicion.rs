@@ -54,7 +54,8 @@ pub(super) struct Limits {
     /// The longer limit on a record's wait. It applies when the delay might have a cause that this node cannot see,
     /// such as a slow disk or an unresponsive leader.
     pub(super) wait_max: Duration,
-    /// How many bytes of other records the leader may sequence ahead of a waiting record before it is suspected.
+    /// This node suspects the leader if it sequences more than this many bytes of other records ahead of a waiting
+    /// record.
     pub(super) queue_bytes: u64,
 }
 
@@ -72,14 +73,14 @@ pub(super) struct WaitingRecord {
     closer: Option<Growth>,
 }
 
-/// What this node should do next about a record that the leader has not yet added to the ledger.
+/// This node's next action for a record that the leader has not yet added to the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum WatchAction {
     /// There is no reason to suspect the leader.
     Wait,
     /// Check that this node has applied all committed entries, then call [`WaitingRecord::start_close_watch`].
     StartCloseWatch,
-    /// The leader is suspected of omitting the record, or of sequencing nothing at all.
+    /// The leader is suspected of omitting the waiting record, or of adding no records to the ledger at all.
     Suspect(&'static str),
 }
 
@@ -94,7 +95,8 @@ impl WaitingRecord {
         self.closer = Some(now);
     }
 
-    /// Returns how long the record has waited for the leader, or zero if the delay is not yet unusual.
+    /// Returns how long the record has been waiting for the leader, or zero while the delay is still within the normal
+    /// range.
     pub(super) fn unusual(&self, limits: Limits) -> Duration {
         let waited = self.since.elapsed();
         if waited < limits.wait / CLOSER_AFTER { Duration::ZERO } else { waited }

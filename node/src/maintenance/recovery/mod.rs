@@ -112,8 +112,8 @@ pub struct RecoveryReport {
     pub entries_given_up: u64,
     /// The number of records to be resubmitted, from dropped entries and from batches that were only in the log.
     pub resubmitted: u64,
-    /// The number of dropped entries that contain no record to resubmit. An example is the stub of a record that was
-    /// submitted too early.
+    /// The number of entries that the recovery dropped and that have no record to resubmit, such as the stub of a
+    /// record that was submitted too early.
     pub not_resubmitted: u64,
     /// This node's cosigner keys that have signed a checkpoint beyond the recovery point. They will not sign again and
     /// must be replaced.

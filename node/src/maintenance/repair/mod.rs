@@ -170,7 +170,7 @@ impl Repair {
         Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
     }
 
-    /// Checks the irreplaceable files, which cannot be fetched from a peer. Then reads the Raft log.
+    /// Checks the files that exist only on this node and so cannot be restored from a peer. Then reads the Raft log.
     fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), RepairFailure> {
         let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
         let log = self.examine_log()?;
@@ -283,8 +283,8 @@ impl Repair {
         Ok(())
     }
 
-    /// Repairs the Raft log. The ledger is opened first, which makes it durable, so log entries that it has already
-    /// applied may be dropped.
+    /// Repairs the Raft log. It first opens the ledger, which syncs the ledger to disk. Raft entries that are already
+    /// applied to the ledger can then be dropped safely.
     fn repair_raft_log(&self) -> Result<LogRemedy, RepairFailure> {
         let (_store, recovery) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         let repair = LogRepair {

@@ -110,7 +110,8 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
     }
 }
 
-/// Returns the newest trust policy that any peer can prove from genesis. Archived checkpoints are verified against it.
+/// Returns the newest trust policy for which some peer can provide a verifiable history back to the genesis record.
+/// Archived checkpoints are verified against this policy.
 async fn learn(genesis: Trust, peers: Vec<PeerClient<Channel>>) -> Trust {
     let mut trust = genesis.clone();
     for mut peer in peers {

@@ -72,7 +72,7 @@ pub(crate) struct Incarnations {
     own: IncarnationId,
     /// The table of incarnations, as stored on disk. The lock is held while it is written.
     table: Mutex<IncarnationTable>,
-    /// A description of what this node is waiting for, until peers have confirmed its data folder.
+    /// Describes what this node is waiting for. It is set only until peers confirm the node's data folder.
     waits: Mutex<Option<String>>,
     /// Notified when a peer asks this node to confirm the peer's incarnation. Such a request shows that the peer is
     /// reachable.
@@ -107,7 +107,7 @@ impl Incarnations {
         Ok(Self { own, table, waits, asked: Notify::new(), stale: AtomicBool::new(false) })
     }
 
-    /// Whether the folder of a stopped node has been confirmed by the other nodes.
+    /// Returns whether the other nodes have confirmed the incarnation of a stopped node's data folder.
     pub(crate) fn was_confirmed(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<bool, CoreError> {
         Ok(IncarnationTable::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
     }
@@ -197,8 +197,8 @@ impl Incarnation {
         Err(CoreError::Io { action: "write", path, source })
     }
 
-    /// Peer service: handles node `from`'s request to confirm its incarnation (the random id of its data folder).
-    /// Returns `None` if this node cannot answer at the moment.
+    /// Handles a request from the peer `from` to confirm its incarnation (the random id of its data folder). Returns
+    /// `None` if this node cannot answer at the moment.
     pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: IncarnationId) -> Option<BirthReply> {
         // After a crash here, the incarnation may or may not be recorded, but no answer was sent.
         let (known, born, births) = self

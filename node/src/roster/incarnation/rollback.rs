@@ -24,8 +24,8 @@ use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 
-/// How up to date a data folder was at startup. It holds the size of the ledger and the size of the last cosigned
-/// checkpoint.
+/// The sizes of the ledger and of the last cosigned checkpoint at startup. They show how up to date the data folder
+/// was.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
     /// The number of entries in the ledger at startup.
@@ -72,7 +72,7 @@ pub(crate) fn refuse_if_marked(disk: &dyn Disk, data_dir: &Path, node: u32) -> R
     if names.iter().any(|name| name == MARKER) { Err(rollback_error(node)) } else { Ok(()) }
 }
 
-/// Returns whether a cosigner key has signed the checkpoint `note`, under any name.
+/// Returns whether a cosigner key has signed the checkpoint `note`, whatever key name the signature uses.
 pub(crate) fn has_signed(note: &UnverifiedCheckpoint, key: &PublicKey) -> bool {
     note.note().signatures().iter().any(|line| {
         let name = KeyName::new(line.name().as_str()).ok();

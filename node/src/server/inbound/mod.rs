@@ -54,7 +54,7 @@ struct Account {
     evicted: Notify,
 }
 
-/// The estimated memory of one connection.
+/// The estimated memory usage of one connection.
 #[derive(Debug, Default)]
 struct ConnectionUsage {
     /// Bytes received since the node last wrote to the socket.
@@ -89,7 +89,7 @@ impl InboundBudget {
         Arc::new(Self { bytes_max, window_bytes, bytes: AtomicUsize::new(0), connections: Mutex::default() })
     }
 
-    /// Starts tracking the memory of a connection from `address`.
+    /// Starts tracking the memory usage of a connection from `address`.
     pub(super) fn register(self: &Arc<Self>, address: IpAddr) -> Registration {
         let network = caller_network(address);
         let account = Arc::new(Account { network, usage: Mutex::default(), evicted: Notify::new() });

@@ -86,8 +86,8 @@ fn head_bytes<B>(request: &Request<B>) -> usize {
     headers.sum::<usize>() + request.uri().path_and_query().map_or(0, |target| target.as_str().len())
 }
 
-/// Follows the message boundaries of a gRPC body to estimate tonic's buffer. tonic allocates a whole message as soon as
-/// it has read the length, and keeps that allocation for later messages.
+/// Tracks the message boundaries in a gRPC body to estimate the size of tonic's buffer. tonic allocates space for a
+/// whole message as soon as it has read the length, and keeps that allocation for later messages.
 #[derive(Debug, Default)]
 struct GrpcBuffer {
     prefix: [u8; GRPC_PREFIX_BYTES],

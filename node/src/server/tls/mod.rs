@@ -154,7 +154,7 @@ pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Resu
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 
-/// Creates the acceptor for the public listener, which admits anyone and offers HTTP/2 and HTTP/1.1.
+/// Creates the acceptor for the public listener, which accepts any client and offers HTTP/2 and HTTP/1.1.
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.

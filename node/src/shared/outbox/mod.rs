@@ -45,8 +45,8 @@ use self::segment::{FRAME_BYTES, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
 /// The maximum number of segment files. It bounds the disk space taken up by records that are never applied.
 const SEGMENTS_MAX: usize = 64;
-/// How long a record may stay unapplied before it is written to disk, even if no promise depends on it. Writing it
-/// ensures that it is still forwarded to the leader after a restart.
+/// How long a record may wait to be applied before the outbox writes it to disk, even if no promise depends on it. Once
+/// on disk, the record is still forwarded to the leader after a restart.
 const WRITE_AFTER: Duration = Duration::from_millis(500);
 /// The maximum size of one write.
 const WRITE_BYTES_MAX: usize = 1 << 20;

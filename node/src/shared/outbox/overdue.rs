@@ -26,7 +26,7 @@ pub(super) struct Overdue {
     waiting: Option<OverdueRecord>,
 }
 
-/// The overdue record that checkpoints are waiting for.
+/// An overdue record that is holding back the cosigning of checkpoints.
 #[derive(Debug, Clone, Copy)]
 struct OverdueRecord {
     /// When the record was accepted.

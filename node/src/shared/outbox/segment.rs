@@ -128,7 +128,7 @@ impl OutboxSegment {
     }
 }
 
-/// Deletes a segment together with its marker.
+/// Deletes an outbox segment, along with the marker file that records its existence.
 pub(super) fn remove(disk: &dyn Disk, folder: &Path, number: u64) -> io::Result<()> {
     inventory::remove(disk, folder, number)?;
     disk.remove(&path(folder, number))
@@ -217,8 +217,8 @@ fn written_bytes(bytes: &[u8]) -> usize {
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the segment's header is intact. Even in a damaged header, the salt may be correct. One frame that
-    /// validates with that salt confirms it.
+    /// Whether the segment's header is intact. A damaged header may still contain the correct checksum salt. The salt
+    /// is confirmed if at least one frame validates with it.
     is_whole: bool,
 }
 

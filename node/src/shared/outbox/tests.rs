@@ -195,7 +195,8 @@ fn a_segment_whose_records_are_applied_is_deleted() {
     assert!(disk.list(Path::new(FOLDER)).unwrap().len() <= 2);
 }
 
-/// `tamga-node recover` adds records again when it is rerun after an interruption.
+/// Checks that a record that is added twice is written only once. This happens when `tamga-node recover` is rerun after
+/// an interruption.
 #[test]
 fn records_that_are_added_again_are_written_once() {
     let disk = MemDisk::default();
@@ -224,8 +225,8 @@ fn after_a_long_outage_the_segments_of_applied_records_leave_room() {
     assert_ne!(outbox.put(id, bytes, 7), Put::Full);
 }
 
-/// When a record was added, made durable and applied. Time is measured as the number of simulated disk operations so
-/// far.
+/// The times at which a record was added, made durable and applied. Time is measured as the number of simulated disk
+/// operations so far.
 struct RecordTimeline {
     id: RecordId,
     put: usize,

@@ -200,7 +200,7 @@ impl Day {
         self.force_proof(station, forged, Verdict::Accepted(vec![]));
     }
 
-    /// Has holders 1 and 2 open the totals that have enough ballots to be shown. Holder 3 does not take part.
+    /// Opens every total that has enough ballots to be published, using holders 1 and 2. Holder 3 does not take part.
     fn release(&mut self) {
         let legal = self.world.state.legal();
         let is_ready = |constituency: &u32| self.world.state.next_release_set(*constituency, &legal).is_ok();
@@ -232,7 +232,8 @@ impl Day {
         assert!(self.world.by_organisations(&[1, 2], Scope::Station(self.liar), &body).is_accepted());
     }
 
-    /// Audits constituency 2, and counts the ballots of station 3, whose protocol shows `counts`.
+    /// Runs a paper audit of constituency 2, in which station 3 is counted by hand. `counts` holds the figures on that
+    /// station's protocol.
     fn audit_paper(&mut self, counts: &[u64; 5]) {
         // A forgery may have left the seats uncertain.
         if self.world.state.freeze_results(&[2], &self.world.state.legal()).is_err() {

@@ -78,7 +78,7 @@ impl ColumnLabel {
     }
 }
 
-/// Returns whether a heading is the candidate's full name or surname, with or without the position in front.
+/// Returns whether a heading is the candidate's full name or surname, optionally preceded by their ballot position.
 fn is_called(candidate: &Candidate, heading: &str) -> bool {
     let (number, name) = heading.split_at(heading.find(char::is_alphabetic).unwrap_or(0));
     let number = number.trim_matches(|letter: char| !letter.is_ascii_digit());
@@ -103,7 +103,7 @@ pub(super) struct CountsHeading {
 }
 
 impl CountsHeading {
-    /// Adds a row of the heading. A lower row overrides the rows above it.
+    /// Adds one row of a multi-row header. Each row overrides the rows above it.
     pub(super) fn add_row(&mut self, row: &Row<'_>, definition: &Definition) {
         let is_constituency = |place| words(&row.text(place)).iter().any(|word| is_one_of(word, CONSTITUENCY));
         if !row.text(1).is_empty() {

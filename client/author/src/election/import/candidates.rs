@@ -162,7 +162,7 @@ pub struct Ballots {
     pub constituencies: usize,
     /// The number of candidates on the ballots.
     pub candidates: usize,
-    /// The number of candidates who are not on a ballot.
+    /// The number of candidates in the imported table who do not appear on any ballot.
     pub not_on_ballot: usize,
     /// The names of the first and the last imported candidate, so that the user can check them against the table.
     pub first_and_last: Option<(String, String)>,

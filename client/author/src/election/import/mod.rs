@@ -154,7 +154,7 @@ pub enum RowFault {
         /// The column's heading.
         column: String,
     },
-    /// A line of the form has no figure.
+    /// The figure for one of the protocol form's lines is missing.
     #[error("line {code} of the form is missing")]
     Line {
         /// The line's code.
@@ -299,9 +299,9 @@ fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)
 }
 
-/// Fills each empty constituency cell from the row above. This undoes merged cells, which are saved as one filled cell
-/// followed by empty ones. Returns the affected line numbers for the user to review, because a cell that was left empty
-/// by mistake looks the same.
+/// Fills each empty constituency cell from the row above. This is needed because a spreadsheet saves merged cells as
+/// one filled cell followed by empty ones. Returns the affected line numbers for the user to review, because a cell
+/// that was left empty by mistake looks the same.
 ///
 /// If two consecutive rows have the same value, the column is assumed to have no merged cells, and an empty cell is an
 /// error. Values are not copied past a subheading. A subheading that names a constituency applies to the rows below it.
@@ -328,7 +328,7 @@ fn fill_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(
     taken
 }
 
-/// Returns whether a whole cell is one of `phrases`, followed by nothing but `filler` words, dates and numbers.
+/// Returns whether a cell consists of one of `phrases`, optionally followed by `filler` words, dates and numbers.
 ///
 /// Case and punctuation do not matter, and a word that ends in `*` may have any ending. The empty phrase matches only
 /// an empty cell.

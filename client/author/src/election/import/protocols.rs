@@ -25,7 +25,8 @@ const UNIT: usize = 1;
 const LINES: usize = 2;
 /// How many rows at the top of a table are searched for candidates' names. This is more than any table's header needs.
 const HEAD_ROWS: usize = 50;
-/// The maximum number of rows: several for each station of the largest election.
+/// The maximum number of rows in a table of protocols. It allows four rows per station in the largest supported
+/// election.
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
 /// One protocol read from a table.
@@ -57,8 +58,8 @@ pub struct TypedProtocols {
     pub unused: Vec<String>,
 }
 
-/// Reads a table of protocols that use one form. A column is headed by a form line's code or title, or by a candidate's
-/// position or name.
+/// Reads a table of protocols that all use the same form. Each column's heading is either a form line's code or title,
+/// or a candidate's ballot position or name.
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read or has invalid rows. All such rows are listed.
@@ -219,7 +220,8 @@ fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
     Ok(UnitId { station, unit })
 }
 
-/// Returns the candidates on a unit's own ballot, or an empty slice if the station shows no counts.
+/// Returns the candidates of the constituency whose counts the unit's station publishes. Returns an empty slice if the
+/// station publishes no counts.
 fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
     let home = known.constituency(known.shown_constituency(unit.station));
     home.map_or(&[][..], |home| &home.candidates)
@@ -256,12 +258,12 @@ fn find_candidate_headings(
     Ok(called)
 }
 
-/// The layout of the vote columns. Ballots differ in length, so there is one column per position of the longest ballot.
-/// These are followed by "against all" and "invalid", and then by the columns headed by candidates' names.
+/// The layout of the vote columns. Ballots differ in length, so there is one column for each position on the longest
+/// ballot. Next come "against all" and "invalid", and last the columns that have a candidate's name as their heading.
 struct VoteColumns<'a> {
     known: &'a Definition,
     first: usize,
-    /// The index of the column that follows the invalid-ballots column.
+    /// The index just past the last column of counts, which is the one for invalid ballots.
     end: usize,
     /// The index of the column for the form line that gives the number of invalid ballots.
     invalid: Option<usize>,
@@ -270,7 +272,8 @@ struct VoteColumns<'a> {
 }
 
 impl VoteColumns<'_> {
-    /// Returns the column of each candidate on the unit's own ballot, matched by name or else by position.
+    /// Returns the table column for each candidate in the unit's own constituency. Columns are matched by candidate
+    /// name, falling back to ballot order.
     fn own(&self, unit: UnitId) -> Vec<usize> {
         let by_name = |one: &Candidate| spellings(one).find_map(|name| self.named.get(&name).copied());
         let named: Vec<Option<usize>> = candidates(self.known, unit).iter().map(by_name).collect();

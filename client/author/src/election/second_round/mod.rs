@@ -142,8 +142,8 @@ impl SecondRoundError {
 
 /// Generates the second round's files from the first round's audited `state` and its genesis body, `election`.
 ///
-/// `act` is the text of the act that calls the second round. A rehearsal may pass `None` to use the first round's
-/// result instead.
+/// `act` is the text of the act that calls the second round. For a rehearsal it may be `None`, in which case the first
+/// round's result is used in place of that text.
 ///
 /// # Errors
 /// [`SecondRoundError`] if no second round is needed, the first is undecided, or no valid definition can be written.
@@ -200,7 +200,7 @@ pub fn second_round(
     })
 }
 
-/// Returns the second round's reference to the first round, whose audited state is `state`.
+/// Builds the data by which the second round refers to the first. `state` is the first round's audited state.
 fn follows_of(state: &State) -> Follows {
     let head = state.head();
     Follows {
@@ -254,8 +254,8 @@ fn advancing_candidates<'a>(
     if found.is_empty() { Err(SecondRoundError::NotNeeded) } else { Ok(found) }
 }
 
-/// Returns the stations whose constituency votes again, each with the constituency's new number, plus all stations
-/// without a constituency.
+/// Returns the stations whose constituency has a second round, each with the constituency's new number, plus all
+/// stations without a constituency.
 fn stations_voting_again<'a>(
     stations: impl Iterator<Item = &'a Station>,
     renumbered: &BTreeMap<u32, u32>,

@@ -32,8 +32,8 @@ pub enum Discrepancy {
     RevokedKeys,
 }
 
-/// Lists the ways in which a second round's `plan` contradicts `first_round`, the state audited up to the checkpoint
-/// that `[follows]` names.
+/// Lists the ways in which a second round's `plan` contradicts the first round. `first_round` is that round's audited
+/// state at the checkpoint named in the definition's `[follows]` section.
 #[must_use]
 pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
     let definition = plan.definition();

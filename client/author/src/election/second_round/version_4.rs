@@ -72,8 +72,8 @@ pub(super) fn forms(definition: &Definition) -> Vec<Form> {
     forms
 }
 
-/// Returns the territories that contain one of `stations`, numbered again from 1 and listing only those stations.
-/// `stations` must be in ascending order.
+/// Returns the territories that contain at least one of `stations`. They are renumbered from 1, and all other stations
+/// are removed from them. `stations` must be in ascending order.
 pub(super) fn remaining_territories(definition: &Definition, stations: &[Station]) -> Vec<Territory> {
     let remains = |number: &u32| stations.binary_search_by_key(number, |station| station.number).is_ok();
     let is_kept = |territory: &&Territory| definition.stations_in(territory.number).iter().any(remains);

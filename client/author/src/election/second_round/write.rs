@@ -15,8 +15,8 @@ use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Titl
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
-/// The maximum number of polling rooms that a definition allows per station. Any further units are written as mobile
-/// boxes.
+/// The maximum number of polling rooms that a definition allows per station. The generated file lists any further units
+/// as mobile boxes.
 const HALL_UNITS_MAX: usize = 16;
 
 /// Quotes and escapes a string for TOML.
@@ -85,7 +85,8 @@ fn second_round_title(first: &Title, rehearsal: bool) -> Title {
     }
 }
 
-/// Writes the first round's rules, without `majority`: the second round has a winning rule of its own.
+/// Writes the second round's rules, based on the first round's. `majority` is omitted, because the second round has its
+/// own rule for winning.
 fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
     if election.rules_version >= 4 {

@@ -8,8 +8,8 @@ use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::kinds::Relation;
 use tamga_tables::read::Row;
 
-/// The maximum number of failing rows to test for two swapped form lines. The test is costly because it tries every
-/// pair of lines.
+/// The maximum number of failing rows that are checked for whether the figures of two form lines were swapped. The
+/// check is costly because it tries every pair of lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 impl Checker<'_> {
@@ -139,7 +139,8 @@ impl Checker<'_> {
     }
 }
 
-/// Whether the two sides of a control relation differ by at least 2%, or by at least 15.
+/// Returns whether the two sides of a control relation differ by at least 15 in absolute terms, or by at least 2% of
+/// the larger side.
 fn are_far_apart(sides: Sides) -> bool {
     let difference = sides.left.abs_diff(sides.right);
     difference >= 15 || (difference > 0 && difference * 50 >= sides.left.max(sides.right))

@@ -36,7 +36,7 @@ enum ActKind {
     Suspend,
 }
 
-/// Lists each kind of act with the last part of its form's path, and its title.
+/// Lists the kinds of legal act. Each comes with the last URL path segment of its web form, and a translated title.
 const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 11] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
@@ -62,7 +62,8 @@ impl ActKind {
         if matches!(self, Self::RaiseCapacity) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
     }
 
-    /// Returns the places that the form offers. It is empty if the act is about candidates or another act.
+    /// Returns the scopes that the user can choose for this kind of act. The list is empty if the act concerns
+    /// candidates or another act.
     fn places(self, page: &Page) -> Vec<Scope> {
         match self {
             Self::Annul => fields::station_places(page).into_iter().chain(fields::constituency_places(page)).collect(),

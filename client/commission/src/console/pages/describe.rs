@@ -77,7 +77,7 @@ pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
     Some(html! { @for other in others { (other) } @if !groups.is_empty() { (render_registrations(page, &groups)) } })
 }
 
-/// Describes one record. `is_alone` is true if its item has no other records.
+/// Describes one record. `is_alone` is true if it is the only record in its queue item.
 fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup> {
     if let Some(act) = body::<LegalAct>(record) {
         return Some(render_act(page, record.scope, &act));

@@ -28,7 +28,8 @@ pub(super) fn render_fields(page: &Page, form: &FormData) -> Markup {
     }
 }
 
-/// Stores the form's document and returns its digest. Call it last: it stores nothing if the form has errors.
+/// Stores the document submitted with the form, and returns its digest. Call this after validating the other fields: it
+/// stores nothing if the form has errors.
 pub(super) fn store(page: &Page, form: &mut FormData) -> Option<Digest> {
     let language = page.language;
     let bytes = match (form.file("document"), form.text("text")) {

@@ -11,7 +11,7 @@ use tamga_words::Language;
 
 pub(super) type Options = Vec<(String, String)>;
 
-/// The rule for a record's signers besides its author.
+/// Specifies who must sign a record in addition to its author.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cosigners {
     /// A commission signs alone. Other organisations can sign instead if they form a quorum.
@@ -26,7 +26,7 @@ impl Cosigners {
     }
 }
 
-/// Lists the organisations other than the author, by name and title.
+/// Returns the name, display title and record key of each organisation other than the record's author.
 fn other_organisations(page: &Page) -> Vec<(String, String, PublicKey)> {
     let author = page.author();
     let organisations = page.state().election().into_iter().flat_map(|election| &election.organisations);
@@ -111,7 +111,7 @@ pub(super) fn place_value(scope: Scope) -> String {
     }
 }
 
-/// Lists the console's stations, each followed by its units if it has several.
+/// Lists the stations that this console covers. A station with several units is followed by those units.
 pub(super) fn station_places(page: &Page) -> Vec<Scope> {
     let stations = page.definition().stations().values().filter(|station| page.covers_station(station.number));
     let places = stations.flat_map(|station| {

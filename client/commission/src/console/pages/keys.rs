@@ -72,7 +72,7 @@ fn read_registration(page: &Page, form: &mut FormData) -> Option<Vec<Draft>> {
     grants.chunks(GRANTS_MAX).map(register).collect()
 }
 
-/// Drafts the revocation that a form of [`render_list`] asks for.
+/// Drafts a revocation of the keys that the user ticked. [`render_list`] renders the form.
 pub(super) fn read_revocation(page: &Page, form: &mut FormData) -> Option<Draft> {
     let language = page.language;
     let keys: Vec<KeyId> = form.all("key").into_iter().filter_map(|id| id.parse().ok()).collect();

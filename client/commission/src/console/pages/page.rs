@@ -65,7 +65,7 @@ impl Page {
         self.party == Some(Party::Central)
     }
 
-    /// Returns whether this is the console of the central commission or of a territorial one.
+    /// Returns `true` if this console belongs to a commission, whether central or territorial.
     pub(super) const fn is_commission(&self) -> bool {
         matches!(self.party, Some(Party::Central | Party::Territory(_)))
     }
@@ -86,7 +86,8 @@ impl Page {
         scope.station().map_or(self.territory().is_none(), |station| self.covers_station(station))
     }
 
-    /// Returns the key that authors this console's records. It may be kept on another machine.
+    /// Returns the public key that this console names as the author of its records. The secret key may be on another
+    /// machine.
     pub(super) fn author(&self) -> Option<PublicKey> {
         let party = self.party.as_ref()?;
         let local = self.console.plan.keys.first().map(tamga_keys::KeyFile::public_key);
@@ -117,7 +118,8 @@ impl Page {
         executor.run(move || work(&self)).await
     }
 
-    /// Queues the drafts that `read` makes from a form. Returns a redirect to them, or else the form with its errors.
+    /// Calls `read` to build drafts from a submitted web form, and queues them. Returns a redirect to the queued
+    /// drafts. On failure, returns the form with its errors.
     pub(super) async fn propose(
         &self,
         mut form: FormData,
@@ -142,7 +144,7 @@ impl Page {
         (StatusCode::NOT_FOUND, self.render("", language.say("There is no such page"), &main)).into_response()
     }
 
-    /// Returns a whole page. `path` is its address without the language.
+    /// Renders a complete page. `path` is its URL path without the language prefix.
     pub(super) fn render(&self, path: &str, title: &str, content: &Markup) -> Response {
         let language = self.language;
         let election = self.state().election();

@@ -40,7 +40,7 @@ enum Progress {
     Rejected(Refusal),
     Discarded,
     Unsigned,
-    /// Everybody has signed, and the records are on their way.
+    /// All signers have signed, and the records are being delivered to the ledger.
     Signed,
 }
 

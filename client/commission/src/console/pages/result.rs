@@ -23,7 +23,8 @@ pub(super) fn render_current(page: &Page) -> Markup {
     }
 }
 
-/// Renders the result before and after the acts among `drafts`, for each constituency in which they change it.
+/// Shows how the legal acts in `drafts` would change the result. For each affected constituency, it renders the result
+/// before and after.
 pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     let language = page.language;
     let state = page.state();

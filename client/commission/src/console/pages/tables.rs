@@ -19,7 +19,7 @@ pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}/tables", get(show).post(submit))
 }
 
-/// Lists the territory and the constituency of each table that this console may sign.
+/// Returns a `(territory, constituency)` pair for each summary table that this console may sign.
 fn tables(page: &Page) -> Vec<(u32, u32)> {
     let definition = page.definition();
     let territories = definition.territories().iter().map(|territory| territory.number);

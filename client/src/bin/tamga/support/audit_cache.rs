@@ -95,8 +95,8 @@ pub(crate) fn resume_audit_with_earlier(
     Ok((audited, checkpoint))
 }
 
-/// Audits the ledger, resuming from the audit cache if possible. Also returns a summary of the checkpoint for display,
-/// which includes the time of the earlier audit.
+/// Audits the ledger, resuming from the audit cache if possible. Also returns a checkpoint summary for display. If the
+/// audit resumed, the summary includes the time of the cached audit.
 pub(crate) fn audit_quietly(
     opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,

@@ -21,7 +21,7 @@ pub(crate) struct CheckpointView {
     /// The trust policy's version number (epoch). The policy in the genesis record is epoch 0.
     pub(crate) policy_epoch: usize,
     pub(crate) cosignatures: Vec<CosignatureView>,
-    /// The earlier audit whose entries were not judged again, if any.
+    /// The earlier audit that this one resumed from, if any. The entries that it covered were not judged again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) from_audit: Option<EarlierAudit>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct CheckpointView {
 pub(crate) struct EarlierAudit {
     /// The number of entries that the earlier audit covered.
     pub(crate) entries: u64,
-    /// When the earlier audit ran, in milliseconds since the Unix epoch.
+    /// The time of the earlier audit that this command resumed from, in milliseconds since the Unix epoch.
     pub(crate) time_ms: Option<u64>,
 }
 

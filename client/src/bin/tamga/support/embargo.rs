@@ -25,7 +25,7 @@ fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
     SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))
 }
 
-/// Returns when the embargo on counts about `scope` ends, in milliseconds since the Unix epoch.
+/// Returns when the embargo on the counts for `scope` ends, in milliseconds since the Unix epoch.
 pub(crate) fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
     if !has_rules_4(opened) {
         return Ok(opened.trust.election().embargo_ms);

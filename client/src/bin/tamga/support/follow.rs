@@ -18,7 +18,8 @@ pub(crate) fn open_sources(places: &[String], disk: &Arc<dyn Disk>) -> Result<Ve
     Ok(opened.concat())
 }
 
-/// Verifies `first`, or else the first of `others` that can be read. If none can, returns the error of `first`.
+/// Opens and verifies the source `first`. If that fails, falls back to each of `others` in order. If all of them fail,
+/// returns the error from `first`.
 pub(crate) fn verify_any_source<'a>(
     first: &'a dyn Source,
     others: &'a [Arc<dyn Source>],

@@ -37,7 +37,8 @@ pub(crate) struct Pin {
     pub(crate) title: Option<PinnedTitle>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rehearsal: Option<bool>,
-    /// Whether the election is known to fill one office, so that its drafts are described without a constituency.
+    /// Whether the election is known to be for a single office. If so, descriptions of its drafts omit the
+    /// constituency.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) single_office: bool,
     /// All addresses, including `source`. Omitted if there is only one, so that older programs can still read the file.

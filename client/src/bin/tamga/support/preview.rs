@@ -292,7 +292,7 @@ fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     Ok(())
 }
 
-/// Fails if the rejection is permanent, and otherwise prints it as a warning.
+/// Handles a draft's predicted rejection: fails if the rejection is permanent, and otherwise prints a warning.
 fn warn_or_fail(refusal: &Objection, language: Language) -> CliResult {
     ensure_not_permanent(refusal)?;
     let text = describe_objection(refusal, language);

@@ -126,7 +126,7 @@ pub(crate) fn find_nodes(
 pub(crate) struct Publication {
     /// The size of the checkpoint that covers the record, in entries.
     pub(crate) size: Option<u64>,
-    /// The organisations whose signatures were missing at the last check.
+    /// The organisations that had not cosigned the checkpoint when it was last checked.
     pub(crate) waits_for: Vec<String>,
 }
 

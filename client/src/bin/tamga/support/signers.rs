@@ -116,7 +116,8 @@ pub(crate) fn commission_names(opened: &VerifiedSource<'_>) -> Vec<String> {
     opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
 }
 
-/// Returns a display name for each signer: the name that the user typed when drafting, its organisation, or its key id.
+/// Returns a display name for each signer. This is the name that the user typed when drafting, if there is one.
+/// Otherwise it is the signer's organisation or key id.
 pub(crate) fn signer_names(opened: &VerifiedSource<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
     let name = |key: &KeyId| {
         let own = labels.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());

@@ -28,7 +28,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route("/{language}/enrolment/code", post(change_code))
 }
 
-/// Renders the page of a computer whose request waits for approval.
+/// Renders the page that is shown while the computer's enrolment request is awaiting approval.
 pub(super) fn render_waiting(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
     html! {
         h1.screen { (language.say("Sign the key form")) }
@@ -125,7 +125,7 @@ fn render_new_code(session: &Session, language: Language, form: &FormData) -> Ma
 /// The request's status, for the script that keeps the page current.
 #[derive(Serialize)]
 struct Status {
-    /// A value that changes when the page has to be loaded again.
+    /// A marker of the request's progress. When it changes, the page must be reloaded.
     step: String,
     text: String,
     has_problem: bool,

@@ -102,8 +102,8 @@ fn render_row(index: usize, member: &Member, language: Language) -> Markup {
     }
 }
 
-/// Returns the desk's pages, the session and the parsed `index`, which must refer to an existing member or the next
-/// free slot.
+/// Returns the desk's pages, the session and `index` as a number. Returns `None` unless `index` refers to an existing
+/// member or to the next free position in the list of members.
 fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Session, usize)> {
     let session = app.session()?;
     let index = index.parse().ok().filter(|index| *index <= session.settings.members.len() && *index < MEMBERS_MAX)?;
@@ -203,7 +203,7 @@ async fn create_key(
     render_new_key(desk, &session, index, language, &form)
 }
 
-/// Creates the new key and, if `signers` are given, replaces the old one with it.
+/// Creates a new key for a member. If `signers` are given, also replaces the member's old key with the new one.
 async fn apply(
     app: &App,
     desk: &StationPages,

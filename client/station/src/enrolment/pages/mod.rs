@@ -91,7 +91,7 @@ fn finish_step(app: &App, language: Language, mut form: FormData, outcome: Resul
     if form.has_errors() { render_step(app, language, &form) } else { redirect(language, "") }
 }
 
-/// Returns the URL to which a form of these pages is posted.
+/// Returns the URL to which an enrolment page posts its form.
 fn action(language: Language, name: &str) -> String {
     url(language, &format!("/enrolment/{name}"))
 }
@@ -130,7 +130,7 @@ fn read_new_passphrase(form: &mut FormData, language: Language) -> Option<Passph
     None
 }
 
-/// Renders the choice of a role.
+/// Renders the drop-down list for choosing a member's role.
 fn render_role(language: Language, form: &FormData, default: Role) -> Markup {
     let options = Role::ALL.map(|role| ((role as u8).to_string(), role.title(language).to_owned()));
     html! { (FormField::select("role", language.say("Role"), options.to_vec()).value(default as u8).state(form)) }

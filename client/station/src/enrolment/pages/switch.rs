@@ -17,7 +17,8 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route("/{language}/enrolment/previous", post(open_previous))
 }
 
-/// Renders the button for the next election. It is folded, so that it cannot be pressed by accident.
+/// Renders the button that switches this computer to the next election. The button is inside a collapsed section, so
+/// that it cannot be pressed by accident.
 pub(in crate::enrolment) fn render_next_election(language: Language) -> Markup {
     html! {
         details #next-election {
@@ -30,7 +31,7 @@ pub(in crate::enrolment) fn render_next_election(language: Language) -> Markup {
     }
 }
 
-/// Renders the button for the previous election, if the computer has one.
+/// Renders the button that switches back to the previous election, if this computer was used for one.
 pub(super) fn render_previous_election(app: &App, language: Language) -> Markup {
     html! {
         @if app.previous_election().is_some() {

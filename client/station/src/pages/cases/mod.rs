@@ -177,7 +177,8 @@ async fn post_dispute(
     render_dispute(&site, &form, language)
 }
 
-/// Files the case in the form and returns its index. If that fails, adds errors to the form and returns `None`.
+/// Files the case that the submitted form describes, and returns the case's index. If that fails, adds errors to the
+/// form and returns `None`.
 async fn file(
     site: &PageState,
     kind: CaseKind,

@@ -108,8 +108,8 @@ impl FormData {
         text
     }
 
-    /// Renders the error of the form as a whole, or a hint that some fields have errors. Renders nothing if there are
-    /// no errors.
+    /// Renders the form-level error message, or a hint that some fields have errors. Renders nothing if there are no
+    /// errors.
     #[must_use]
     pub fn render_errors(&self, language: Language) -> Markup {
         html! {

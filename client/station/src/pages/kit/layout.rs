@@ -34,7 +34,7 @@ impl Layout {
         }
     }
 
-    /// Sets the text at the start of the header, which says whose pages these are.
+    /// Sets the text at the start of the header, such as the name of the station or commission.
     pub fn place(self, place: Markup) -> Self {
         Self { place: Some(place), ..self }
     }

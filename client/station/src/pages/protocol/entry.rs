@@ -20,7 +20,7 @@ use tamga_words::{Language, say};
 /// Messages about the figures, keyed by the name of the field beside which they appear.
 pub(super) type Messages = BTreeMap<String, String>;
 
-/// Returns the messages about the figures typed so far.
+/// Checks the protocol figures typed so far, and returns a message for each field that has a problem.
 pub(super) fn messages(site: &PageState, sheet: &Sheet<'_>, figures: &Figures, language: Language) -> Messages {
     let mut messages = Messages::new();
     let mut add = |field: Field, text: &str| {

@@ -178,7 +178,8 @@ fn render_stamp_place(language: Language) -> Markup {
     html! { div.stamp { (in_paper_languages(language, |language| language.say("Place for the stamp"))) } }
 }
 
-/// Renders the place for the commission's stamp, and the codes with which anyone can find the protocol in the ledger.
+/// Renders the space for the commission's stamp. Also renders the codes that anyone can use to look up the protocol in
+/// the ledger.
 fn render_verification(site: &PageState, count: &Count, language: Language) -> Markup {
     let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
     let address = site.plan.site.as_ref().map(|site| format!("{}/p/{code}", site.trim_end_matches('/')));

@@ -156,7 +156,7 @@ fn render_correction_form(language: Language) -> Markup {
     }
 }
 
-/// Returns the code of the reason that is chosen in the correction form.
+/// Returns the code of the reason that the user selected in the correction form.
 pub(super) fn correction_reason(form: &FormData) -> u32 {
     form.text("reason").parse().ok().filter(|code| (1..=EXPLANATION_MAX).contains(code)).unwrap_or(EXPLANATION_MAX)
 }

@@ -135,7 +135,8 @@ impl ClosingRecords {
         Self { left, scanner: check_scanner(site, counters, form, language).await }
     }
 
-    /// Signs and sends the records that precede the closing report. Stops if the closing would then be flagged.
+    /// Signs and sends the records that precede the closing report. Stops at the first failure that would cause the
+    /// closing report to be flagged.
     pub(super) async fn sign_preceding_records(
         self,
         site: &PageState,
@@ -156,8 +157,8 @@ impl ClosingRecords {
     }
 }
 
-/// Checks that the scanner's counts will be in the ledger before the closing report, since the Voting seal waits for
-/// them. Returns the counts if the members have to sign them now.
+/// Checks that the scanner's counts will reach the ledger before the closing report does. The Voting seal cannot be
+/// accepted without those counts. Returns the counts if the members have to sign them now.
 async fn check_scanner(
     site: &PageState,
     counters: &Counters,

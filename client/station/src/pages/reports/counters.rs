@@ -14,7 +14,7 @@ use tamga_words::{Language, say};
 /// The name of the field for the number of ballots in the scanner.
 pub(super) const SCANNED: &str = "scanned";
 
-/// Renders the figures that members count by hand. `scanned` is the scanner's figure, if it is known already.
+/// Renders the figures that members count by hand. `scanned` is the number of ballots scanned, if it is already known.
 pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
     let language = sheet.language;
     let [own, other] = match sheet.site.desk().serves_everybody() {
@@ -43,8 +43,8 @@ pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
     }
 }
 
-/// Parses the figures, and rejects every field that is not a number. `admitted` is the number of voters to report, as
-/// `[own, other]`.
+/// Parses the counters in the web form, and adds an error to each field that is not a number. `admitted` is the number
+/// of admitted voters to report, as `[own constituency, other constituencies]`.
 pub(super) fn parse(site: &PageState, form: &mut FormData, admitted: [u32; 2], language: Language) -> Option<Counters> {
     let names = ["printed_own", "printed_other", "spoiled", "slips", "signatures"];
     let [printed_own, printed_other, spoiled, slips, signatures] = names.map(|name| form.number(name, language));

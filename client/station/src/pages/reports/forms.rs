@@ -18,12 +18,12 @@ pub(super) struct ReportForm<'a> {
     pub(super) site: &'a PageState,
     pub(super) language: Language,
     phase: Phase,
-    /// The values and errors of this form if it was submitted and rejected. Otherwise it is empty.
+    /// The submitted values and their errors, if this form was rejected. Otherwise empty.
     pub(super) sent: &'a FormData,
 }
 
 impl<'a> ReportForm<'a> {
-    /// Creates a field with this form's state, and with an id that no other form on the page uses.
+    /// Creates a field that shows this form's submitted value and error. Its id is unique among the forms on the page.
     pub(super) fn field(&self, create: fn(&str, &str) -> FormField<'a>, name: &str, label: &str) -> FormField<'a> {
         create(name, label).id(&format!("{name}-{}", self.phase as u8)).state(self.sent)
     }
@@ -36,7 +36,8 @@ impl<'a> ReportForm<'a> {
         self.field(FormField::text, "seals", self.language.say("Seal numbers, separated by spaces"))
     }
 
-    /// Renders the form around `content`. The form is collapsed unless `is_next` is set or its submission was rejected.
+    /// Renders the form around `content`. The form is expanded if `is_next` is set or if it was just submitted and
+    /// rejected. Otherwise it is collapsed.
     pub(super) fn render(&self, title: &str, is_next: bool, content: &Markup) -> Markup {
         let anyway = self.language.say("We have checked again and this is correct. Sign anyway.");
         html! {
@@ -56,7 +57,8 @@ impl<'a> ReportForm<'a> {
         }
     }
 
-    /// Renders the checkbox for signing ahead of time, once the members have been told that it is too early.
+    /// Renders the checkbox that lets members sign a report early. It appears only after they have been warned that it
+    /// is too early.
     pub(super) fn render_early(&self, label: &str) -> Markup {
         html! {
             @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() {
@@ -67,7 +69,7 @@ impl<'a> ReportForm<'a> {
 }
 
 /// Renders the forms for the phase reports that the unit can make next. After closing, the only option is to resume
-/// voting. `sent` is a submission that was rejected, or empty.
+/// voting. `sent` holds the values of a form that was just rejected, and is empty otherwise.
 pub(in crate::pages) fn render_report_forms(
     site: &PageState,
     day: &Day,
@@ -215,7 +217,7 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
 }
 
 /// Renders the form for correcting the number of admitted voters. Members enter that number when this machine replaces
-/// another, and a typo would otherwise affect every later report.
+/// another one. Without a way to correct it, a typo would affect every later report.
 pub(in crate::pages) fn render_admitted_correction(
     site: &PageState,
     day: &Day,

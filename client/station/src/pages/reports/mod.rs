@@ -27,12 +27,14 @@ use tamga_words::{Language, say};
 
 /// The name of the checkbox that members tick to sign despite a warning.
 const SIGN_ANYWAY: &str = "different";
-/// A marker in a rejected form, which makes the page offer [`SIGN_ANYWAY`].
+/// The name of a field that is set when a form is returned with a warning. The page then offers the [`SIGN_ANYWAY`]
+/// checkbox.
 const WARNED: &str = "warned";
 /// The name of the checkbox that members tick to open or close the polls early.
 const EARLY: &str = "early";
 
-/// Rejects a field that the ledger would flag, unless the members have confirmed that it is right.
+/// Shows an error on a form field whose value the ledger would flag. Does nothing if the members have chosen to sign
+/// anyway.
 fn warn(form: &mut FormData, field: &str, text: String) {
     if !form.has(SIGN_ANYWAY) {
         form.set(WARNED, "yes");

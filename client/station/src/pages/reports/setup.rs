@@ -28,7 +28,7 @@ pub(in crate::pages) fn title(unit: u32, setup: Setup, language: Language) -> St
     }
 }
 
-/// Renders the questions about a failed scanner and unused mobile boxes.
+/// Renders the form fields that ask whether the scanner failed and whether each mobile box was used.
 pub(super) fn render_questions(site: &PageState, language: Language, sent: &FormData) -> Markup {
     let failed = language.say("The ballot scanner has failed and has no counts for the whole day.");
     let answers = [

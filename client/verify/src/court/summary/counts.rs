@@ -73,7 +73,8 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
     Section { title: language.say("Machine and hand counts"), lines, first_sheet_max: 2 }
 }
 
-/// Returns the size of the difference between a unit's two counts, and a sentence about them.
+/// Compares a unit's machine count with its hand count. Returns the total difference in votes, and a one-sentence
+/// summary.
 fn compare(facts: &Facts<'_>, counts: UnitCounts<'_>, language: Language) -> (u64, String) {
     if let Some((machine, hand)) = counts.comparable() {
         let differences = machine.counts().iter().zip(hand.counts()).map(|(machine, hand)| machine.abs_diff(*hand));
@@ -112,8 +113,7 @@ pub(super) fn corrections(facts: &Facts<'_>, language: Language) -> Section {
     section_or_absence(facts, language.say_as("court", "Corrections"), lines, language)
 }
 
-/// Lists the recounts that were ordered and are outstanding, then the paper audit's counts, then the recounts that were
-/// made.
+/// Lists the pending recounts, followed by the paper audit's counts and then the completed recounts.
 pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines = Vec::new();
     for (unit, counts) in facts.latest_counts() {

@@ -32,7 +32,8 @@ pub(super) fn headline(facts: &Facts<'_>, language: Language) -> Headline {
     Headline { text, is_annulment: annulled.is_some() }
 }
 
-/// Describes the largest scope in which the vote is annulled: the constituency, the station or individual units.
+/// Describes where the vote has been annulled, naming the widest scope that applies: the constituency, the station or
+/// individual units.
 fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
     for act in facts.standing_acts().filter(|act| act.act.effect == ActEffect::Annul) {
         match act.scope {
@@ -86,7 +87,7 @@ pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
     Section { title: language.say("Legal acts and their effect"), lines, first_sheet_max: 4 }
 }
 
-/// Says whether an act is in force, and otherwise why not.
+/// Describes whether a legal act is in force and, if it is not, gives the reason.
 fn status(act: &RecordedAct, ledger: &LedgerFindings, language: Language) -> String {
     if ledger.acts_in_force.contains(&act.leaf) {
         return language.say("In force.").to_owned();

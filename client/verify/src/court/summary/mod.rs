@@ -44,11 +44,12 @@ struct Headline {
     is_annulment: bool,
 }
 
-/// A heading with its statements, the most important first.
+/// A section of the court summary: a heading, followed by statements in order of importance.
 struct Section {
     title: &'static str,
     lines: Vec<String>,
-    /// The number of lines that fit on the report's first sheet. The rest are printed later, in the full report.
+    /// The number of this section's lines that fit on the report's first page. The remaining lines appear later in the
+    /// full report.
     first_sheet_max: usize,
 }
 
@@ -95,7 +96,8 @@ fn from_ledger(text: &str) -> String {
     format!("{text}\u{a0}{MARK}")
 }
 
-/// Returns `text`, marked as coming from the ledger if any entry in `leaves` is missing from the court bundle.
+/// Returns `text`. If the court bundle lacks any entry in `leaves`, adds a mark to show that the statement comes from
+/// the ledger instead.
 fn from_entries(facts: &Facts<'_>, text: String, leaves: impl IntoIterator<Item = u64>) -> String {
     if leaves.into_iter().all(|leaf| facts.is_in_file(leaf)) { text } else { from_ledger(&text) }
 }

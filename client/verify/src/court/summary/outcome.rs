@@ -49,7 +49,7 @@ const fn answer(answer: Answer, language: Language) -> &'static str {
     }
 }
 
-/// Describes what an annulment, a reinstatement and a recount of the station would do in its own constituency.
+/// Describes how annulling, reinstating or recounting the station would affect the result in its constituency.
 fn scenarios(known: &Constituency, present: &CertainResult, influence: &Influence, language: Language) -> Vec<String> {
     let describe = |other: &CertainResult| match has_same_outcome(other, present) {
         true => language.say("No change").to_owned(),

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use tamga_words::say;
 
 impl Summary {
-    /// Renders the first sheet, below its heading.
+    /// Renders the first page of the court summary, excluding its heading.
     pub(in crate::court) fn first_sheet(&self, language: Language) -> Markup {
         html! {
             p.status.annulled[self.headline.is_annulment] { (self.headline.text) }
@@ -28,7 +28,7 @@ impl Summary {
         }
     }
 
-    /// Renders the lines that did not fit on the first sheet.
+    /// Renders the summary lines that did not fit on the first printed page.
     pub(in crate::court) fn continuation(&self, language: Language) -> Markup {
         html! {
             @for section in self.sections().into_iter().filter(|one| one.lines.len() > one.first_sheet_max) {

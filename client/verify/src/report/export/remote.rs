@@ -16,8 +16,8 @@ pub(super) struct RemoteVotes {
 }
 
 impl TableBuilder<'_> {
-    /// Returns the label for the votes from opened totals. If stations count their visitors' ballots together with the
-    /// others, these totals hold only the ballots of very small units.
+    /// Returns the label for the votes from opened totals. If stations count visitors' ballots together with those of
+    /// their own voters, the opened totals contain only the ballots of very small units.
     pub(super) fn remote_label(&self) -> &'static str {
         if self.definition.choices().visitor_counts == VisitorCounts::Joined {
             self.language.say("Hidden ballots")

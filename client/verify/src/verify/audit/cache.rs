@@ -50,7 +50,7 @@ pub struct AuditCache {
     slot: HeadSlot,
     /// The key that authenticates the cache, if any.
     key: Option<[u8; 32]>,
-    /// The time to record as the cache's last save, in milliseconds since the Unix epoch.
+    /// The timestamp to record when the cache is saved, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
     /// The latest ledger time that a cosigner's clock has confirmed, as saved by the previous audit.
@@ -192,7 +192,7 @@ impl AuditCache {
     /// Loads the last run's state for this ledger, or returns `None` if there is none.
     ///
     /// # Errors
-    /// The reason why the cache cannot be used.
+    /// Fails if the cache cannot be used. The error says why.
     pub(super) fn load(
         &mut self,
         ledger: &VerifiedSource<'_>,

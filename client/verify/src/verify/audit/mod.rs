@@ -128,7 +128,7 @@ fn audit_cached(
 }
 
 /// Resumes an audit from the cache, so that only new entries are judged. Starts from the beginning if the cache is
-/// unusable. The source must extend the last checkpoint seen.
+/// unusable. The source's ledger must extend the last checkpoint that an earlier audit saw.
 fn resume(
     ledger: &VerifiedSource<'_>,
     fresh: Auditor,
@@ -252,8 +252,8 @@ fn walk(
     Ok(AuditOutcome { report, state, earlier, confidential: position.confidential, memory_unused: unused })
 }
 
-/// Whether the entries that were read differ from those that the checkpoint covers. Such entries must not be cached, or
-/// honest sources would look wrong later.
+/// Whether the entries that were read differ from those that the checkpoint covers. Such entries must not be cached,
+/// because later audits would then report errors for honest sources.
 fn has_unpublished_entries(auditor: &Auditor) -> bool {
     let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
     auditor.findings().iter().any(|finding| other.contains(&finding.check))

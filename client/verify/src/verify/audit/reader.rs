@@ -14,7 +14,7 @@ const BUNDLES_AT_ONCE: u64 = 16;
 /// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
 const BYTES_AT_ONCE: usize = 4 << 20;
 
-/// How far an audit has read in the ledger, and the reader's status at that point.
+/// How far an audit has read in the ledger, and whether it has found missing or damaged data so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ReadPosition {
@@ -29,7 +29,7 @@ pub(super) struct ReadPosition {
     pub(super) ended: bool,
 }
 
-/// The unread remainder of a bundle.
+/// The part of an entry bundle that has not been read yet.
 #[derive(Debug)]
 pub(super) struct BundleRemainder {
     index: u64,

@@ -19,8 +19,8 @@ const NAME: &str = "checkpoint";
 pub(super) enum CheckpointRelation {
     /// The source's checkpoint extends the one seen before, or none was seen.
     Continues,
-    /// The source's checkpoint has fewer entries than the one seen before, whose size is given. The source lags, has
-    /// lost entries or serves a different history.
+    /// The source's checkpoint has fewer entries than the one seen before. The value is the size of the one seen
+    /// before. The source is lagging, has lost entries or is serving a different history.
     Smaller(TreeSize),
     /// Both checkpoints are signed, but they contradict each other.
     Contradicts(String),

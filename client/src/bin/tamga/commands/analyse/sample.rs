@@ -72,7 +72,8 @@ fn refuse_to_replace(path: &Path, disk: &dyn Disk) -> CliResult {
     ))
 }
 
-/// Reads the sample that the options name, if any, and checks it against the commitment.
+/// Reads the quick count's sample file, if the arguments name one. If they also give a commitment, the file must match
+/// it.
 pub(super) fn read_sample(arguments: &AnalysisReportArgs, disk: &Arc<dyn Disk>) -> Result<Option<Sample>, Failure> {
     let Some(path) = &arguments.sample else { return Ok(None) };
     let bytes = read_file(disk, path, SAMPLE_BYTES_MAX)?;

@@ -75,7 +75,7 @@ pub(super) fn read_dataset(arguments: &AnalyseTableArgs, disk: &dyn Disk, output
     TableReader::new(&arguments.layout, disk, output)?.build(title, lines, first, tables)
 }
 
-/// Reads the ids of a table's stations.
+/// Reads the ids of the stations that a table lists.
 pub(super) fn read_station_ids(
     path: &Path,
     layout: &TableLayoutArgs,

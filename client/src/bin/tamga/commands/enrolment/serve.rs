@@ -84,7 +84,7 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     })
 }
 
-/// Checks that the address for the sheets is one that a station could use.
+/// Checks that the service address to be printed on the enrolment sheets is one that stations could connect to.
 fn check_address(arguments: &EnrolmentServeArgs) -> CliResult {
     let is_usable = arguments.address.as_ref().map_or(!arguments.listen.ip().is_unspecified(), |address| {
         let parts = address.rsplit_once(':').filter(|_| address.is_ascii() && !address.contains(['/', ' ']));

@@ -49,8 +49,8 @@ pub(crate) enum RecordKind {
     Governance(KindFirst<DecisionCommonArgs, DecisionKind>),
 }
 
-/// A subcommand whose shared options `C` follow the kind `K`. The older commands build on the same definitions, but
-/// take the shared options first.
+/// A subcommand that takes the record kind `K` first and the shared options `C` after it. The older commands reuse the
+/// same definitions, but take the shared options first.
 #[derive(Debug)]
 pub(crate) struct KindFirst<C, K> {
     /// Options common to all kinds of record.

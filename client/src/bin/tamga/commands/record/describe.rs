@@ -250,8 +250,8 @@ impl<'a> RecordSummary<'a> {
     }
 }
 
-/// Returns the wording for drafts in the election of `opened`. If its definition cannot be read, constituencies are
-/// named.
+/// Returns the options for describing drafts in the election of `opened`. If the election's definition cannot be read,
+/// the descriptions include constituencies.
 pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], language: Language) -> Wording {
     let general = Wording::new(language);
     let presidential = Wording { language, is_single_office: true };
@@ -263,8 +263,8 @@ pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], langua
     definition(opened).ok().flatten().map_or(general, |definition| Wording::for_election(&definition, language))
 }
 
-/// Returns the wording for a draft that is read without access to the ledger. Only an election that the user has pinned
-/// can be recognised as presidential.
+/// Returns the wording options for describing a draft without access to the ledger. The election is only treated as
+/// single-office (presidential) if the user has pinned it as such.
 pub(super) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> Wording {
     let pins = Pins::read(disk).unwrap_or_default();
     Wording { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }

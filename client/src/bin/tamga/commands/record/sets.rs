@@ -68,13 +68,14 @@ struct RecordDescription {
     record: String,
     sequence: u64,
     says: String,
-    /// The description for people. Unlike `says`, it does not name the only constituency of a presidential election.
+    /// The human-readable description. Unlike `says`, it omits the constituency in a presidential election, which has
+    /// only one.
     #[serde(skip)]
     description: String,
 }
 
 impl SetSummary {
-    /// Describes a set without access to the ledger.
+    /// Summarises a set of draft records without consulting the ledger.
     fn from_file(set: &DraftSet, disk: &dyn Disk, language: Language) -> Result<Self, Failure> {
         let wording = set.drafts().first().map(|draft| pinned_wording(&draft.record().election, disk, language));
         Self::new(set, wording.unwrap_or(Wording::new(language)))

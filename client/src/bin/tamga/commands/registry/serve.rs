@@ -36,10 +36,10 @@ struct ServiceInfo {
     address: String,
     /// The value that stations pass as `--registry`.
     registry: String,
-    /// The value that the enrolment service takes as `--registry`.
+    /// The value to pass to the enrolment service's `--registry` option.
     enrolment: String,
-    /// The number of device cards that the user supplied. If the user supplied none, it is the number of devices
-    /// registered in the ledger.
+    /// The number of device cards that the user supplied or, if there were none, the number of devices registered in
+    /// the ledger.
     devices: usize,
     voters: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -121,7 +121,8 @@ fn unlock_keys(
     ))
 }
 
-/// Loads the roll and catches up with the ledger, so that no request is answered from outdated keys or voters.
+/// Loads the roll and catches up with the ledger, so that the registry never answers a request using outdated keys or
+/// an outdated roll.
 fn load_registry(
     arguments: &RegistryServeArgs,
     opened: &VerifiedSource<'_>,
@@ -164,7 +165,7 @@ fn load_registry(
     }
 }
 
-/// Reads the table of voters, and warns if the stations' lists would be incomplete.
+/// Reads the table of voters, and warns if the stations' offline voter lists would be incomplete.
 fn load_directory(
     table: &Path,
     registry: &LedgerRegistry,

@@ -41,7 +41,7 @@ impl TerritorialReport {
     }
 }
 
-/// Checks every territory's summary table that is in force.
+/// Checks the current summary tables of all territories.
 fn territorial_reports(state: &State) -> Vec<TerritorialReport> {
     let legal = state.legal();
     let reports = state.territorial_tables().map(|in_force| {

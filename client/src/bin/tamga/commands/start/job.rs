@@ -20,7 +20,7 @@ pub(super) enum JobKind {
 /// The exit code and the output of a command that has ended.
 #[derive(Debug)]
 pub(super) struct JobResult {
-    /// `None` if the command was killed or could not be started.
+    /// The command's exit code, or `None` if it was killed or could not be started.
     pub(super) exit_code: Option<i32>,
     pub(super) text: String,
 }

@@ -25,7 +25,7 @@ use tamga_words::{Language, say};
 const UPLOAD_BYTES_MAX: usize = 64 << 20;
 const STYLE: &str = "pre { white-space: pre-wrap; overflow-wrap: anywhere; }";
 
-/// The commands that have been started. A result page is addressed by its command's index.
+/// The commands that have been started. The URL of a command's result page contains the command's index in this list.
 type Jobs = Arc<Mutex<Vec<Arc<Job>>>>;
 
 pub(super) fn router() -> Router {
@@ -108,7 +108,7 @@ async fn start_station(State(jobs): State<Jobs>, PageLanguage(language): PageLan
     add_job(&jobs, language, Job::spawn(JobKind::Station, language, vec!["station".into()], None))
 }
 
-/// Builds a command line in which nothing that the user typed can become an option.
+/// Builds the command-line arguments so that user input can never be interpreted as an option.
 fn arguments_for(command: &str, digest: String, input: OsString) -> Vec<OsString> {
     vec![command.into(), "--genesis".into(), digest.trim_start_matches('-').into(), "--".into(), input]
 }

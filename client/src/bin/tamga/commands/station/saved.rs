@@ -77,8 +77,8 @@ impl SavedElection {
         Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
     }
 
-    /// Replaces the saved history of governance decisions with `history`, unless the saved one is newer. That happens
-    /// when a node lags or a copy of the ledger is out of date.
+    /// Replaces the saved history of governance decisions with `history`, unless the saved one is newer. The saved
+    /// history can be newer if `history` came from a lagging node or an outdated copy of the ledger.
     pub(super) fn update_history(&mut self, history: &History) {
         let last_leaf = |history: &History| history.steps.last().map(|step| step.leaf);
         if last_leaf(history) >= last_leaf(&History::from_bytes(&self.history).unwrap_or_default()) {

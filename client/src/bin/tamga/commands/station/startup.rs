@@ -51,7 +51,7 @@ struct LedgerSnapshot {
     genesis: Vec<u8>,
     history: History,
     definition: Option<Definition>,
-    /// The node id that the ledger's source reports for itself.
+    /// The node id reported by the server from which the ledger was read.
     node: Result<Option<u32>, SourceError>,
     /// Whether the new offline voter list was signed by a key that is not a valid registry key.
     rejects_signer: bool,
@@ -162,8 +162,8 @@ fn load_pack(
     Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
 }
 
-/// Reads the ledger on another thread. The read can time out, but only if the station's folder already has everything
-/// needed to start.
+/// Reads the ledger on another thread. A timeout applies only if the station could start from the data already saved in
+/// its folder.
 fn read_ledger(
     arguments: &StationRunArgs,
     has_saved: bool,

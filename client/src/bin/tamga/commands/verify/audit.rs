@@ -41,7 +41,7 @@ struct AuditOutput {
     /// The software releases that the organisations have approved, oldest first. Empty unless the audit passed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     releases: Vec<ApprovedRelease>,
-    /// Every entry that is dated before the previous one.
+    /// The entries whose timestamp is earlier than that of the preceding entry.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     steps_back: Vec<StepBack>,
     /// The certain result of each constituency. Empty unless the audit passed.

@@ -60,8 +60,8 @@ fn open_address(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, 
     Ok(source)
 }
 
-/// Names the servers whose certificates were not recognised. This is not an error, because the data is verified by its
-/// signatures.
+/// Prints a notice for each server whose certificate was not recognised. An unknown certificate is not an error,
+/// because the data is verified by its signatures.
 pub(crate) fn report_unknown_certificates(output: &Output) {
     let servers = std::mem::take(&mut *SERVERS.lock().unwrap_or_else(PoisonError::into_inner));
     for server in servers {

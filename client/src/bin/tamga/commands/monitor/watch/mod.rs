@@ -114,7 +114,7 @@ fn print_round(round: &Round, output: &Output, language: Language) {
     let _ = out.flush();
 }
 
-/// Waits for a random 0.5 to 1.5 times the interval. Returns `false` if the user quits.
+/// Waits for a random duration between 0.5 and 1.5 times `interval_s`. Returns `false` if the user quits.
 fn wait(interval_s: u64, screen: Option<&mut Screen>) -> bool {
     let random = u64::from_be_bytes(random_bytes(&OsEntropy));
     let interval_ms = interval_s.saturating_mul(1_000).clamp(1, 86_400_000);

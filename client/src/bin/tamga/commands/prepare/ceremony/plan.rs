@@ -59,7 +59,8 @@ fn part_digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// One participant's own copies of the organisations' cards, the definition and its encoded parts.
+/// The files that one participant brings to the genesis ceremony: the organisations' cards, the election's definition
+/// and the encoded definition parts.
 pub(super) struct CeremonyInputs {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,

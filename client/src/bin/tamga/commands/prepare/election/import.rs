@@ -31,7 +31,7 @@ struct ImportedList<T> {
     omitted: OmittedView,
 }
 
-/// The imported lists, and the problems that remain in the definition.
+/// The imported lists of candidates and stations, and any problems that remain in the election's definition.
 #[derive(Serialize)]
 struct ElectionImportOutput {
     files: Vec<String>,

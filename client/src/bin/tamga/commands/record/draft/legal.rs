@@ -104,8 +104,9 @@ pub(crate) fn draft_act(
     propose_all(family, &opened, drafts, arguments, disk, output)
 }
 
-/// Assigns sequence numbers to the drafts and writes them. Each draft cancels or suspends one recorded copy of a legal
-/// act. If the signers' keys were given, the drafts are also signed and submitted.
+/// Assigns sequence numbers to the drafts and writes them. A legal act may have been recorded several times, and each
+/// draft cancels or suspends one of those records. If the signers' keys were given, the drafts are also signed and
+/// submitted.
 fn propose_all(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,

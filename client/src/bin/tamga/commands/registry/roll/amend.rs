@@ -149,8 +149,8 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, languag
     ))
 }
 
-/// Checks an amendment made after the Roll seal, when nobody can be struck off or moved. Rules version 2 still allows
-/// adding voters who were left out or whom a court has named.
+/// Checks an amendment made after the Roll seal, when voters can no longer be removed or moved. Rules version 2 still
+/// allows adding voters who were omitted from the roll or are named in a court order.
 fn check_after_roll_seal(
     opened: &VerifiedSource<'_>,
     preview: &AmendmentPreview,

@@ -50,7 +50,7 @@ struct TableSummary {
     /// The line number of the first voter in the table.
     first_line: u64,
     last_line: u64,
-    /// The line numbers of the first few rows of totals, which were skipped.
+    /// The line numbers of the totals rows that the import skipped. Only the first few are listed.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,
@@ -108,7 +108,7 @@ impl RollImportOutput {
 struct RollErrors {
     /// The total number of errors found in the roll.
     total: u64,
-    /// The first of the errors found, sorted by line number.
+    /// The errors found, sorted by line number. If there are many, only the first ones are listed.
     faults: Vec<RollErrorView>,
 }
 

@@ -43,8 +43,9 @@ pub(crate) fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output
     }
 }
 
-/// Returns the stations that may have their own voter roll. A station qualifies if all its voters get the same known
-/// ballot. In an election with a single ballot, stations abroad qualify too, so they can keep a consular roll.
+/// Returns the stations that may have their own voter roll. A station qualifies if all its voters receive the ballot of
+/// a single, known constituency. In an election with a single ballot, stations abroad qualify too, so they can keep a
+/// consular roll.
 fn stations_with_ballot(definition: &Definition) -> BTreeSet<u32> {
     definition.stations().keys().copied().filter(|station| definition.shown_constituency(*station) != 0).collect()
 }

@@ -85,8 +85,8 @@ struct CheckOutput {
     /// The number of malformed rows that also violate a control relation. These rows are included in `broken`, but not
     /// in `broken_hard` or `broken_soft_only`.
     malformed_and_broken: u64,
-    /// The number of rows that violate each control relation, keyed by its code. Relations that always hold are listed
-    /// with zero.
+    /// The number of rows that violate each control relation, keyed by the relation's code. A relation that no row
+    /// violates has a count of zero.
     broken: BTreeMap<String, u64>,
     relations: Vec<RelationOutput>,
     malformed_by_kind: BTreeMap<&'static str, u64>,
@@ -94,7 +94,7 @@ struct CheckOutput {
     /// Warnings about figures that are possible but unlikely.
     notices: Vec<Notice>,
     unused_columns: Vec<String>,
-    /// The number of findings that are included in the counts but not listed, because of the `--list` limit.
+    /// The number of findings that the `--list` limit excludes from the output. They are still included in the totals.
     not_listed: u64,
 }
 

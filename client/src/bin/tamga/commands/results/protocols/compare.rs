@@ -76,7 +76,8 @@ struct FigureDifference {
 }
 
 impl DifferingCopy {
-    /// Returns the sort key. Differences in votes rank above differences in lines, because votes decide seats.
+    /// Returns the sort key. Differences in vote counts outrank differences in the form's other figures, because votes
+    /// decide seats.
     fn rank(&self) -> (u64, u64) {
         let most = |votes: bool| {
             let differences = self.figures.iter().filter(|one| matches!(one.figure, ProtocolFigure::Line(_)) != votes);

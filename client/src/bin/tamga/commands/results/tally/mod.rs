@@ -147,7 +147,8 @@ fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, numbe
     results.differences.retain(|one| one.constituency == number);
 }
 
-/// Narrows the territories and units to one territory. The constituencies' results stay national.
+/// Restricts the lists of territories and units to one territory and its districts. The constituency results are not
+/// filtered, and still cover the whole country.
 fn keep_territory(results: &mut ResultsView, certain: &mut CertainView, definition: &Definition, number: u32) {
     let is_district = |other: u32| definition.territory(other).is_some_and(|known| known.parent == number);
     certain.territories.retain(|result| result.territory == number || is_district(result.territory));
