@@ -143,7 +143,8 @@ pub(crate) struct EvidenceVerifyArgs {
     pub(crate) file: PathBuf,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
-    /// The folder of a copy of the ledger (tamga download), or a URL: for files that refer to all entries.
+    /// The folder of a copy of the ledger (tamga download), or a URL. Needed for evidence that does not
+    /// embed its entries.
     #[arg(long, value_name = "URL|DIR")]
     pub(crate) ledger: Option<String>,
 }
