@@ -54,7 +54,7 @@ pub struct Config {
     /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
     /// catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// The maximum total size, in bytes, of the entries before the snapshot that compaction keeps. The
+    /// The maximum total size, in bytes, of the pre-snapshot entries that are kept after compaction. The
     /// `log_entries_kept` limit applies as well. Even older entries may remain in the oldest segment, but they do not
     /// count towards either limit.
     pub log_bytes_kept: u64,

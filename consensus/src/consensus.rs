@@ -276,7 +276,8 @@ impl Consensus {
         queue_permits.low || queue_permits.full
     }
 
-    /// Sets whether the caller is unable to store committed entries, for example because another file system is full.
+    /// Tells this replica whether the caller is unable to store committed entries, for example because the caller's own
+    /// file system is full.
     ///
     /// While `hold` is true, this replica behaves as if its own disk were full ([`Status::disk_full`]). Idempotent and
     /// cheap.

@@ -56,7 +56,7 @@ pub struct NewLeaf {
     pub id: RecordId,
     /// The record's kind.
     pub kind: Kind,
-    /// The verdict of the rules.
+    /// The verdict that the record received.
     pub verdict: Verdict,
     /// The leaf's bytes.
     pub entry: Vec<u8>,

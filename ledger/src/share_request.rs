@@ -16,8 +16,7 @@ use crate::inquiry::INQUIRY_VALIDITY_MS;
 use crate::sign::{Domain, SignedMessage, Signer, SignerError};
 use crate::state::State;
 
-/// Maximum number of cell proof records that a holder can ask for in one request. Their encrypted shares take less than
-/// 1 MiB.
+/// Maximum number of cell proof records that a holder can request at once. Their encrypted shares take less than 1 MiB.
 pub const SHARE_REQUEST_RECORDS_MAX: usize = 32;
 /// Maximum size of a signed request, in bytes.
 const SHARE_REQUEST_BYTES_MAX: usize = 2_048;
@@ -93,8 +92,8 @@ pub struct VerifiedShareRequest {
 impl VerifiedShareRequest {
     /// Decodes a request and checks it against the holders in `state` and this node's clock.
     ///
-    /// # Errors Returns [`ShareRequestError`] if the request is malformed, misaddressed, stale or not signed by a
-    /// holder.
+    /// # Errors
+    /// Returns [`ShareRequestError`] if the request is malformed, misaddressed, stale or not signed by a holder.
     pub fn verify(bytes: &[u8], state: &State, node: u32, now_ms: u64) -> Result<Self, ShareRequestError> {
         let signed: SignedMessage = codec::decode(bytes, SHARE_REQUEST_BYTES_MAX)?;
         let message: Message = codec::decode(&signed.message, SHARE_REQUEST_BYTES_MAX)?;

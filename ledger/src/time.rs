@@ -36,11 +36,11 @@ pub struct StepBack {
 pub struct ConfirmedTime(u64);
 
 impl ConfirmedTime {
-    /// Updates the confirmed time from a checkpoint. `last_entry_ms` is the time of its last entry, and `cosigned_ms`
-    /// is when it was cosigned. Pass checkpoints in order of size.
+    /// Updates the latest time that cosignatures have confirmed. `last_entry_ms` is the time of a checkpoint's last
+    /// entry, and `cosigned_ms` is when that checkpoint was cosigned. Pass checkpoints in order of size.
     ///
-    /// If the two times disagree, the checkpoint confirms nothing. The entry's time may be wrong. Or the cosignature
-    /// was late, in which case entries dated before it may still arrive.
+    /// If the two times disagree, the checkpoint confirms nothing. Either the entry's time is wrong or the cosignature
+    /// was late. In the latter case, entries dated before the cosignature may still arrive.
     pub fn observe(&mut self, last_entry_ms: u64, cosigned_ms: u64) {
         if self.is_well_after(cosigned_ms) {
             // The cosigners' clocks were corrected, so what they confirmed earlier is void.
@@ -61,7 +61,7 @@ impl ConfirmedTime {
         self.is_well_after(step.to_ms) && !self.is_well_after(cosigned_ms)
     }
 
-    /// The confirmed time in Unix milliseconds, or 0 if there is none.
+    /// Returns the latest time that cosignatures have confirmed, in Unix milliseconds, or 0 if there is none.
     #[must_use]
     pub const fn ms(self) -> u64 {
         self.0

@@ -21,7 +21,7 @@ const RECEIPT_WITHIN: Duration = Duration::from_secs(60);
 /// The folder that a device uses on its simulated disk.
 const FOLDER: &str = "/device";
 
-/// One device's disk and connections, and the running device itself while it has power.
+/// A simulated device's disk and connections. While the device is powered on, this also holds the running instance.
 #[derive(Debug)]
 struct DeviceSlot {
     disk: Arc<DeviceDisk>,

@@ -91,7 +91,8 @@ impl AuthorKeys {
         self.key("scanner", station, 0)
     }
 
-    /// Returns the keys of the members who sign for a station. The same quorum signs all day.
+    /// Returns the keys of the members who sign for a station. The same members form the quorum throughout the
+    /// simulated day.
     #[must_use]
     pub fn members(&self, station: u32) -> Vec<SigningKey> {
         (0..MEMBER_QUORUM).map(|number| self.key("member", station, number)).collect()

@@ -135,12 +135,13 @@ impl Nodes {
         self.per_node.get(via % self.per_node.len().max(1)).ok_or(DeviceError::NoNodes)
     }
 
-    /// Returns a separate client for a party that is not a station. It starts with the node at index `first`.
+    /// Returns a separate client for a participant other than a station. `first` is the index of the node that the
+    /// client tries first.
     pub(crate) fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
         Ok(self.clients_of(first)?.client.for_another_device())
     }
 
-    /// Returns the number of the commission's devices.
+    /// Returns how many simulated devices the commission has.
     #[must_use]
     pub fn offices(&self) -> usize {
         self.count() * OFFICE_DEVICES

@@ -16,8 +16,8 @@ const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
 /// both Merkle trees and system calls. The value is below the measured 100 µs, so that the simulation never has to wait
 /// for its schedule.
 const NODE_US: f64 = 70.0;
-/// The estimated CPU time that the simulation itself spends per identification, in µs. It is set below the measured 250
-/// µs, so that the simulation never runs ahead of its schedule and has to wait.
+/// The estimated CPU time that the simulation itself spends per identification, in µs. It is deliberately below the
+/// measured 250 µs. Otherwise the simulation could run ahead of its schedule and have to wait.
 const AUTHOR_US: f64 = 150.0;
 /// The slowdown factor of a debug build, in which little except the cryptography is optimised.
 const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
@@ -28,13 +28,13 @@ const START_S: f64 = 0.3;
 /// The estimated time, in seconds, that setup spends waiting for a Raft leader and for the checkpoints that stage seals
 /// need.
 const ROUNDS_S: f64 = 3.5;
-/// The extra setup time that rules version 4 needs for appointing the holders and testing their keys.
+/// The extra setup time needed under rules version 4 to appoint the holders and test their keys.
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// The fraction of the machine's CPU time that the run expects to get.
 const CPU_SHARE: f64 = 0.9;
-/// The fixed part of the limit on the scheduled voting period, in seconds. The other part grows with the number of
-/// voters, and reaches `VOTING_SCALED_S_MAX` in a full-size election. The limit keeps a brief load spike on the machine
-/// from producing a very slow schedule.
+/// The base limit on the length of the simulated voting period, in seconds. An extra allowance is added that grows with
+/// the number of voters, up to `VOTING_SCALED_S_MAX` in a full-size election. The limit keeps a brief load spike on the
+/// machine from producing a very slow schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
 /// The cap on the estimated number of identifications per second. Above this rate, the bottleneck is latency rather

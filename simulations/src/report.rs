@@ -179,7 +179,7 @@ pub struct Report {
     pub verdict_ms: Percentiles,
     pub receipt_ms: Percentiles,
     pub node_rss_mib_max: u64,
-    /// The largest disk usage of any node, without its Raft log.
+    /// The largest disk usage of any node, in bytes, excluding the Raft log.
     pub disk_bytes: u64,
     pub entry_bytes: u64,
     pub checkpoint: CheckpointReport,

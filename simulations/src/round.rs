@@ -152,7 +152,7 @@ impl RunInputs<'_> {
         Ok(FinishedRound { report, nodes, runoff })
     }
 
-    /// Computes the day's schedule and holds the founding ceremony.
+    /// Computes the election day's schedule and runs the founding ceremony.
     fn found(
         &self,
         folder: &Path,

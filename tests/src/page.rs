@@ -384,7 +384,7 @@ impl Reader {
         self.nodes.push(Node { place: step.place.clone(), process, addresses, is_plaintext, log, ready: false });
     }
 
-    /// Returns the shell's current folder after the last command.
+    /// Returns the shell's working directory after the last command.
     fn current(&self) -> PathBuf {
         let state = std::fs::read_to_string(self.state()).unwrap();
         let folder = state.lines().rev().find_map(|line| line.strip_prefix("cd "));

@@ -55,7 +55,8 @@ impl Rehearsal {
         Self::start_with(plan, Arc::new(Loopback), &program::tamga_node()).await
     }
 
-    /// Like [`start`](Self::start), but runs the nodes in the given environment instead of plain loopback.
+    /// Like [`start`](Self::start), but runs the nodes in the given environment instead of directly on the loopback
+    /// interface.
     ///
     /// # Panics
     /// If the cluster does not start.

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// The analysis options that the observer selected.
 #[derive(Debug, Clone, Copy)]
 pub struct Options<'a> {
-    /// The sample of the quick count. Without one, all copies are used.
+    /// The sample of stations for the quick count. If `None`, all observers' copies of protocols are used.
     pub sample: Option<&'a Sample>,
     /// The ballot position, starting at 1, of the candidate to chart. The default is each constituency's leader.
     pub candidate: Option<usize>,

@@ -210,7 +210,7 @@ impl SecondCount {
     }
 }
 
-/// A ballot position whose official count differs from another count of the same ballots.
+/// A ballot position for which the official count differs from a second count of the same ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct CountDifference {
     /// The zero-based index of the ballot position.

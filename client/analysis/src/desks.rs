@@ -31,10 +31,10 @@ pub(crate) struct DeskAnalysis {
     pub(crate) limit: u32,
     /// The number of stations that identified voters online.
     pub(crate) stations: usize,
-    /// The number of stations with a desk that exceeded the limit.
+    /// The number of stations where a desk identified voters faster than the assumed maximum rate (`limit`).
     pub(crate) above_limit: usize,
-    /// Whether the speed limit for desks is realistic for this election, meaning that at most half of the stations
-    /// exceeded it. If this is false, no station is reported.
+    /// Whether the assumed maximum identification rate per desk is realistic for this election, meaning that at most
+    /// half of the stations exceeded it. If this is false, no station is reported.
     pub(crate) limit_fits: bool,
     /// The time intervals that have at least one identification, in chronological order.
     pub(crate) bins: Vec<PaceBin>,
@@ -47,13 +47,13 @@ pub(crate) struct DeskAnalysis {
 pub(crate) struct PaceBin {
     pub(crate) start_ms: u64,
     pub(crate) identifications: u64,
-    /// The number of desks that identified anybody.
+    /// The number of desks that identified at least one voter in this time interval.
     pub(crate) desks: usize,
     pub(crate) median: f64,
     pub(crate) busiest: u32,
 }
 
-/// A station with a desk that identified voters faster than the limit.
+/// A station where one desk exceeded the assumed maximum rate of identifications.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct FastStation {
     pub(crate) station: StationRef,

@@ -43,7 +43,7 @@ pub enum AnalysisError {
     /// The file cannot be parsed as a sample.
     #[error("this is not a sample file written by tamga analyse sample")]
     NotASample,
-    /// The listed stations are not those that the seed draws.
+    /// The stations listed in the sample file differ from those that its random seed selects.
     #[error("the sample has been edited: its stations are not those that its seed draws")]
     SampleEdited,
     /// The sample is not the one that was committed to.

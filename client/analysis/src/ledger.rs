@@ -179,10 +179,11 @@ fn shown_counts(unit: &UnitState) -> Option<&[u64]> {
     unit.protocol(Basis::Hand).map(|protocol| protocol.counts.as_slice()).filter(|counts| !counts.is_empty())
 }
 
-/// Returns how many voters of the station's own roll voted in a unit.
+/// Returns how many voters on the station's own roll voted at a unit.
 ///
 /// Visitors are subtracted, because a station near a market or a university would otherwise seem to have a high
-/// turnout. Ballots in excess of the identifications are included, because they are what ballot stuffing looks like.
+/// turnout. Ballots in excess of the number of identifications are included, because that is how ballot stuffing would
+/// show up.
 fn local_voters(unit: &UnitState) -> u64 {
     let ballots = unit.protocol(Basis::Hand).map_or(0, |protocol| {
         let hidden = protocol.cells.values().map(|(ballots, _)| u64::from(*ballots));

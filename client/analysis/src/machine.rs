@@ -4,8 +4,8 @@ use crate::dataset::{Dataset, DifferingStation};
 use serde::Serialize;
 use std::cmp::Reverse;
 
-/// A station is reported if a hand count and a machine count differ by at least this many votes, and by at least 1% of
-/// its ballots. Smaller differences are routine, because members accept ballots that the scanner could not read.
+/// A station is reported if its hand and machine counts differ by at least this many votes and by at least 1% of the
+/// station's ballots. Smaller differences are routine, because members accept ballots that the scanner could not read.
 pub(crate) const NAMED_VOTES_MIN: u64 = 10;
 /// The histogram bins for the difference between the hand count and the machine count. A bound of `None` means that the
 /// bin is open-ended.

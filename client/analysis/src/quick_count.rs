@@ -25,11 +25,11 @@ pub(crate) struct QuickCount {
     pub(crate) sample: Option<SampleUse>,
     /// The stations for which the observers' copies of protocols are illegible or contradict each other.
     pub(crate) unusable: Vec<String>,
-    /// The stations for which the observers' copies of protocols were discarded, because the counts are secret.
+    /// The stations whose counts are secret. The observers' copies of their protocols were discarded.
     pub(crate) hidden: Vec<String>,
     /// The estimates for each constituency for which observers supplied at least one copy of a protocol.
     pub(crate) constituencies: Vec<ConstituencyEstimate>,
-    /// The stations whose copy differs from the official protocol, the largest difference first.
+    /// The stations where the observer's copy differs from the official protocol, largest difference first.
     pub(crate) named: Vec<DifferingStation>,
 }
 

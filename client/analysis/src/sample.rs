@@ -35,7 +35,7 @@ struct SampleFile {
 }
 
 impl Sample {
-    /// Draws `size` of the stations, whose ids must be distinct.
+    /// Draws a random sample of `size` stations. The ids in `stations` must be distinct.
     ///
     /// # Errors
     /// Fails if `size` is less than 2 or more than the number of stations.

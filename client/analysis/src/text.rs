@@ -118,7 +118,7 @@ impl Dataset {
     }
 }
 
-/// Returns whether a label makes sense by itself, unlike a bare number.
+/// Returns whether a label is a meaningful name rather than a bare number.
 fn is_name(label: &str) -> bool {
     label.contains(char::is_alphabetic)
 }
@@ -144,7 +144,7 @@ impl Analysis {
         lines.join("\n")
     }
 
-    /// Returns the first `max` stations that the report recommends visiting under `topic`.
+    /// Returns up to `max` stations that the report's `topic` section recommends visiting.
     pub(crate) fn named_stations(&self, topic: Topic, max: usize, language: Language) -> Vec<NamedStation<'_>> {
         let named =
             |station: &StationRef, reason| NamedStation { station: &self.dataset.stations[station.index], reason };

@@ -55,7 +55,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Creates a schedule that asks the nodes in turn until `deadline`, for a call that started at `began`.
+    /// Creates a schedule that tries the nodes in turn until `deadline`. `began` is when the call started.
     pub(super) fn until(began: Instant, deadline: Instant, step: Duration) -> Self {
         let budget = deadline.saturating_duration_since(began).min(ANSWER_WITHIN);
         // The last quarter is left for a new connection and the answer.

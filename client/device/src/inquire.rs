@@ -21,7 +21,8 @@ pub struct Question {
     pub home_station: u32,
     /// The voter's tag.
     pub tag: Tag,
-    /// The registry's attestation that the voter is present. A device needs one; the registry itself passes `None`.
+    /// The registry's attestation that the voter is present. It is required in a device's inquiry, and is `None` in the
+    /// registry's own.
     pub standing: Option<VoterPresence>,
 }
 

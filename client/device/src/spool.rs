@@ -88,7 +88,8 @@ pub enum SpoolError {
 pub struct SpoolOpened {
     /// The number of records awaiting delivery.
     pub waiting: usize,
-    /// The number of bytes truncated from a torn final append. That write was never reported as successful.
+    /// The number of bytes discarded from the end of the spool because the last append was incomplete. That append was
+    /// never reported as successful.
     pub cut_bytes: u64,
 }
 

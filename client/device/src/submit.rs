@@ -13,15 +13,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// The timeout for asking the other nodes for a verdict after the device has received a pending promise, as a multiple
-/// of `DeviceOptions::wait`. The device keeps these requests open instead of polling, so it gets the verdict as soon as
-/// any healthy node has it.
+/// After a pending promise, the device asks the other nodes for the verdict. This is the timeout for those requests, as
+/// a multiple of `DeviceOptions::wait`. The device keeps the requests open instead of polling, so it gets the verdict
+/// as soon as any healthy node has it.
 const LONG_WAITS: u32 = 4;
 /// How long to wait for a verdict before falling back to a pending promise, as a multiple of `DeviceOptions::wait`.
 /// This comes to 10 s by default.
 const WAITS_FOR_VERDICT: u32 = 5;
 
-/// The kinds of answer that make the client stop retrying a submission. A refusal always stops the retries.
+/// Which answers the caller accepts as final, so that the client stops retrying a submission. A refusal is always
+/// final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accept {
     /// The caller accepts only a verdict.

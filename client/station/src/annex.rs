@@ -128,7 +128,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Stores the ledger's verdict if it is about one of the annex's records.
+    /// Stores the ledger's verdict if `id` is a record in the station journal's annex, which holds the scanner's counts
+    /// and the filed cases.
     pub(crate) fn apply_tracked_verdict(&self, id: &RecordId, judged: &Judgement) -> io::Result<()> {
         match &judged.verdict {
             Verdict::Accepted(_) => self.update_tracked(id, |record| record.leaf = Some(judged.leaf.get())),
@@ -148,8 +149,8 @@ impl Desk {
         })
     }
 
-    /// Returns how many records in the annex (state stored beside the station journal) have no verdict and are not
-    /// queued for delivery.
+    /// Returns how many of the annex's records have no verdict and are not queued for delivery. The annex is extra
+    /// state stored next to the station journal.
     pub(crate) fn tracked_not_sent(&self) -> usize {
         let queued = self.device().waiting();
         self.annex().content().records().filter(|record| record.is_pending() && !queued.contains(&record.id)).count()

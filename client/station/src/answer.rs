@@ -70,7 +70,7 @@ pub enum DeskAnswer {
 }
 
 impl DeskAnswer {
-    /// Whether a ballot is to be handed out now.
+    /// Returns whether the voter should be given a ballot now.
     #[must_use]
     pub const fn is_ballot(&self) -> bool {
         matches!(self, Self::Ballot { .. } | Self::StillDue { .. })

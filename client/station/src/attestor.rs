@@ -8,7 +8,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Attestation, AttestedVoter};
 use tamga_ledger::record::UnitId;
 
-/// The unit and device that request an attestation, and how the voter was recognised.
+/// A request for an attestation. It names the requesting unit and device, and says how the voter was recognised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AttestationRequest {
     /// The unit where the voter is present.
@@ -39,8 +39,8 @@ pub trait Attestor: Send + Sync {
     /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a>;
 
-    /// Returns whether it is worth asking the clerk for a surname. If not, the clerk types the voter's personal number
-    /// twice instead.
+    /// Returns whether the voter's surname can be checked, so that the clerk should be asked to enter it. If not, the
+    /// clerk types the voter's personal number twice instead.
     fn can_check_surnames(&self) -> bool {
         false
     }

@@ -107,7 +107,8 @@ impl Desk {
         Ok(true)
     }
 
-    /// Marks the last admitted voter's ballot as handed out after a timeout, without waiting for the next voter.
+    /// Once `RETRY_WINDOW_MS` has passed, assumes that the most recently admitted voter received their ballot, and
+    /// records that. This does not wait for the next voter.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
         self.update_last_visit(late, VisitState::Due, VisitState::Given)

@@ -48,7 +48,7 @@ impl CaseKind {
     }
 }
 
-/// The details that were entered about a case.
+/// The details of a case (such as a complaint), as entered at the station.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct CaseStatement {

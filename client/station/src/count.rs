@@ -50,7 +50,7 @@ pub struct MemberFigures {
     pub figures: Figures,
 }
 
-/// The hand-count protocol in progress.
+/// The hand protocol that the members are currently preparing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Count {
@@ -194,7 +194,7 @@ impl Count {
     }
 }
 
-/// Returns a form line's figure if the station already knows it.
+/// Returns the figure for a form line, if it can be taken from the station's own data, such as its counters.
 fn known_figure(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
     // Exclude voters who left without a ballot, or the lines would not add up.
     let [own, other] = day.admitted();
@@ -246,7 +246,7 @@ impl Desk {
         Some(Sheet { form, own: self.definition().constituency(home), others })
     }
 
-    /// Returns the figures that the station already knows, which need not be typed.
+    /// Returns the protocol figures that the desk already knows, so that members do not have to enter them.
     #[must_use]
     pub fn known_figures(&self, sheet: &Sheet<'_>) -> Figures {
         let day = self.day();

@@ -55,7 +55,7 @@ impl VoterDirectory {
         Ok(Self { lists, has_names })
     }
 
-    /// Returns the number of voters on all lists.
+    /// Returns the total number of voters on all stations' offline voter lists.
     #[must_use]
     pub fn voters(&self) -> u64 {
         self.lists.values().map(|list| list.voters() as u64).sum()

@@ -60,7 +60,8 @@ impl<T: FileContent> EncryptedFile<T> {
         &self.content
     }
 
-    /// Changes the content. On success the change is durable, and on failure it is not applied.
+    /// Applies `change` to the file's content. On success the change is durable, and on failure the content is
+    /// unchanged.
     pub(crate) fn update(&mut self, change: impl FnOnce(&mut T)) -> io::Result<()> {
         let mut content = self.content.clone();
         change(&mut content);

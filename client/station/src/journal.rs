@@ -137,8 +137,8 @@ pub struct MemberReport {
     pub named: Option<Vec<String>>,
 }
 
-/// Returns the value of [`MemberReport::named`] for a phase report. It is the equipment's serial numbers if the report
-/// is about opening the unit or replacing equipment, and the physical seal numbers otherwise.
+/// Returns the value of [`MemberReport::named`] for a phase report. For a report of opening the unit or replacing
+/// equipment, this is the equipment's serial numbers. For any other report, it is the numbers of the physical seals.
 pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
     let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
@@ -166,7 +166,7 @@ pub struct Day {
     /// The voters' visits, keyed by each voter's roll leaf.
     #[n(1)]
     pub visits: BTreeMap<RollLeaf, Visit>,
-    /// The conflicting identifications of voters, which the commission must resolve.
+    /// The conflicts over voter identifications that the commission must resolve.
     #[n(2)]
     pub conflicts: Vec<Conflict>,
     /// The number of voters identified offline.
@@ -391,8 +391,9 @@ impl Day {
         self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
-    /// Returns the number of voters admitted in this unit. For the unit's other machines, it uses the ledger's count
-    /// rather than the members' figure. Returns `None` if the ledger's count has not been read yet.
+    /// Returns the number of voters admitted in this unit. Admissions on the unit's other machines are taken from the
+    /// ledger, not from the figure that the members reported. Returns `None` if the ledger's count has not been read
+    /// yet.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))
@@ -430,7 +431,8 @@ impl Day {
         left
     }
 
-    /// Returns the admitted voters who are still due a ballot, earliest first. Voters who have left are excluded.
+    /// Returns the admitted voters who are still waiting for a ballot, in order of arrival. Voters who have left are
+    /// excluded.
     #[must_use]
     pub fn due(&self) -> Vec<&Visit> {
         let due = self.visits.values().filter(|visit| visit.progress() == VisitState::Due && !self.has_left(visit));

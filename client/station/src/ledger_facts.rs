@@ -132,8 +132,8 @@ impl Desk {
         self.saved_holders().map(|(_, recipients)| recipients)
     }
 
-    /// Returns the time until which the acts in force extend voting at this unit, or 0 if none does. Returns `None`
-    /// until the acts have been read.
+    /// Returns this unit's extended closing time under the legal acts in force, or 0 if voting has not been extended.
+    /// Returns `None` until the acts have been read.
     pub(crate) fn extension_in_force_ms(&self) -> Option<u64> {
         let now_ms = self.node_time_ms();
         let here = [Scope::Station(self.unit().station), Scope::Unit(self.unit())];

@@ -49,7 +49,7 @@ impl ScannerCount {
         self.batch.iter().chain(&self.opening).find_map(|record| record.rejection.as_ref())
     }
 
-    /// Returns the number of ballots in all constituencies.
+    /// Returns the scanner's total number of ballots across all constituencies, or `None` if there are no counts yet.
     pub(crate) fn ballots(&self) -> Option<u64> {
         Some(self.counts.as_ref()?.values().flatten().sum())
     }
@@ -108,8 +108,8 @@ impl Desk {
         Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
     }
 
-    /// Builds the unit's only ballot batch. Also builds the opening for the station's shown constituency, if it has
-    /// enough ballots to be published.
+    /// Builds a single ballot batch that covers all of the unit's ballots. Also builds the opening for the station's
+    /// shown constituency, if there are enough ballots for its counts to be published.
     fn commit_scanner_counts(
         &self,
         counts: &CountsByConstituency,
@@ -122,9 +122,8 @@ impl Desk {
         Ok((batch, shown.map(|opening| opening.body())))
     }
 
-    /// Signs the ballot batch and its opening, and then sends the batch. A record that is already signed is only signed
-    /// again if it was rejected. `shown` is the count that the members checked. If the count has changed since then,
-    /// nothing is signed.
+    /// Signs the ballot batch and its opening, and then sends the batch. A signed record is re-signed only if it was
+    /// rejected. `shown` is the count that the members checked. If the count has changed since then, nothing is signed.
     pub(crate) async fn sign_scanner_counts(
         &self,
         members: &[&dyn Signer],
@@ -150,8 +149,8 @@ impl Desk {
         }
     }
 
-    /// Whether the opening of the scanner's counts may be sent. Like a protocol, it reveals counts, so it must wait
-    /// until the embargo ends.
+    /// Whether the record that reveals the scanner's counts may be sent yet. Like a protocol, it must wait until the
+    /// embargo ends.
     pub(crate) fn may_open_scanner_count(&self) -> bool {
         self.scanner_count().is_recorded() && self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms()
     }

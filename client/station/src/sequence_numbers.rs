@@ -18,8 +18,7 @@ use tamga_ledger::ids::KeyId;
 
 /// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// The number of hours after opening during which a machine's minimum sequence number keeps increasing. It increases
-/// once an hour.
+/// A machine's minimum sequence number increases once an hour after the polls open, for at most this many hours.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;

@@ -29,7 +29,7 @@ impl<'a> VoterListFile<'a> {
     /// Signs the output of [`OfflineVoterList::seal`](super::OfflineVoterList::seal) and returns the signed file.
     ///
     /// # Errors
-    /// [`SignerError`], if the key is in a device that does not sign.
+    /// [`SignerError`] if the key is held in a hardware device that fails to sign.
     pub fn sign(encrypted: &[u8], election: &ElectionId, registry: &dyn Signer) -> Result<Vec<u8>, SignerError> {
         let signature = registry.sign_bytes(&message(election, encrypted))?;
         Ok([HEADER, &registry.public_key().0, &signature.0, encrypted].concat())

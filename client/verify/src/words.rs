@@ -26,8 +26,8 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
     }
 }
 
-/// Describes a record, with one figure per line. Covers the kinds that commissions sign during an election, and returns
-/// `None` for other kinds.
+/// Describes a record as text, with one figure per line. Covers the record kinds that commissions sign during an
+/// election, and returns `None` for other kinds.
 ///
 /// # Errors
 /// Fails if the body cannot be decoded as the record's kind.

@@ -190,7 +190,8 @@ mod tests {
     use super::*;
     use crate::network::wires::{Wires, cluster, leader, propose};
 
-    /// The replica with the full disk is the only reachable one with the latest entry, so no other can be elected.
+    /// In this test, the only reachable replica that has the latest entry has a full disk, so no other replica can be
+    /// elected.
     #[tokio::test(start_paused = true)]
     async fn a_candidate_whose_disk_is_full_stands_again_as_the_last_resort() {
         let wires = Arc::new(Wires::default());

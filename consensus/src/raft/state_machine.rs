@@ -78,9 +78,9 @@ pub(crate) struct StateMachine {
     applied: Option<LogPosition>,
     /// The last applied log position that openraft has been told about.
     known: Option<LogPosition>,
-    /// The lowest position that a snapshot may have, because the log cannot supply the entries up to that point. At
-    /// startup it is set to the last purged position, or to the application's position if that is past the end of the
-    /// log.
+    /// The lowest log position allowed for a snapshot. The log cannot supply the entries up to this position, so a
+    /// snapshot must cover them. At startup it is set to the last purged position, or to the application's position if
+    /// that is past the end of the log.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,
@@ -265,7 +265,7 @@ impl StateMachine {
         Builder { snapshot, current, files, _writes: self.writes.clone() }
     }
 
-    /// Has the application install a snapshot that the leader sent. This happens before the snapshot is passed to
+    /// Tells the application to install a snapshot from the leader. This happens before the snapshot is passed to
     /// openraft.
     pub(crate) async fn prepare(&mut self, offered: &Snapshot) -> Result<(), InstallError> {
         let Some(position) = offered.meta.last_log_id.map(position_from_raft) else { return Ok(()) };

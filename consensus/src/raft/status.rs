@@ -99,8 +99,8 @@ pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Sta
     }
 }
 
-/// Publishes each change of status until openraft stops. The metrics are cloned immediately, because holding a
-/// reference across an await would block openraft.
+/// Publishes every status change until openraft stops. The metrics are cloned immediately, because holding a reference
+/// across an await would block openraft.
 pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<Status>) {
     let mut metrics = raft.metrics();
     drop(raft);

@@ -141,7 +141,7 @@ pub(crate) fn header_at(seed: u32, bytes: &[u8], offset: usize) -> Option<(u64, 
     Some((header.number, header.body))
 }
 
-/// Returns whether the invalid frame at `offset` looks like a partial write to a zeroed file.
+/// Returns whether the invalid frame at `offset` looks like an interrupted write to a zero-filled file.
 fn unfinished(segment: &[u8], offset: usize, used: usize, header: Option<Header>) -> bool {
     let Some(header) = header else {
         // Without a header, the frame's length is unknown. It is torn if nothing was written after the header, or if a

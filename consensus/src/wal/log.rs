@@ -162,8 +162,8 @@ impl Wal {
         })
     }
 
-    /// Waits until purged segments are removed and, if disk space allows, the next segment's file and the reserve file
-    /// (kept for a full disk) are ready.
+    /// Waits until purged segments are removed. If disk space allows, also waits until two files are ready: one for the
+    /// next segment, and one held in reserve in case the disk fills up.
     #[cfg(test)]
     pub(crate) async fn pool_is_idle(&self) {
         let (reply, done) = oneshot::channel();

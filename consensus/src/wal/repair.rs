@@ -114,7 +114,7 @@ pub enum LogRemedy {
     BeginBehind {
         /// The last position to remove from the log. Everything up to it has been applied.
         purge: LogPosition,
-        /// The number of entries that remain in the rewritten log.
+        /// The number of entries that remain in the Raft log after it is rewritten.
         kept: u64,
     },
 }

@@ -65,8 +65,7 @@ impl SegmentHeader {
         [FOLLOWED.as_slice(), &sum.to_le_bytes()].concat()
     }
 
-    /// Returns whether a segment carries the marker that says that a later segment exists. `bytes` holds the contents
-    /// of the segment file.
+    /// Returns whether a segment is marked as having a successor. `bytes` holds the contents of the segment file.
     pub(crate) fn is_followed(&self, bytes: &[u8]) -> bool {
         bytes.get(FOLLOWED_AT..).is_some_and(|rest| rest.starts_with(&self.followed()))
     }
@@ -239,7 +238,8 @@ pub(crate) fn retire(
     Ok(WalSegment { path, ..segment })
 }
 
-/// Renames a spare file to make it the reserve: the file that is set aside for a full disk and kept across restarts.
+/// Renames a spare file to make it the reserve file, which sets space aside in case the disk fills up. The reserve file
+/// is kept across restarts.
 pub(crate) fn reserve(disk: &dyn Disk, folder: &Path, spare: Spare, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, RESERVE, unique);
     disk.rename(&spare.path, &path).map_err(io("naming", &path))?;

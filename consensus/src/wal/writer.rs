@@ -106,8 +106,8 @@ impl WalWriter {
         let _ = finished.await;
     }
 
-    /// Closes the queue after a fatal error. Passes the error to the callbacks in `done` and to those of all queued
-    /// operations.
+    /// Closes the queue after a fatal error. Reports the error to every callback in `done` and to every queued
+    /// operation.
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
         self.shared.queue_permits.close();
         self.steps.close();

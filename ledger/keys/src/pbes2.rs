@@ -28,9 +28,9 @@ const SEED_HEAD: [u8; 2] = [0x04, 0x20];
 const COST: u64 = 1 << 14;
 const BLOCK_SIZE: u16 = 8;
 const PARALLELIZATION: u16 = 5;
-/// The most memory that a file's scrypt parameters may require, in bytes (128 · N · r).
+/// The maximum amount of memory that a file's scrypt parameters may require, in bytes (128 · N · r).
 const SCRYPT_BYTES_MAX: u64 = 256 << 20;
-/// The maximum number of passes that a file may require scrypt to make over its memory (scrypt's p).
+/// The largest value of scrypt's `p` parameter (the number of passes over its memory) that a file may specify.
 const SCRYPT_PASSES_MAX: u16 = 16;
 /// The maximum iteration count for PBKDF2, the older derivation that OpenSSL may have used.
 const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;

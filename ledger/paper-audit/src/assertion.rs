@@ -12,7 +12,7 @@ use tamga_ledger::tally::Outcome;
 #[serde(tag = "claim", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "each field is the ballot position of a candidate")]
 pub enum Claim {
-    /// The winner has more votes than the loser, or as many if a tie goes to the winner.
+    /// The winner has more votes than the loser. An equal number is enough if a tie would go to the winner.
     Outranks { winner: u32, loser: u32 },
     /// The candidate has at least one vote. Even an unopposed candidate needs one vote to be elected.
     HasVotes { candidate: u32 },
@@ -28,7 +28,7 @@ pub enum Claim {
     BehindAgainstAll { candidate: u32 },
     /// The cancelled votes are within the legal limit.
     FewCancelled,
-    /// The cancelled votes exceed the legal limit.
+    /// The number of cancelled votes exceeds the legal limit.
     TooManyCancelled,
 }
 
@@ -45,12 +45,12 @@ pub(crate) struct Inequality {
 }
 
 impl Inequality {
-    /// Returns the maximum that one ballot can add to the inequality's sum.
+    /// Returns the largest amount by which one ballot can increase the inequality's sum.
     pub(crate) fn gain_max(&self) -> i128 {
         self.votes.iter().copied().fold(0, i128::max)
     }
 
-    /// Returns the maximum that one ballot can subtract from the inequality's sum.
+    /// Returns the largest amount by which one ballot can decrease the inequality's sum.
     pub(crate) fn loss_max(&self) -> i128 {
         -self.votes.iter().copied().fold(0, i128::min)
     }
@@ -70,7 +70,8 @@ impl Inequality {
     }
 }
 
-/// A claim, its inequality, and the margin by which the reported figures satisfy it.
+/// A claim about the outcome, together with the inequality that expresses it and the margin by which the reported
+/// figures satisfy that inequality.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Assertion {
     pub(crate) claim: Claim,
@@ -239,7 +240,8 @@ impl<'a> Contest<'a> {
         }
     }
 
-    /// Returns `(d − n) × cancelled − n × kept > 0`, for the limit `n / d`.
+    /// Returns the inequality that holds if the fraction of cancelled votes exceeds the limit `n / d`. The inequality
+    /// is `(d − n) × cancelled − n × kept > 0`.
     fn too_many_cancelled(&self) -> Inequality {
         let limit = self.cancelled_limit.unwrap_or_default();
         let kept = -i128::from(limit.numerator);

@@ -16,7 +16,7 @@ pub(crate) struct Batch<'a> {
     /// An upper bound on the true number of ballots in the batch. It is at least the number of voters whom the unit
     /// admitted, so that a unit cannot avoid being drawn by omitting ballots from its protocol.
     pub(crate) ballots_max: u64,
-    /// The reported value of the form line that is the base of the majority.
+    /// The value that the protocol reports on the form line against which a majority is measured.
     pub(crate) line: u64,
     /// An upper bound on the true value of `line`.
     pub(crate) line_max: u64,
@@ -80,7 +80,8 @@ impl<'a> Batch<'a> {
             - inequality.line.min(0) * i128::from(self.line_max)
     }
 
-    /// Returns the amount by which the batch's protocol overstates the inequality's sum. An understatement is negative.
+    /// Returns how much the batch's protocol overstates the weighted sum in `inequality`, compared with the audit
+    /// board's count. The result is negative for an understatement.
     pub(crate) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
         match observation {
             Observation::Unverifiable => self.overstatement_max(inequality),

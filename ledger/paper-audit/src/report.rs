@@ -22,7 +22,7 @@ pub enum Decision {
     DrawMore,
     /// A sample cannot confirm the outcome, or would include most of the ballots anyway.
     CountEverything,
-    /// The outcome has changed since the plan, so a new plan is needed.
+    /// The election's outcome has changed since the paper audit was planned, so a new plan is needed.
     Restart,
     /// Every unit has been counted, and the ballots do not confirm the outcome.
     NotConfirmed,
@@ -91,7 +91,7 @@ pub struct AuditStatus {
 }
 
 impl AuditStatus {
-    /// Returns the drawn units that still have to be counted, in ascending order. If everything has to be counted,
+    /// Returns the drawn units that still have to be counted, in ascending order. If a full count is required,
     /// [`remaining_units`](crate::remaining_units) also lists those that were not drawn.
     #[must_use]
     pub fn units_to_count(&self) -> Vec<UnitId> {
@@ -125,13 +125,13 @@ pub struct ConstituencyAudit {
     pub constituency: u32,
     /// The state of this constituency's audit.
     pub decision: Decision,
-    /// The id of the plan's record.
+    /// The record id of the paper audit's plan.
     pub plan: RecordId,
     /// The plan's entry number. The audit compares the ballots with the protocols that were in force at that entry.
     pub plan_leaf: u64,
     /// The announced time of the dice roll, in milliseconds.
     pub roll_ms: u64,
-    /// The digits of the dice roll, once they are recorded.
+    /// The dice digits that seed the paper audit's random sample, or `None` if they have not been recorded yet.
     pub seed: Option<String>,
     /// The entry number of the dice roll.
     pub seed_leaf: Option<u64>,
@@ -172,8 +172,8 @@ pub struct AssertionStatus {
     /// The statement that the ballots have to confirm.
     #[serde(flatten)]
     pub claim: Claim,
-    /// The smallest total amount by which the reported figures would have to be overstated for the claim to be false.
-    /// It takes uncounted ballots into account.
+    /// The smallest total overstatement in the reported figures that would make the audited claim false. Uncounted
+    /// ballots are taken into account.
     pub margin: i64,
 }
 
@@ -208,7 +208,7 @@ pub struct UnitCount {
     pub differences: Vec<i64>,
     /// The audit board's figure minus the protocol's figure, for the form line that is used to calculate a majority.
     pub line_difference: i64,
-    /// The error found, in parts per million of the largest error that the unit could have.
+    /// The counting error that the audit board found, in parts per million of the unit's largest possible error.
     pub taint_ppm: u32,
 }
 

@@ -8,7 +8,7 @@ use crate::batch::Observation;
 use crate::population::Population;
 use crate::{MILLION, ONE};
 
-/// The most draws that a sample may have. Beyond that, it is simpler to count everything.
+/// The maximum number of draws in a paper audit's sample. Beyond that, it is simpler to count everything.
 const DRAWS_MAX: u32 = 10_000;
 /// The measured risk above which the audit stops sampling, because the errors found suggest that the outcome is wrong.
 const RISK_MAX: u128 = 1_000 * ONE;
@@ -27,7 +27,7 @@ impl Risk {
         Self { value: ONE, total_weight, threshold: threshold.min(total_weight) }
     }
 
-    /// Multiplies the risk by the factor of one draw.
+    /// Updates the measured risk after one batch has been drawn, given that batch's weight and the error found in it.
     pub(crate) fn update(&mut self, weight: u128, error: u128) {
         if self.is_hopeless() || error >= weight {
             self.value = u128::MAX;
@@ -59,7 +59,7 @@ pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
     })
 }
 
-/// The draws that an audit needs, given the batches that have been counted so far.
+/// The random sample of batches that a paper audit requires, given the batches that have been counted so far.
 #[derive(Debug, Clone)]
 pub(crate) struct Sample {
     /// For each draw, the index of the batch that was drawn.

@@ -40,8 +40,8 @@ pub fn status(state: &State) -> Option<AuditStatus> {
     Some(AuditStatus { decision, constituencies })
 }
 
-/// Returns the units that boards have to count next for one constituency, in ascending order: the uncounted part of the
-/// sample, or all uncounted units if everything has to be counted.
+/// Returns the units that audit boards must count next for one constituency, in ascending order. These are the
+/// uncounted units in the sample, or all uncounted units if a full count is required.
 #[must_use]
 pub fn remaining_units(state: &State, report: &ConstituencyAudit) -> Vec<UnitId> {
     let Some(audit) = state.paper_audit(&report.plan).filter(|_| report.decision.needs_counts()) else {
@@ -78,7 +78,7 @@ struct Evaluation<'a> {
     population: Population<'a>,
     /// For each batch that can be sampled, the audit board's count, or `None` if the batch has not been counted.
     observations: Vec<Option<Observation<'a>>>,
-    /// The total capacity of the units whose annulment has been lifted since the plan.
+    /// The total capacity, in ballots, of the units whose annulment was lifted after the paper audit was planned.
     restored_ballots: i128,
 }
 
@@ -136,8 +136,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Returns an assertion's margin, reduced by the worst-case effect of any annulments that were made or lifted after
-    /// the audit plan.
+    /// Returns the vote margin for `assertion`, one of the claims that the paper audit tests. The margin is reduced by
+    /// the worst-case effect of any annulments made or lifted since the audit was planned.
     fn current_margin(&self, assertion: &Assertion) -> i128 {
         let inequality = &assertion.inequality;
         let annulled = self.population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit));
@@ -147,8 +147,8 @@ impl<'a> Evaluation<'a> {
         assertion.margin - annulled.map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
     }
 
-    /// Returns the smallest total counting error that would reduce one of the current `margins` to zero. The result is
-    /// on the same scale as the batch weights.
+    /// Returns the smallest total counting error that would reduce one of the current `margins` to zero. The result
+    /// uses the same scale as the weights with which the paper audit samples batches.
     fn threshold(&self, margins: &[i128]) -> u128 {
         let share = |(assertion, margin): (&Assertion, &i128)| {
             margin.max(&0).unsigned_abs().saturating_mul(ONE) / assertion.margin.max(1).unsigned_abs()
@@ -182,7 +182,8 @@ impl<'a> Evaluation<'a> {
         (decision, sample.risk_ppm)
     }
 
-    /// Returns the total overstatement if every uncounted batch has its largest possible error.
+    /// Returns the total overstatement of the margin, assuming that every uncounted batch has the largest possible
+    /// error.
     fn worst_overstatement(&self, inequality: &Inequality) -> i128 {
         let overstatement = |(batch, observation): (&Batch<'_>, Option<Observation<'_>>)| {
             batch.overstatement(inequality, observation.unwrap_or(Observation::Unverifiable))
@@ -190,7 +191,8 @@ impl<'a> Evaluation<'a> {
         self.batches_in_force().map(overstatement).fold(0, i128::saturating_add)
     }
 
-    /// Iterates over the batches that have not been annulled since the plan, with what the boards found in them.
+    /// Iterates over the batches that have not been annulled since the audit plan was recorded, each with the audit
+    /// board's findings.
     fn batches_in_force(&self) -> impl Iterator<Item = (&Batch<'a>, Option<Observation<'a>>)> {
         let all = self.population.batches.iter().zip(self.observations.iter().copied());
         all.filter(|(batch, _)| !self.legal.is_annulled(batch.unit))

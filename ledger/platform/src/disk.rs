@@ -317,8 +317,8 @@ fn is_missing(path: &Path) -> bool {
         && fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
-/// Syncs the parent of `folder`, so that the folder's own directory entry is durable. A parent that this user may not
-/// open is skipped, on the assumption that this process did not create the folder there.
+/// Syncs the parent of `folder`, so that the folder's own directory entry is durable. If this user lacks permission to
+/// open the parent, the sync is skipped, on the assumption that this process did not create `folder`.
 fn sync_name(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent() else { return Ok(()) };
     let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };

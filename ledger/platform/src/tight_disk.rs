@@ -21,7 +21,7 @@ impl Default for TightDisk {
 }
 
 impl TightDisk {
-    /// Sets the reported free space. It stays the same regardless of what is written.
+    /// Sets the amount of free space that the disk reports. Later writes do not change it.
     pub fn has(&self, bytes: u64) {
         self.free_bytes.store(bytes, Ordering::SeqCst);
     }

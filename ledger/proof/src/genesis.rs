@@ -212,8 +212,8 @@ pub enum GenesisError {
     /// A parameter is invalid: for example, the official hours are out of order or the checkpoint interval is zero.
     #[error("{0}")]
     Parameter(&'static str),
-    /// The genesis record is not signed by all of the organisations and nobody else, or its election id or scope is
-    /// wrong.
+    /// The genesis record lacks an organisation's signature, has an extra signer, or has the wrong election id or
+    /// scope.
     #[error("the genesis record is signed by every organisation's record key and by no other")]
     Signers,
 }

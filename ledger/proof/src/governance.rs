@@ -73,11 +73,11 @@ pub enum Governance {
         /// The organisation's name, as in the genesis record.
         #[n(0)]
         organisation: String,
-        /// The key that signs records on behalf of the organisation. It may be unchanged.
+        /// The key that signs records on behalf of the organisation. It may be the same key as before.
         #[n(1)]
         record_key: PublicKey,
-        /// The spare cosigner key, for use if a node's own key is lost. It may be unchanged. A new key only counts once
-        /// a new trust policy lists it.
+        /// The spare cosigner key, for use if a node's own key is lost. It may be the same key as before. If it is new,
+        /// its signatures only count once a new trust policy lists it.
         #[n(2)]
         standby_cosigner_key: PublicKey,
         /// Proof that the organisation holds the record key. It is that key's signature over

@@ -77,8 +77,8 @@ pub enum HistoryError {
     Checkpoint {
         /// The leaf index of the governance decision.
         leaf: u64,
-        /// The phrase that identifies the failed trust policy in the error message. It is `before it` for the old
-        /// policy and `that it puts in force` for the new one.
+        /// Which trust policy was not satisfied, worded to fit the error message: `before it` means the old policy, and
+        /// `that it puts in force` means the new one.
         which: &'static str,
         /// Why verification failed.
         error: CheckpointVerifyError,

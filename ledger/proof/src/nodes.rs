@@ -271,8 +271,8 @@ impl Nodes {
         all.filter(move |key| seen.insert(*key))
     }
 
-    /// Returns the leaf that registered a node's log-signing key (0 for genesis), or `None` if it was never a log key.
-    /// A reader whose copy of the ledger ends before that leaf does not know the key.
+    /// Returns the index of the leaf that registered a node's log key (0 for genesis), or `None` if it was never a log
+    /// key. A reader whose copy of the ledger ends before that leaf does not know the key.
     #[must_use]
     pub fn log_key_since(&self, key: &PublicKey) -> Option<u64> {
         let since = |node: &NodeEntry| {

@@ -37,7 +37,7 @@ pub enum Domain {
     Inquiry,
     /// A node's answer to an inquiry about a voter.
     Answer,
-    /// A key card, which proves possession of keys before the election exists.
+    /// A key card. Its signatures prove possession of the keys before the election has been set up.
     Card,
     /// A request to reserve sequence numbers for records that are being drafted.
     Reservation,
@@ -140,7 +140,7 @@ pub struct SignedMessage {
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub message: Vec<u8>,
-    /// The signature over the message, with the domain separation prefix for the message's type.
+    /// The signature. It covers the message and the domain separation prefix for the message's type.
     #[n(1)]
     pub signature: Signature,
 }

@@ -136,7 +136,7 @@ pub struct Finding {
     pub check: Check,
     /// The check's number ([`Check::number`]).
     pub number: u16,
-    /// The kind of guarantee that the failed check protects.
+    /// The category of the failed check, such as completeness, authenticity or integrity.
     pub class: Class,
     /// The index of the affected leaf, if any.
     pub leaf: Option<u64>,
@@ -179,7 +179,7 @@ pub enum NotProven {
     ClosedCells,
     /// The audit cannot rule out collusion by a whole quorum of organisations.
     Collusion,
-    /// The audit cannot detect changes to data that affects no result, such as surplus signature lines.
+    /// The audit cannot detect changes that have no effect on any result, such as changes to surplus signature lines.
     Weightless,
     /// The audit cannot check the contents of withheld confidential bodies.
     Withheld,

@@ -62,8 +62,8 @@ pub struct Auditor {
     confirmed_time: ConfirmedTime,
     bodies: BodyCount,
     progress: Progress,
-    /// Findings about archived checkpoints that have not been reported yet, keyed by checkpoint size. Each is held
-    /// until the audit has read that many entries. This keeps a resumed audit from counting a checkpoint twice.
+    /// Unreported findings about archived checkpoints, keyed by checkpoint size. A finding is held back until the audit
+    /// has read all entries that its checkpoint covers. This keeps a resumed audit from counting a checkpoint twice.
     pending: BTreeMap<u64, Vec<Finding>>,
     keep_at: Option<u64>,
     kept: Option<Box<State>>,
@@ -329,7 +329,7 @@ impl Auditor {
         self.pending.entry(size.get()).or_default().push(finding);
     }
 
-    /// Reports the deferred findings for all archived checkpoints whose size is at most `size`.
+    /// Adds the pending findings about archived checkpoints of at most `size` entries to the audit's results.
     fn report_missing_up_to(&mut self, size: u64) {
         while let Some(first) = self.pending.first_entry().filter(|first| *first.key() <= size) {
             self.progress.archived += 1;

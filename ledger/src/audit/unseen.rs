@@ -24,8 +24,7 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
 /// The flags that an auditor can only confirm by reading an offline identification's confidential body.
 const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
 
-/// Checks whether the rules could have produced this stub as the next entry. Returns `None` if so, and otherwise the
-/// reason why not.
+/// Returns the reason why the rules could not have produced this stub as the next entry, or `None` if they could have.
 pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
     if let Verdict::Refused(stated) = entry.verdict
         && state.has_rules_4()

@@ -21,7 +21,7 @@ const FORMAT: &str = "tamga/court/v1";
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Subject {
-    /// A station with its units.
+    /// The court bundle covers one station and its units.
     Station(u32),
     /// The court bundle covers one constituency and its stations.
     Constituency(u32),

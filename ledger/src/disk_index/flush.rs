@@ -15,8 +15,8 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// The multiplier applied to the flush threshold, which is a number of entries. The product is the maximum number of
-/// voters whose rolls may stay in memory. It is also the size of the Bloom filter, in 64-bit words.
+/// Multiplying the flush threshold (a number of entries) by this factor gives the maximum number of voters whose rolls
+/// may stay in memory. The same product is the size of the Bloom filter, in 64-bit words.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.

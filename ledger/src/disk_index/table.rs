@@ -158,7 +158,7 @@ fn key_prefix(bytes: &[u8]) -> u64 {
 pub(super) struct Rows<'a, const WIDTH: usize> {
     table: &'a IndexTable<WIDTH>,
     places: Range<u64>,
-    /// The number of the page that is in `bytes`.
+    /// The index of the page currently loaded into `bytes`.
     page: Option<u64>,
     bytes: Vec<u8>,
 }
@@ -169,7 +169,7 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         self.places.start
     }
 
-    /// Reads the row at index `place`. Returns `None` if that index is not among the rows still to be read.
+    /// Reads the row at index `place`. Returns `None` if the index is outside the range that is still unread.
     pub(super) fn at(&mut self, place: u64) -> Option<[u8; WIDTH]> {
         if !self.places.contains(&place) {
             return None;

@@ -269,7 +269,8 @@ pub enum EvidenceError {
 }
 
 impl EvidenceError {
-    /// Returns `true` if the claim could not be fully checked, and `false` if it was checked and proves nothing.
+    /// Returns `true` if this error means that the evidence could not be fully checked. `false` means that the evidence
+    /// was checked and proves nothing.
     #[must_use]
     pub const fn is_unchecked(&self) -> bool {
         matches!(self, Self::Copy(_) | Self::Undecided(_))

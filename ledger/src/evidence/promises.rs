@@ -67,8 +67,8 @@ fn checkpoint_statement(checkpoint: &VerifiedCheckpoint, holders: &KeyHolders) -
     Statement { what, signers: checkpoint.cosignatures().iter().map(signer).collect() }
 }
 
-/// Returns whether the checkpoint was cosigned after the promise's deadline, by a quorum that includes the promising
-/// node's organisation.
+/// Returns whether a quorum cosigned the checkpoint after the promise's deadline. The quorum must include the
+/// organisation whose node made the promise.
 fn is_due(trust: &Trust, promised: &VerifiedPromise, checkpoint: &VerifiedCheckpoint) -> bool {
     let deadline_ms = promised.promise.deadline_ms;
     let late = checkpoint.cosignatures().iter().filter(|one| one.time_s.saturating_mul(1_000) > deadline_ms);

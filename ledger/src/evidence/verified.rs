@@ -39,7 +39,7 @@ pub struct Statement {
 /// A signer whose signature on a statement has been verified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct VerifiedSigner {
-    /// The holder of the signing key.
+    /// The owner of the key that made the signature.
     #[serde(flatten)]
     pub holder: KeyHolder,
     /// The signing time stated in the signature, in Unix seconds. Only cosignatures have one.

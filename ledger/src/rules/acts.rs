@@ -20,8 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum length of a legal act's reference number, in bytes.
 pub const ACT_NUMBER_BYTES_MAX: usize = 64;
 
-/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. There is a limit
-/// because every node keeps all of them in its state.
+/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. It is needed because
+/// every node stores all acts and cases in its state.
 pub const ACTS_MAX: usize = 16_384;
 
 /// A legal act.
@@ -190,7 +190,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Issuer: u8 {
-        /// A candidate, acting on their own candidacy.
+        /// The issuer is a candidate, and the act concerns their own candidacy.
         Candidate = 1,
         /// A precinct commission (УИК).
         Precinct = 2,
@@ -542,7 +542,8 @@ fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, tim
     flags
 }
 
-/// Returns whether the seat rule, or the drawing of lots after a tie, gives the vacated seat to the candidate `named`.
+/// Returns whether the candidate `named` is entitled to the vacated seat, under the seat rule or by the drawing of lots
+/// after a tie.
 fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, named: u32, time_ms: u64) -> bool {
     let number = constituency.number;
     let legal = state.legal_at(time_ms);

@@ -82,7 +82,7 @@ impl State {
 
     /// Drafts the records that complete the admission table. Returns an empty list until voting has ended everywhere.
     ///
-    /// The state must have been built with every confidential body, as a node's is.
+    /// The state must have been built with all confidential bodies available, as it is on a node.
     #[must_use]
     pub fn admission_tables(&self, time_ms: u64) -> Vec<AdmissionTable> {
         if self.units_without_admissions().next().is_none() || !self.has_voting_ended(time_ms) {

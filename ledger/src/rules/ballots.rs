@@ -442,7 +442,7 @@ pub const REMOTE_OPENINGS_MAX: usize = 8;
 pub struct RemoteChanges {
     /// The number of non-empty cells that have been added to or removed from a total since it was opened.
     pub cells: u64,
-    /// The number of ballots in the cells that were added to or removed from the total.
+    /// The number of ballots in the cells that have been added to or removed from a total since it was opened.
     pub papers: u64,
 }
 

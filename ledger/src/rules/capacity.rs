@@ -61,8 +61,8 @@ impl Reconciliation {
 }
 
 impl State {
-    /// Returns the most ballots for `constituency` that the unit's hand protocol may have. Returns `None` before the
-    /// Voting seal, and before version 4 of the rules.
+    /// Returns the maximum number of ballots that the unit's hand protocol may report for `constituency`. Returns
+    /// `None` before the Voting seal, and before version 4 of the rules.
     #[must_use]
     pub fn capacity(&self, unit: UnitId, constituency: u32) -> Option<u64> {
         self.has_final_admissions().then(|| self.final_capacity(unit, constituency))
@@ -105,8 +105,7 @@ impl State {
         constituencies.enumerate().map(row).collect()
     }
 
-    /// Returns the flags that a new hand protocol gets when its ballot counts are reconciled with the unit's other
-    /// figures.
+    /// Reconciles a new hand protocol's ballot counts with the unit's other figures, and returns the resulting flags.
     pub(super) fn reconciliation_flags(&self, unit: UnitId, protocol: &ProtocolInForce) -> Vec<Flag> {
         let rows = self.reconcile_with(unit, Some(protocol));
         let ballots: u64 = rows.iter().filter_map(|row| row.protocol).sum();

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// Maximum number of cases, such as complaints, that one station member or observer can open (since rules version 3).
 const CASES_OF_A_STATION_KEY_MAX: usize = 256;
 
-/// The category number of complaints, which are the only cases with legal deadlines.
+/// The case category code for a complaint. Complaints are the only cases with legal deadlines.
 const COMPLAINT: u8 = 1;
 
 /// One step in a case: a complaint, an incident or a disputed identification. Scope: the subject of the case.

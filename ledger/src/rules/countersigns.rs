@@ -156,8 +156,8 @@ fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> 
     state.check_shown(&copy.lines, &copy.counts, form, home)
 }
 
-/// Counts the figures on a reported paper copy that differ from the protocol in the ledger. A line that is not on the
-/// form counts as different.
+/// Counts the figures that differ between a reported paper copy and the protocol in the ledger. A line that is not on
+/// the form counts as different.
 fn differing(copy: &Countersign, protocol: &ProtocolInForce) -> u64 {
     let same = |line: &&LineValue| protocol.lines.contains(line);
     let lines = copy.lines.iter().filter(|line| !same(line)).count();

@@ -196,7 +196,7 @@ impl CustodyStatus {
         }
     }
 
-    /// Returns the status after `event`.
+    /// Returns the equipment's status after the custody event `event`.
     #[must_use]
     pub const fn after(self, event: CustodyEvent) -> Self {
         match event {

@@ -216,7 +216,7 @@ fn check_remaining_members(state: &State, voters: &[u32], learners: &[u32]) -> R
     if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown.into()) }
 }
 
-/// Checks that the cluster would still have a voting node if node `id` changed its role to `role`.
+/// Checks that giving node `id` the role `role` would leave the cluster with at least one Raft voter.
 fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Refusal> {
     if role == NodeRole::Voter || state.nodes.voters().any(|(other, _)| other != id) {
         Ok(())

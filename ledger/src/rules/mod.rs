@@ -123,7 +123,7 @@ enum SignerRole {
     /// Any organisation may sign the record, but only under rules version 4 or later.
     Second,
     Holder(HolderClass),
-    /// A member of a unit, but only under rules version 4 or later.
+    /// A unit's member may sign the record, but only under rules version 4 or later.
     MemberSince4,
 }
 
@@ -337,7 +337,8 @@ pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }
 
-/// Returns whether records of this kind apply to every station in a constituency when their scope is that constituency.
+/// Returns whether a record of this kind that is scoped to a constituency also applies to each of that constituency's
+/// stations.
 pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }

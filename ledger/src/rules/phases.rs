@@ -153,7 +153,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// The commission's closure of a unit. It is kept until the unit resumes voting.
+/// Notes that the commission closed a unit. It is kept in the state until voting resumes at the unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClosedByCommission {
@@ -367,7 +367,7 @@ pub(crate) struct PhaseEffect {
     pub(crate) offline: bool,
     pub(crate) counters: Counters,
     pub(crate) closing_digest: Option<Digest>,
-    /// The digest of the physical seal numbers in the phase report.
+    /// The digest of the numbers on the physical seals, as listed in the phase report.
     pub(crate) seals: Digest,
     /// The digests of the equipment serial numbers in the phase report, in order.
     pub(crate) equipment: Vec<Digest>,

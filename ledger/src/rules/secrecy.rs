@@ -121,8 +121,8 @@ impl State {
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
-    /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code is assumed to,
-    /// because it could be a misspelling of such a line's code.
+    /// Returns whether the form line with this code may reveal how ballots were marked. Returns `true` for an unknown
+    /// code, because it could be a typo for the code of a revealing line.
     pub(super) fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)

@@ -49,7 +49,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// Maximum number of software releases per election. There is a limit because the ledger state keeps them all.
+/// Maximum number of software releases per election. The limit is needed because the ledger state stores every release.
 pub(crate) const RELEASES_MAX: usize = 256;
 
 /// A software release that the organisations have approved.

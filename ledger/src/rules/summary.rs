@@ -24,7 +24,7 @@ use minicbor::{Decode, Encode};
 /// record.
 pub const SUMMARY_SOURCES_MAX: usize = 1_500;
 
-/// Maximum number of summary tables in force. There is a limit because the ledger state keeps them all.
+/// Maximum number of summary tables in force. The limit is needed because the ledger state stores all of them.
 pub const SUMMARIES_MAX: usize = 4_096;
 
 /// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.

@@ -262,7 +262,7 @@ fn hash(id: &ShortId) -> u32 {
     u32::from_le_bytes([id[1], id[2], id[3], id[4]])
 }
 
-/// Returns the slot at which probing starts.
+/// Returns the hash table slot at which to start probing for `hash`.
 fn place(hash: u32, slots: usize) -> usize {
     let place = (u128::from(hash) * slots as u128) >> 32;
     usize::try_from(place).unwrap_or(0)

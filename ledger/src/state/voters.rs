@@ -11,8 +11,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The typical error, in positions, of the interpolation search in [`find_in`] after two guesses. This assumes a roll
-/// of a few thousand voters.
+/// How many roll positions the interpolation search in [`find_in`] is typically off by after two guesses. This assumes
+/// a roll of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// The cost of one lookup in an on-disk roll, expressed as the number of roll leaves that could be read sequentially
 /// for the same cost.

@@ -27,7 +27,7 @@ const STEP_ROLL: usize = 1 << 19;
 /// head file cannot be used directly, because it has not been verified yet.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
-/// Returns whether `mark`, which records how much has been saved, could have come from an earlier save of this state.
+/// Returns whether the progress marker `mark` could have come from an earlier save of this state.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)

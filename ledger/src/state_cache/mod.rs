@@ -125,7 +125,7 @@ pub struct SaveStep {
     /// The contents of the new head file, to be installed once the journal is durable. `None` means that another step
     /// is needed first.
     pub head: Option<Vec<u8>>,
-    /// The progress marker to pass to the next save, once this step has been written.
+    /// A marker of how much has been saved. Once this step has been written to disk, pass the marker to the next save.
     pub mark: Mark,
 }
 

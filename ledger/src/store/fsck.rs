@@ -71,7 +71,7 @@ struct Fsck {
     /// Whether the entries have been intact so far, so that the Merkle trees can still be recomputed.
     unbroken: bool,
     next_leaf: u64,
-    /// The file and offset at which the entries end.
+    /// The file and byte offset at which the ledger's entries end.
     end: (PathBuf, u64),
     /// Whether the segment being checked is the last one. If so, the Merkle tiles filled by its entries may not have
     /// been synced to disk yet.

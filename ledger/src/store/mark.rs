@@ -56,8 +56,8 @@ pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark,
     unreadable.map_or(Ok(mark), Err)
 }
 
-/// Returns the most advanced sync mark that can be read, and the read error if one of the file's two slots is
-/// unreadable.
+/// Returns the furthest readable sync mark from the file's two slots. If a slot is unreadable, also returns the read
+/// error.
 pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(Mark, Option<StoreError>), StoreError> {
     let path = folders.mark();
     let mut furthest = Mark::default();

@@ -137,7 +137,7 @@ pub struct DiskUsage {
     pub index: u64,
     /// The bytes used by confidential bodies, including headers.
     pub confidential: u64,
-    /// The bytes used by the checkpoint archive.
+    /// The size of the checkpoint archive, in bytes.
     pub checkpoints: u64,
 }
 

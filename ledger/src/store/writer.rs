@@ -43,7 +43,7 @@ pub(super) struct StoreWriter {
 pub(super) struct PendingSync {
     /// The files to sync, in order. Files of confidential bodies come first because frames refer to them.
     files: Vec<(PathBuf, Arc<dyn DiskFile>)>,
-    /// The offset at which the last frame covered by this sync ends.
+    /// The end offset of the last frame that this sync covers.
     end: u32,
     size: TreeSize,
 }

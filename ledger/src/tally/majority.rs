@@ -31,7 +31,7 @@ impl SecondRound {
     }
 }
 
-/// The counts of a constituency whose seat needs a majority.
+/// The vote counts of a constituency where the winner needs a majority.
 #[derive(Debug, Clone, Copy)]
 pub struct MajorityContest<'a> {
     /// The candidates, in ballot order.

@@ -145,8 +145,8 @@ impl Contest<'_> {
         }
     }
 
-    /// Returns the smallest loss of votes that would put the seat of the candidate at index `place` in doubt. Binary
-    /// search works because a candidate can never lose a seat by gaining votes.
+    /// Returns the fewest votes that the candidate at index `place` would have to lose for their seat to be in doubt.
+    /// Binary search works because a candidate can never lose a seat by gaining votes.
     fn least_loss(&self, place: usize, own: u64) -> Option<u64> {
         // A candidate without votes gets no seat, so losing all `own` votes is always enough.
         Some(least(0, own, |less| !self.with(place, own - less).0))

@@ -84,7 +84,7 @@ pub struct Flip {
     pub station: u32,
     /// The unit that would be annulled or reinstated, or `None` for the whole station.
     pub unit: Option<u32>,
-    /// Whether the unit or station is currently annulled, in which case the hypothetical change is its reinstatement.
+    /// Whether the unit or station is currently annulled. If so, reinstating it is what would change the outcome.
     pub annulled_now: bool,
     /// The seat allocation that the annulment or reinstatement would produce.
     pub seats: Seats,

@@ -32,7 +32,7 @@ pub enum Shares {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Withheld {
-    /// The total is zero.
+    /// No shares can be calculated, because the total is zero.
     NothingCounted,
     /// A count exceeds the total that it is divided by, so one of the two is wrong.
     PartAboveWhole,

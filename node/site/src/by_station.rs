@@ -70,7 +70,7 @@ struct StationCount<'a> {
     /// The published vote counts, summed over the station's units that are included in the result. Empty if there are
     /// no such counts.
     counts: Vec<u64>,
-    /// Why at least one of the station's units adds nothing to `counts`.
+    /// If any of the station's units is missing from `counts`, the reason why.
     omission: Option<&'static str>,
 }
 
@@ -110,8 +110,8 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     })
 }
 
-/// Returns whether there are any hand counts to list. Remote votes may remain even if no station's count is included
-/// any longer.
+/// Returns whether there are any hand counts to list. There may be remote votes to list even if every station's count
+/// has been excluded.
 const fn has_hand_count(hand: &BasisResult) -> bool {
     hand.coverage.n > 0 || !hand.remote_counts.is_empty()
 }

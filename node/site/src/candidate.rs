@@ -44,7 +44,7 @@ pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Markup {
     }
 }
 
-/// Serves `GET /{lang}/candidates/{number}/{position}?sort=&page=`. `number` is that of the constituency.
+/// Serves `GET /{lang}/candidates/{number}/{position}?sort=&page=`. `number` is the constituency's number.
 pub(super) fn page(scene: Scene) -> Response {
     let found = race::from_path(&scene).and_then(|race| {
         let candidate = race.candidate(scene.segment("position").parse().ok()?)?;

@@ -49,7 +49,8 @@ pub(super) fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatL
     holders.iter().map(lead).collect()
 }
 
-/// Returns the narrowest lead in each constituency that has one, narrowest first.
+/// Returns each constituency's narrowest lead for a contested seat, in ascending order of lead. Constituencies with no
+/// such lead are omitted.
 fn rank<'a>(scene: &Scene, races: &'a [Race<'a>]) -> Vec<(&'a Race<'a>, SeatLead)> {
     let narrowest = |race: &'a Race<'a>| {
         let contested = race.seat_leads(scene).into_iter().filter(|lead| lead.challenger.is_some());

@@ -20,8 +20,8 @@ pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
     lang.language().localize(code.text())
 }
 
-/// Returns the message for the flag with this code. If the flag comes from a later software version, the message only
-/// gives the code.
+/// Returns the message for the flag with this code. For a flag added in a later software version, the message contains
+/// only the code.
 pub(super) fn describe_flag(lang: Lang, code: u16) -> String {
     match FlagCode::from_number(code) {
         Some(known) => flag_text(lang, known).to_owned(),

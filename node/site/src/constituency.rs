@@ -14,7 +14,7 @@ use super::{
     tables, turnout, words,
 };
 
-/// The maximum number of candidates listed in the note about an annulment. The same limit applies to the list of
+/// The maximum number of candidates listed in the note about an annulment. It also limits the note's list of annulled
 /// stations in other constituencies.
 const SHOWN_MAX: usize = 5;
 
@@ -145,7 +145,7 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the notes under the table that compares the machine count and the hand count.
+/// Renders the footnotes for the table of machine and hand counts.
 fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if race.certain.is_some() {

@@ -64,8 +64,8 @@ pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
-/// Returns whether a page can also be viewed as of an earlier snapshot. On a node, every page can. `path` is the part
-/// of the URL path after the language prefix.
+/// Returns whether a page is also available for earlier snapshots of the results. This is always true on a node, but
+/// not on a mirror. `path` is the part of the URL path after the language prefix.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }

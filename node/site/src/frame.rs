@@ -174,7 +174,7 @@ pub fn damaged(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
 }
 
-/// Renders a mirror's home page, a language chooser, because a static server cannot negotiate the language.
+/// Renders a mirror's home page. It asks the reader to choose a language, because a static server cannot negotiate one.
 pub(super) fn languages(site: &Site) -> String {
     let title = Lang::Ky.title(&site.core.trust().election().title);
     let main = html! {

@@ -6,7 +6,7 @@
 //! get no special treatment.
 
 const SOFT_HYPHEN: char = '\u{ad}';
-/// The minimum length of a word that gets soft hyphens. Shorter words fit without them.
+/// The minimum word length for inserting soft hyphens. Shorter words never need to be broken across lines.
 const LETTERS_MIN: usize = 7;
 
 /// Returns the text with soft hyphens inserted into its long words.

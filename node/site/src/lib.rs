@@ -355,7 +355,8 @@ pub struct Request {
     pub segments: Vec<(String, String)>,
     /// The URL's query parameters.
     pub query: Vec<(String, String)>,
-    /// The site's origin as the reader sees it (`https://HOST`), so that commands on a page work when pasted.
+    /// The web origin through which the reader accesses the site (`https://HOST`). Example commands on a page use it,
+    /// so that they work when pasted.
     pub own: String,
 }
 
@@ -375,7 +376,7 @@ pub struct Scene {
     published: Arc<PublishedState>,
     supplement: Arc<Supplement>,
     definition: Arc<Definition>,
-    /// The web origin (scheme, host and port) at which the reader sees the site.
+    /// The web origin (scheme, host and port) through which the reader accesses the site.
     own: String,
     /// The path parameters, by name.
     segments: Vec<(String, String)>,
@@ -520,7 +521,7 @@ pub fn encoded(text: &str) -> String {
     text.bytes().map(|byte| if plain(&byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
 }
 
-/// Adds the security headers that every response of the site has.
+/// Adds the security headers common to all of the site's responses.
 fn with_security_headers(mut response: Response, policy: &'static str) -> Response {
     let fields = response.headers_mut();
     for (name, value) in [

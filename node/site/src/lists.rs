@@ -15,7 +15,7 @@ use crate::view::UnitView;
 
 /// The number of records per page.
 const PAGE: usize = 100;
-/// The maximum number of units listed because their machine and hand counts differ.
+/// The maximum length of the list of units whose machine and hand counts differ.
 const DIFFERENCES_MAX: usize = 30;
 /// The kinds of record that concern the election as a whole. Legal acts are listed separately, by the `decisions`
 /// module.

@@ -130,7 +130,7 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
     }
 }
 
-/// Renders one tile for each constituency, with the state of its count and its elected or leading candidates.
+/// Renders a box for each constituency, showing its counting progress and its elected or leading candidates.
 pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup {
     html! {
         section aria-labelledby="country" {

@@ -31,7 +31,7 @@ pub const KEPT_IN_MEMORY_MAX: usize = 96;
 /// count towards it. No page needs more than two snapshots.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
-/// The interval between snapshots while protocols arrive, in ms.
+/// The interval between snapshots while stations are submitting protocols, in ms.
 pub const COUNTING_INTERVAL_MS: u64 = HOUR_MS / 4;
 /// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
@@ -177,8 +177,8 @@ impl Moments {
         index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// Returns the ledger size of the snapshot that the changes page compares against by default. This is the 21:00
-    /// snapshot if there is one, and otherwise the oldest snapshot.
+    /// Returns the ledger size of the default baseline snapshot for the "changes" page. This is the 21:00 snapshot if
+    /// there is one, and otherwise the oldest snapshot.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }
@@ -227,7 +227,8 @@ fn parse_time_of_day(text: &str) -> Option<u64> {
     (hours < 24 && minutes < 60).then_some(hours * HOUR_MS + minutes * 60_000)
 }
 
-/// The time of day that the changes page compares against by default. Domestic polling stations have closed by then.
+/// The default baseline time of day for the page that shows changes in the results. Domestic polling stations have
+/// closed by then.
 const SINCE: &str = "21:00";
 
 /// The changes between two published checkpoints.
@@ -236,8 +237,7 @@ pub struct Changes<'a> {
     pub acts: Vec<&'a ActView>,
     /// The corrected protocols and recounts recorded between the two checkpoints.
     pub corrections: Vec<Line>,
-    /// The earlier and the current result for each constituency that has changed in its counts, reporting progress or
-    /// seats.
+    /// The earlier and current results of each constituency whose counts, reporting progress or seats have changed.
     pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,
 }
 

@@ -134,7 +134,7 @@ pub(super) fn describe_coverage(scene: &Scene, coverage: Coverage) -> String {
     say!(scene, "Counted: {n} of {of} protocols", n, of)
 }
 
-/// Summarises seats and turnout in one line, for sharing.
+/// Returns a one-line summary of the seats and the turnout, which is used when a reader shares the page.
 pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let lang = scene.lang;
     let figure = |count: u32| lang.number(count.into());

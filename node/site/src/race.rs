@@ -14,7 +14,7 @@ use super::closest::{SeatLead, seat_leads};
 use super::{Scene, candidate, find, lists, overview, words};
 use crate::view::{ProtocolView, Supplement, View};
 
-/// The maximum number of annulled stations named as the source of disputed ballots.
+/// The maximum number of annulled stations to name in the note about disputed ballots.
 const DISPUTED_STATIONS_MAX: usize = 5;
 
 /// The status of a constituency's leading candidates, such as ahead, elected or in a second round.
@@ -22,7 +22,7 @@ const DISPUTED_STATIONS_MAX: usize = 5;
 pub(super) enum Outlook {
     /// Nothing has been counted yet.
     Nothing,
-    /// Some candidates are ahead on the votes counted so far.
+    /// The candidates are in the lead, based on the votes counted so far.
     Ahead,
     /// The leading candidates are elected. Other seats may still be undecided.
     Elected,
@@ -47,7 +47,7 @@ pub(super) struct Race<'a> {
     pub(super) first: Vec<ElectedCandidate>,
     /// The candidates who are among the leaders only because of the gender quota. Other candidates have more votes.
     pub(super) by_rule: Vec<u32>,
-    /// The candidates whom the gender quota passed over.
+    /// The candidates who were passed over because of the gender quota.
     pub(super) passed_over: Vec<u32>,
 }
 
@@ -339,7 +339,7 @@ pub(super) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the heading and the list of leading candidates.
+/// Renders a constituency's leading candidates under a heading that gives their status.
 pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
@@ -362,7 +362,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Describes who holds the seats now, if legal acts have changed the winners since the count.
+/// If legal acts have changed the winners since the count, describes who now holds the seats.
 pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
@@ -480,8 +480,8 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// Explains that the gender quota gives a seat to a candidate with fewer votes, or would do so on the current count.
-/// Renders nothing if there is no such candidate.
+/// Explains that a candidate wins a seat through the gender quota despite having fewer votes, or would do so on the
+/// current count. Renders nothing if there is no such candidate.
 pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let named = |positions: &[u32]| {

@@ -126,7 +126,7 @@ fn remarks(scene: &Scene, verdict: &Verdict) -> Markup {
     }
 }
 
-/// Renders the figures that a corrected protocol changes.
+/// Renders the figures that differ between a corrected protocol and its previous version.
 fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> Markup {
     let Ok(after) = Protocol::from_bytes(&record.body) else { return html! {} };
     let form = station::form_of(scene, &after.lines);

@@ -28,7 +28,7 @@ pub(super) struct ChangedStations {
     stations: BTreeSet<u32>,
     /// The station of each announced protocol, by the protocol's short code.
     announced: BTreeMap<String, u32>,
-    /// The constituencies whose result has changed, or any of whose stations has a new hand protocol.
+    /// The constituencies that have a changed result or a station with a new hand protocol.
     constituencies: BTreeSet<u32>,
 }
 

@@ -149,8 +149,8 @@ fn a_mobile_box_has_a_protocol_and_is_no_polling_station() {
     assert!(page.contains("<h1>Counted: 3 of 8 protocols</h1>"), "{page}");
 }
 
-/// Submits a protocol with 20 ballots for a station in constituency 1. `sum` is the figure on the form's second line.
-/// Any value other than 20 breaks a control relation.
+/// Submits a 20-ballot protocol for a station in constituency 1. `sum` is the figure on the form's second line. Any
+/// value other than 20 breaks a control relation.
 fn protocol(world: &mut World, station: u32, sum: u64, first: u64) {
     let body = hand_protocol(station, [30, sum, 0, 20], &[first, 20 - first, 0, 0, 0], &[(2, [0; 5])]);
     let keys = [member_key(station, 1), member_key(station, 2)];

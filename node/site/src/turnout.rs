@@ -34,7 +34,7 @@ pub(super) fn for_constituency(scene: &Scene, constituency: u32) -> (u64, u64) {
     (by_home(scene, constituency).map_or(here, |home| home.local + home.remote), roll)
 }
 
-/// Returns a note that explains in which constituency's turnout remote voters are counted.
+/// Returns a note that explains which constituency's turnout includes remote voters.
 pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
     if scene.supplement.home_turnout.is_empty() {
         scene.t(words::TURNOUT_NOTE)
@@ -163,7 +163,8 @@ fn from_protocols(scene: &Scene, results: &[CertainResult]) -> Markup {
     }
 }
 
-/// Counts the polling stations that have opened their premises. Mobile boxes, which go out the day before, are ignored.
+/// Counts the stations whose polling room has opened. Mobile boxes are ignored, because they go out on the day before
+/// the election.
 pub(super) fn opened_stations(scene: &Scene) -> Coverage {
     let mut opened = Coverage::default();
     for hall in scene.view().units.iter().filter(|unit| !unit.unit.is_mobile()) {

@@ -26,7 +26,7 @@ pub(super) enum Column {
     Share(usize),
     /// One candidate's votes, headed by their name.
     Candidate(usize),
-    /// All ballots that no `Candidate` column shows.
+    /// The column for all ballots that are not shown in a `Candidate` column.
     Others,
     /// The column with the total number of ballots.
     Ballots,
@@ -62,7 +62,7 @@ pub(super) fn are_visitors_joined(scene: &Scene) -> bool {
     scene.definition.choices().visitor_counts == VisitorCounts::Joined
 }
 
-/// Returns the label for the votes that come from an opened total and not from any station's published counts.
+/// Returns the label for votes from an opened total of hidden cells, as opposed to the counts that stations publish.
 pub(super) fn remote_label(scene: &Scene) -> &'static str {
     if are_visitors_joined(scene) { scene.say("Hidden ballots") } else { scene.say("Remote votes") }
 }

@@ -173,8 +173,8 @@ fn missing(status: &NodeStatus, now_ms: u64) -> String {
     status.missing_cosigners.iter().filter(overdue).map(line).collect()
 }
 
-/// Returns a warning line if the Roll seal is due but missing, or else an empty string. The warning appears whether or
-/// not the node is healthy.
+/// Returns a warning line if the Roll seal is due but missing, and an empty string otherwise. The warning appears
+/// whether or not the node is healthy.
 const fn roll(status: &NodeStatus) -> &'static str {
     if status.roll_not_sealed { "roll not sealed: no polling station can open before it is\n" } else { "" }
 }

@@ -13,8 +13,8 @@ use super::problem::Problem;
 use super::tiles::IMMUTABLE;
 use super::{Site, SiteState};
 
-/// The list of admitted voters, built on the first request after the Voting seal. Nobody is admitted later, so it never
-/// changes.
+/// The list of admitted voters, built on the first request after the Voting seal. Nobody can be admitted after that
+/// seal, so the list never changes.
 #[derive(Debug, Default)]
 pub(super) struct AdmittedVoters(OnceLock<Option<Buckets>>);
 

@@ -155,7 +155,7 @@ pub(super) async fn respond(
     Ok(response)
 }
 
-/// Reads and verifies a whole entry bundle for the cache. Its bytes are kept only if it is small. May block on I/O.
+/// Reads and verifies a whole entry bundle for the cache. Only a small bundle's bytes are cached. May block on I/O.
 fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
     let mut leaf = path.index() * TILE_WIDTH;
     let end = leaf + path.width().count() as u64;

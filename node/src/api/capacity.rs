@@ -39,7 +39,7 @@ pub(super) struct Capacity {
     pub(super) responses: Arc<Quota>,
     /// The memory quota for the buffers of streamed responses.
     pub(super) downloads: Arc<Quota>,
-    /// The memory quota for generated table files, each counted once however many readers share it.
+    /// The memory quota for generated table files. A file counts only once, even if several readers share it.
     pub(super) tables: Arc<Quota>,
     /// The memory quota for the requests and responses that polling devices and record authors depend on.
     pub(super) devices: Arc<Quota>,
@@ -73,7 +73,7 @@ impl Capacity {
     /// Throttles read requests, so that only a few run in each round of the async scheduler.
     ///
     /// Read handlers serialise and compress their responses on the same threads that handle submissions. Without
-    /// throttling, a submission would wait for every read request that arrived before it.
+    /// throttling, a submission would have to wait for every read request that arrived before it.
     pub(super) async fn yield_to_devices(&self) {
         let _permit = self.scheduled.acquire().await;
         tokio::task::yield_now().await;

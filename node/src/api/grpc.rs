@@ -71,7 +71,7 @@ impl Sender {
     }
 }
 
-/// Answers one submission. Only refused submissions count against an IP address's rate limit. When the limit is
+/// Answers one submission. Only refused submissions count against an IP address's rate limit. Even after the limit is
 /// reached, connections that have never had a refusal are still served. This protects a polling station that shares its
 /// address with an abusive client.
 async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> SubmitReply {
@@ -208,7 +208,7 @@ impl ReadingService {
         Ok(GetDocumentReply { content_type: field(header::CONTENT_TYPE), etag: field(header::ETAG), body })
     }
 
-    /// Charges a call against the separate rate limit for calls that polling devices depend on.
+    /// Charges a call to a separate rate limit, which is reserved for the calls that polling devices depend on.
     fn charge_device<T>(&self, request: &Request<T>, cost: u32) -> Result<(), Status> {
         self.site.device_budgets.charge(caller(request), cost).map_err(Problem::into_grpc)
     }

@@ -21,7 +21,7 @@ use crate::proto::{GetReceiptsReply, GetReceiptsRequest};
 
 /// The maximum number of records in one request.
 const RECORDS_MAX: usize = 256;
-/// The number of requested receipts that cost one rate-limit token.
+/// How many receipts a caller can request for one rate-limit token.
 const RECORDS_PER_UNIT: usize = 4;
 /// No more receipts are added once a reply reaches this size. gRPC clients accept 4 MiB by default.
 const REPLY_BYTES: usize = 1 << 20;

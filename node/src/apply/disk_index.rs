@@ -18,7 +18,8 @@ const ENTRIES_MAX: u32 = 1 << 18;
 #[derive(Debug, Clone)]
 pub(crate) struct DiskIndexWriter {
     pub(crate) folder: Arc<StateFolder>,
-    /// The index files that the last committed save of the judging state may still refer to. They must not be deleted.
+    /// The on-disk index files that the most recently committed saved state may still refer to. They must not be
+    /// deleted.
     pub(crate) named: Vec<String>,
     entries: u32,
     /// Disk space to leave for the ledger, because a failed ledger write stops the node.

@@ -29,7 +29,7 @@ const ROUND_BYTES: usize = 8 << 20;
 /// How often a long replay logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// The results of replaying the ledger, apart from the rebuilt judging state.
+/// The results of replaying the ledger. The rebuilt judging state is not included.
 #[derive(Debug, Default)]
 pub(crate) struct ReplayOutcome {
     /// The view (turnout and results) as of the ledger size in `Replay::view_at`.
@@ -50,7 +50,8 @@ pub(crate) struct Replay<'a> {
     pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
     pub(crate) views: &'a Views,
     pub(super) index_writer: &'a DiskIndexWriter,
-    /// The ledger size at which to compute the public figures, if any.
+    /// The ledger size at which the replay computes the view (the figures that the site shows), or `None` if no view is
+    /// needed.
     pub(crate) view_at: Option<TreeSize>,
 }
 

@@ -39,7 +39,7 @@ const TICK: Duration = Duration::from_secs(1);
 /// How long to wait, when saving the judging state, for a published checkpoint that covers the state. If the saved
 /// state were ahead of the latest published checkpoint, the node could not compute that checkpoint's view at startup.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// The weight of a cell proof, measured in entries, for deciding when to save the judging state. Proofs applied since
+/// When deciding whether to save the judging state, each cell proof counts as this many entries. Proofs applied since
 /// the last save must be verified again at startup. With the default settings there are at most 100 such proofs, which
 /// take about four seconds on one core.
 const ENTRIES_PER_PROOF: u64 = 100;
@@ -174,7 +174,7 @@ impl StateSaver {
         self.context.deps.blocking.run(move || index_writer.move_to_disk(&state)).await
     }
 
-    /// Saves any unsaved changes at shutdown, when nothing changes the state any more.
+    /// Saves the judging state one last time at shutdown, after all updates to it have stopped.
     pub(crate) async fn save_last(self: &Arc<Self>) {
         let has_failed = self.context.fatal.borrow().is_some();
         if !has_failed && self.saver.lock().await.mark.size() < self.ledger.store.size() {
@@ -205,8 +205,8 @@ impl StateSaver {
         }
     }
 
-    /// Saves the judging state. Returns true if the save was committed, which is done by replacing the `head` file. If
-    /// `wait` is set and the node is stopping, returns false and leaves the work to the save at shutdown.
+    /// Saves the judging state. Returns true once the save has been committed by replacing the `head` file. If `wait`
+    /// is set and the node is stopping, returns false, because the state will be saved at shutdown instead.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
         // Moving data to disk requires the saver, which we hold, so these values cannot change.
         let name = self.state.read().journal_name();

@@ -38,8 +38,8 @@ const APPLY_LIMIT: Duration = Duration::from_secs(6);
 /// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
 /// is shorter.
 const QUORUM_LIMIT: Duration = Duration::from_secs(5);
-/// A peer that can reach this node is expected to call it at least once in this period. Nodes announce themselves every
-/// two seconds.
+/// The longest expected gap between calls from a peer that can reach this node. Nodes announce themselves every two
+/// seconds.
 const RECENT_CALL: Duration = Duration::from_secs(3);
 /// How long this node tolerates one-way connectivity, in which most Raft voters answer its calls but never call it.
 /// After this time plus `RECENT_CALL`, the node assumes that it is unreachable.

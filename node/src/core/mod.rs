@@ -128,8 +128,8 @@ impl Core {
         }
     }
 
-    /// Waits for `wait` to elapse, then answers "unavailable" as soon as the disk is reported as hung. A pending
-    /// promise requires a disk write, so the caller would otherwise get no answer at all.
+    /// Waits for `wait` to elapse, then returns "unavailable" if and when the disk is reported as hung. Even a
+    /// "pending" promise needs a disk write, so without this the caller would get no answer at all.
     async fn give_up_on_hung_disk(&self, wait: Option<Duration>) -> Answer {
         let context = &self.parts.context;
         tokio::time::sleep(wait.unwrap_or(context.tuning.wait_default).min(context.tuning.wait_max)).await;
@@ -308,7 +308,7 @@ impl Core {
         self.parts.forwarded.take(from, &submissions)
     }
 
-    /// Peer service: relays records for a node that cannot call the leader.
+    /// Handles a peer's request to relay its records to the leader, which that peer cannot reach.
     pub(crate) fn relay(&self, request: &RelayRequest) -> RelayReply {
         self.parts.forwarded.relay.serve(request)
     }
@@ -442,7 +442,8 @@ impl Core {
         self.parts.members.roster.subscribe()
     }
 
-    /// Returns whether connections from `node` are accepted, because it is a current member or is still being removed.
+    /// Returns whether connections from `node` are accepted. They are if it is a current member or is still being
+    /// removed.
     #[must_use]
     pub fn knows_node(&self, node: NodeId) -> bool {
         u32::try_from(node.0).is_ok_and(|id| self.parts.members.roster.now().hears(id))

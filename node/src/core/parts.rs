@@ -193,8 +193,8 @@ fn new_members(ledger: Arc<Ledger>, roster: Roster, addresses: Arc<Addresses>) -
     Arc::new(Members { context, ledger, roster, addresses, peer_status: PeerStatuses::default(), peers, trusted })
 }
 
-/// Determines this node's cluster epoch. If the decision to start a new epoch is not in the ledger yet, it must carry
-/// the organisations' signatures.
+/// Determines this node's cluster epoch. A decision to start a new epoch may not be in the ledger yet. In that case,
+/// this verifies the organisations' signatures on the decision.
 fn choose_epoch(
     opened: &OpenLedger,
     genesis: &Trust,

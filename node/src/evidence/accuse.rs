@@ -28,7 +28,8 @@ pub(crate) struct Suspects {
     /// Held while the evidence file for a conflicting checkpoint is being written. A concurrent caller therefore waits,
     /// and then finds the finished file.
     writing: Mutex<()>,
-    /// The digests of the conflicting batch pairs already saved as evidence, by proposing node.
+    /// The digests of the pairs of conflicting batches that are already saved as evidence, keyed by the node that
+    /// proposed them.
     pairs: Mutex<BTreeMap<u32, BTreeSet<[u8; 32]>>>,
 }
 
@@ -88,7 +89,7 @@ impl Suspects {
     }
 }
 
-/// Returns whether `signer`'s key has signed the checkpoint `note`, whose signatures have already been verified.
+/// Returns whether `signer`'s key has signed the checkpoint `note`. The note's signatures must already be verified.
 fn has_signed(note: &UnverifiedCheckpoint, signer: &NoteSignature) -> bool {
     let same = |line: &NoteSignature| line.key_hash() == signer.key_hash() && line.name() == signer.name();
     note.note().signatures().iter().any(same)

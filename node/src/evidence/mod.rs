@@ -83,7 +83,7 @@ impl EvidenceFiles {
         self.write(what, &format!("{what}.evidence"), &against, time_ms, &file.to_bytes())
     }
 
-    /// Writes a file durably. On failure, logs the problem and returns `None`.
+    /// Writes an evidence file durably. On failure, logs the problem and returns `None`.
     fn write(&self, what: &str, name: &str, against: &[String], time_ms: u64, bytes: &[u8]) -> Option<PathBuf> {
         metrics::counter!("tamga_evidence_total", "what" => what.to_owned()).increment(1);
         if !self.places.take(against) {
@@ -112,7 +112,7 @@ impl EvidenceFiles {
     }
 }
 
-/// Counts the evidence files written against each key. The map's size is bounded by the number of registered keys.
+/// Counts the evidence files that accuse each key. The map's size is bounded by the number of registered keys.
 #[derive(Debug, Default)]
 struct FileCounts(Mutex<BTreeMap<String, u32>>);
 

@@ -79,8 +79,8 @@ enum AdmissionResult {
 }
 
 impl AdmissionResult {
-    /// Returns whether this admission result might change once the node has applied all committed records. That is
-    /// never true of a rejection caused by the embargo, which depends only on the time.
+    /// Returns whether the result of checking a submission might change once the node has applied all committed
+    /// records. A rejection due to the embargo never does, because it depends only on the time.
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
@@ -90,7 +90,7 @@ impl AdmissionResult {
     }
 }
 
-/// Whether a record opens the sum of a constituency's remote ballots.
+/// Returns whether a record opens a constituency's nationwide total of remote ballots.
 const fn is_nationwide_total(authentic: &Authentic) -> bool {
     matches!((authentic.content(), authentic.record().scope), (Content::TotalOpening(_), Scope::Constituency(_)))
 }
@@ -457,7 +457,7 @@ impl Intake {
 
     /// Refuses a record if it sets an invalid trust policy, or if it is signed with a revoked key, which may have been
     /// stolen. Any other invalid record is added to the ledger with a "rejected" verdict, unless
-    /// [`check_counts`](Self::check_counts) refuses them.
+    /// [`check_counts`](Self::check_counts) refuses it.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();

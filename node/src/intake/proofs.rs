@@ -29,15 +29,15 @@ use crate::shared::verify::digest;
 /// The maximum number of cell proofs that are queued or being verified. Together they use at most 16 MiB, including
 /// their parsed forms.
 const QUEUED_MAX: usize = 24;
-/// The longest that a cell proof should wait for a verification slot. The queue accepts no more proofs than can get a
-/// slot in this time. It equals a device's default wait.
+/// The maximum time that a cell proof should wait for a verification slot. The queue only accepts a proof if it can get
+/// a slot within this time. The value equals a device's default wait for a verdict.
 const QUEUE_WAIT: Duration = Duration::from_secs(2);
-/// The lower bound on the measured time between two cell proofs. The upper bound, `SERVICE_INTERVAL_MAX`, keeps an
-/// outage from distorting the average.
+/// The lower bound applied to each measured interval between consecutive cell proofs. The upper bound,
+/// `SERVICE_INTERVAL_MAX`, keeps an outage from distorting the average interval.
 const SERVICE_INTERVAL_MIN: Duration = Duration::from_millis(30);
 const SERVICE_INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// The number of retries that this node schedules for each cell proof that it has capacity to process. It overbooks
-/// because a station asks every node, so most stations are served by another node before their retry is due.
+/// The overbooking factor: how many retries this node schedules for each cell proof that it can process. A station asks
+/// every node, so most stations are served by another node before their retry is due.
 const RETURNS_PER_PROOF: u32 = 3;
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
@@ -128,8 +128,8 @@ pub(super) struct ProofSlot {
 }
 
 impl ProofSlot {
-    /// Frees the slot once its cell proof has been applied, and updates the average processing time. Invalid proofs are
-    /// not measured.
+    /// Frees the verification slot once its cell proof has been applied, and updates the average processing time.
+    /// Invalid proofs do not count towards that average.
     fn finish(self) {
         let interval = (self.taken_at.elapsed() / SLOTS as u32).clamp(SERVICE_INTERVAL_MIN, SERVICE_INTERVAL_MAX);
         let mut units = self.queue.units.lock();
@@ -228,7 +228,7 @@ impl Intake {
         verified.await.unwrap_or_else(|_| deferred())
     }
 
-    /// Holds a cell proof's slot until its record has left the outbox.
+    /// Keeps a cell proof's verification slot occupied until its record has left the outbox.
     pub(super) fn hold_until_applied(&self, id: RecordId, slot: ProofSlot) {
         let outbox = Arc::clone(&self.outbox);
         let context = Arc::clone(&self.context);
@@ -267,7 +267,8 @@ mod tests {
         assert_eq!(retry_after(&queue, 100), None);
     }
 
-    /// Simulates enough cell proofs for the average processing time to converge. Each proof occupies a slot for `held`.
+    /// Simulates enough cell proofs for the average processing time to converge. `held` is how long each proof occupies
+    /// a verification slot.
     async fn serve_proofs(queue: &Arc<ProofQueue>, held: Duration) {
         for _ in 0..100 {
             let slot = queue.take_slot(Instant::now() + QUEUE_WAIT).await.unwrap();

@@ -30,7 +30,7 @@ struct RefusalTally {
     since_start: Counts,
     /// The refusal counts that have not been reported in a summary record yet.
     due: Counts,
-    /// The start of the period that the unreported counts in `due` cover, in Unix milliseconds.
+    /// The start of the period covered by the unreported refusal counts (`due`), in Unix milliseconds.
     from_ms: u64,
 }
 
@@ -42,7 +42,7 @@ fn add(counts: &mut Counts, author: Option<KeyId>, code: &str, count: u64) {
 }
 
 impl RefusalCounts {
-    /// Creates empty counts for a period starting at `now_ms`.
+    /// Creates zeroed refusal counters for a reporting period that starts at `now_ms`.
     pub(crate) fn new(now_ms: u64) -> Self {
         Self(Mutex::new(RefusalTally { from_ms: now_ms, ..RefusalTally::default() }))
     }

@@ -126,8 +126,8 @@ impl Relay {
         true
     }
 
-    /// Returns whether `node` has been unresponsive for so long that relaying through other nodes should be tried
-    /// first.
+    /// Returns whether `node` has been unresponsive long enough to prefer relaying through other nodes over calling it
+    /// directly.
     fn is_doubtful(&self, node: u32) -> bool {
         self.members.peers.unanswered_for(node) >= self.context.tuning.peer_timeout / 2
     }

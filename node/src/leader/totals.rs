@@ -24,8 +24,8 @@ const PROMISED_AFTER: Duration = Duration::from_secs(8);
 /// remote ballots were outdated.
 const DROPPED_MAX: usize = 4_096;
 
-/// A filter that drops a record with a total of remote ballots if a protocol correction has made that total outdated.
-/// The leader has one filter per Raft term.
+/// A filter that drops records whose total of remote ballots is out of date because a protocol was corrected. The
+/// leader has one filter per Raft term.
 #[derive(Debug, Default)]
 pub(crate) struct TotalScreen {
     /// For each record with an outdated total of remote ballots, the time at which the leader first dropped it.

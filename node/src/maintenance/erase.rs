@@ -46,8 +46,9 @@ pub enum EraseError {
 /// their size in bytes. The operator must ensure that the storage medium retains no copy, for example by using
 /// encrypted disks.
 ///
-/// # Errors Returns an [`EraseError`] if the folder cannot be locked, the ledger is not archived or the store fails. No
-/// files have been changed unless the error is [`EraseError::Store`].
+/// # Errors
+/// Returns an [`EraseError`] if the folder cannot be locked, the ledger is not archived or the store fails. No files
+/// have been changed unless the error is [`EraseError::Store`].
 pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
     erase_class(disk, data_dir, ConfidentialClass::UntilVotingSeal)
 }

@@ -17,8 +17,8 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::{CheckpointSigner, SigningState};
 
-/// The largest checkpoint size that this process has cosigned, and the latest ledger time that its cosignatures
-/// confirm.
+/// The largest checkpoint size that this process has cosigned, and the latest ledger time that those cosignatures vouch
+/// for.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct SignedTime {
     size: u64,

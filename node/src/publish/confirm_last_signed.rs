@@ -34,7 +34,7 @@ use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
 /// The maximum size of a signed checkpoint accepted from a peer.
 const NOTE_BYTES_MAX: usize = 32 * 1024;
-/// The maximum number of archived checkpoints that one request may make this node read.
+/// The maximum number of archived checkpoints that this node reads to answer one request.
 const ARCHIVE_READS_MAX: usize = 2_048;
 
 impl Checkpoints {
@@ -101,7 +101,7 @@ impl Checkpoints {
         true
     }
 
-    /// Compares a key's last-signed state with a checkpoint from a peer that carries that key's signature.
+    /// Compares a key's last-signed state with a checkpoint that the key signed and a peer supplied.
     async fn check_peer_note(
         self: &Arc<Self>,
         peer: u32,

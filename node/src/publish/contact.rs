@@ -94,7 +94,8 @@ impl PeerContact {
         self.tracker.is_steady(self.skew_limit())
     }
 
-    /// Checks whether new entries can reach this node: a majority of nodes is reachable and there is free disk space.
+    /// Checks whether this node can receive new entries. That requires free disk space and contact with a majority of
+    /// the nodes.
     pub(super) fn check_contact(&self) {
         let peers = self.members.peers.ids();
         let heard = peers.iter().filter(|peer| self.members.peer_status.fresh(**peer).is_some()).count();

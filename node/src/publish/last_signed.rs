@@ -61,7 +61,8 @@ pub(crate) struct LastSignedState {
 /// The result of comparing a key's last-signed state with a peer's checkpoint that carries the key's signature.
 #[derive(Debug)]
 pub(crate) enum PeerNoteCheck {
-    /// The peer's checkpoint is either the last one that the key is recorded as having signed, or a smaller one.
+    /// The checkpoint that the peer reported is already covered by the key's last-signed state: it is the same
+    /// checkpoint or a smaller one.
     Known,
     /// The checkpoint is larger than the one recorded as last signed. The caller must save it with this `SlotWrite`
     /// before the key signs anything else.
@@ -157,7 +158,7 @@ impl LastSignedState {
         }
     }
 
-    /// Compares the last-signed state with a checkpoint from a peer that carries this key's signature, and adopts that
+    /// Compares the last-signed state with a checkpoint that this key signed and a peer supplied. Adopts that
     /// checkpoint if it is larger.
     pub(crate) fn compare_and_adopt(&mut self, checkpoint: &Checkpoint) -> PeerNoteCheck {
         let shown = CheckpointSummary::new(checkpoint);

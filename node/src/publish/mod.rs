@@ -112,12 +112,13 @@ pub(crate) struct CosigningStatus {
     pub(crate) diverged: bool,
     /// Whether a peer has proven that this node's data folder is an outdated copy, such as a restored backup.
     pub(crate) rolled_back: bool,
-    /// Whether enough organisations have reported the latest checkpoint that they know this node has signed. Until
-    /// then, the node signs no checkpoints.
+    /// Whether enough organisations have answered this node's startup query about which checkpoint it last signed. The
+    /// node signs no checkpoints until they have.
     pub(crate) confirmed: bool,
     /// The reason that one of this node's cosigner keys has stopped signing, or `None` if none has stopped.
     pub(crate) silent: Option<String>,
-    /// Whether the last pending checkpoint was left unsigned because it lacks records that this node has promised.
+    /// Whether this node declined to sign the last pending checkpoint because it omits records that the node promised
+    /// to include.
     pub(crate) lacks_promised: bool,
     /// The cosigners that have not signed the newest pending checkpoint.
     pub(crate) missing: Vec<MissingCosigner>,
@@ -168,8 +169,8 @@ impl CosignerState {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
 
-    /// Returns this node's log keys that are listed in `policy`. The result may be empty if the node does not have its
-    /// registered key.
+    /// Returns this node's log keys that are listed in `policy`. There may be none, if the node lacks the log key that
+    /// is registered for it.
     fn logs_under<'a>(&'a self, policy: &'a Policy) -> impl Iterator<Item = &'a NodeSigner> {
         self.logs.iter().filter(|key| policy.logs().iter().any(|log| *log.key.key_bytes() == key.public_key().0))
     }
@@ -270,8 +271,8 @@ impl Checkpoints {
         }
     }
 
-    /// Returns the reason to withhold this node's cosignature if its clock is too far from the ledger time, and
-    /// otherwise `None`.
+    /// Checks whether this node's clock is too far from the ledger time for the node to cosign. If so, returns the
+    /// reason for withholding the cosignature.
     fn withheld(&self, pending: &PendingCheckpoint) -> Option<String> {
         let skew_ms = pending.skew_ms.unsigned_abs();
         if !pending.comparable || skew_ms < self.context.tuning.skew_warn_ms {
@@ -309,7 +310,7 @@ impl Checkpoints {
         self.add_pending(&pending, view, Permission::WhenShown).await;
     }
 
-    /// Signs the newest pending checkpoint if that is allowed, and offers the signature to the peers.
+    /// Signs the newest pending checkpoint, if this node is allowed to, and sends the signature to its peers.
     pub(super) async fn sign_newest(self: &Arc<Self>) {
         if self.context.is_catching_up() {
             return;

@@ -80,8 +80,8 @@ impl PendingNotes {
         self.by_size.last_key_value().map(|(size, _)| *size)
     }
 
-    /// Returns the largest signed checkpoint that satisfies `fits`. This includes checkpoints from peers that are ahead
-    /// of this node's ledger.
+    /// Returns the largest signed checkpoint for which `fits` returns true. Checkpoints that peers sent before this
+    /// node's ledger reached their size are also considered.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
         early.or_else(|| self.by_size.values().rev().map(|pending| &pending.note).find(|note| fits(note)))

@@ -47,8 +47,8 @@ pub(crate) struct Members {
 }
 
 impl Members {
-    /// Returns the key with which this node signs promises. If the node has the key that is registered in the ledger,
-    /// that key is used.
+    /// Returns this node's promise key: the one registered in the ledger if the node has it, and otherwise its default
+    /// key.
     pub(crate) fn promise_key(&self) -> NodeSigner {
         let registered = self.roster.now().ledger().get(self.context.node).map(|own| own.keys.promise_key);
         Arc::clone(self.context.secrets.promise_for(registered))

@@ -39,7 +39,7 @@ const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_09
 const PART_MESSAGE_BYTES: usize = 8 << 20;
 /// The maximum number of records in one `Forward` call.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
-/// The size limit for a request, which is enough for a batch of forwarded records.
+/// The size limit for a request between nodes. It is large enough for a batch of forwarded records.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 
 /// Clients for the other current nodes.
@@ -48,7 +48,7 @@ pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
-    /// For each peer, the start time of the first unanswered call since the peer last responded.
+    /// For each peer, the time of the first call that has gone unanswered since its last response.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,

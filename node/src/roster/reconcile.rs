@@ -51,8 +51,8 @@ enum MembershipStep {
     Leave(NodeId),
 }
 
-/// Returns the steps that would bring `members` closer to the `decided` roles, most urgent first. The list is empty if
-/// nothing needs doing or nothing can be done now.
+/// Returns the Raft membership changes that would move `members` towards the roles in `decided`, most urgent first. The
+/// list is empty if no change is needed or none is possible yet.
 fn next_steps(
     decided: &BTreeMap<u32, NodeRole>,
     members: &[MemberStatus],

@@ -243,7 +243,7 @@ pub async fn run_with_address(
     }
 }
 
-/// Starts the tasks that keep the accepted peer keys and the served certificates in line with the ledger.
+/// Starts the tasks that update the trusted peer keys and this node's TLS certificates as the ledger changes.
 fn follow_keys(supervisor: &Supervisor, inputs: &NodeInputs, core: &Arc<Core>, stop: &Stop) -> [JoinHandle<()>; 2] {
     let nodes = core.nodes();
     let pins = inputs.pins.clone();

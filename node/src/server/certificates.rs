@@ -32,7 +32,7 @@ use crate::run::{NodeDeps, RunError};
 
 /// How often the certificate files are checked for changes.
 const CHECK: Duration = Duration::from_secs(60);
-/// How long before a certificate expires to start logging daily warnings.
+/// The node logs a daily warning about a certificate that expires within this many seconds.
 const WARN_S: i64 = 30 * DAY_S;
 /// When a certificate expires within this many seconds, the node logs errors instead of warnings.
 const URGENT_S: i64 = 7 * DAY_S;
@@ -49,7 +49,7 @@ pub struct CertificatesStatus {
     pub public_not_after_s: i64,
     /// The number of whole days until the public listener's certificate expires. Negative if it has expired.
     pub public_days_left: i64,
-    /// The reason a changed certificate file is not being used, if any.
+    /// If the public listener's certificate file has changed but is not being used, this says why.
     pub public_fault: Option<String>,
     /// The SHA-256 of the certificate key (SubjectPublicKeyInfo) that this node presents to other nodes.
     pub peer_spki_sha256: Digest,

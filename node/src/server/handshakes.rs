@@ -13,8 +13,8 @@ use tokio::sync::oneshot;
 
 use super::gate::caller_network;
 
-/// The listener remembers the IP networks from which nodes have authenticated. This is the maximum number that it
-/// keeps.
+/// The maximum number of IP networks that the listener remembers. It remembers a network once a node has authenticated
+/// from it.
 const PROVEN_NETWORKS_MAX: usize = 256;
 
 /// The handshakes in progress on one listener.

@@ -31,7 +31,7 @@ pub struct PeerListener {
     pub pins: LivePins,
     /// How long the handshake may take.
     pub handshake_timeout: Duration,
-    /// How long a peer may stall without reading our data.
+    /// How long a write may stay blocked because the peer is not reading.
     pub write_stall_max: Duration,
 }
 

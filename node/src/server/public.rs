@@ -58,7 +58,7 @@ pub struct PublicListener {
     pub plaintext: bool,
     /// The combined time limit for receiving a connection's first bytes and completing the TLS handshake.
     pub handshake_timeout: Duration,
-    /// How long a client may stall without reading our data.
+    /// How long a write may stay blocked because the client is not reading.
     pub write_stall_max: Duration,
     /// A separate runtime for serving connections, so that heavy read traffic cannot delay consensus or writes. If
     /// `None`, connections are served on the runtime that accepts them.

@@ -79,7 +79,7 @@ pub struct Listen {
     pub admin: SocketAddr,
 }
 
-/// Settings of the public listener. The table's key `address` is read by [`PublicAddress::load`].
+/// Settings for the public listener. The `address` key in the same TOML table is read by [`PublicAddress::load`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "address::PublicTable")]
 pub struct Public {
@@ -114,7 +114,7 @@ pub struct Limits {
     pub stream_submissions_max: u32,
     /// The timeout for the TLS handshake and for the headers of each request, in milliseconds.
     pub header_timeout_ms: u64,
-    /// How long a client may stall without reading the response, in milliseconds.
+    /// How long a write may stay blocked because the client is not reading the response, in milliseconds.
     pub write_stall_ms_max: u64,
     /// The maximum time from receiving a request to starting its response, in milliseconds.
     pub request_timeout_ms: u64,
@@ -191,8 +191,8 @@ pub struct CoreTuning {
     pub raft_segment_bytes: Option<u64>,
     /// Raft: the node refuses new proposals when free disk space falls below this many bytes.
     pub disk_reserve_bytes: Option<u64>,
-    /// The number of new entries after which the node saves the state that it judges records against. It bounds how
-    /// many entries must be judged again at startup.
+    /// The number of new entries between saves of the judging state. This limits how many entries must be judged again
+    /// at startup.
     pub save_entries: Option<u64>,
     /// Raft: the number of new log entries after which the log is compacted up to a published checkpoint.
     pub compact_entries: Option<u64>,

@@ -258,7 +258,7 @@ impl LoadedIdentity {
     }
 }
 
-/// The subfolders that hold a node's upcoming and previous keys.
+/// The subfolders that hold a node's next and previous sets of keys.
 const OTHER_FOLDERS: [&str; 2] = ["next", "previous"];
 
 /// Loads the node's upcoming and previous keys, if any. Every file is optional.

@@ -29,8 +29,8 @@ const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
 /// If a batch's timestamp is more than this many milliseconds earlier than the previous batch's, the ledger time moves
 /// backwards (RULES.md §1, "Time").
 const SET_BACK_MS: u64 = 600_000;
-/// A clock that was far off counts as correct again only when its offset falls below 7/8 of the limit. This hysteresis
-/// keeps its status from flapping.
+/// A clock that exceeded the skew limit counts as correct again only when its offset falls below 7/8 of that limit.
+/// This hysteresis keeps its status from flapping.
 const NEAR_AGAIN: (u64, u64) = (7, 8);
 
 /// The results of comparing this node's clock with the cluster's time.

@@ -86,7 +86,7 @@ impl Damage {
         Ok(Self { store, found })
     }
 
-    /// The first damage found, if there is any.
+    /// Returns the first damage that was detected in the ledger, if any.
     pub(crate) fn known(&self) -> Option<LedgerDamage> {
         self.found.get().cloned().or_else(|| self.store.damage().map(LedgerDamage::from))
     }

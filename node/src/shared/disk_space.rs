@@ -42,9 +42,9 @@ pub(crate) struct SpaceGauge {
     low: AtomicBool,
     /// Set while Raft entries are refused for lack of disk space.
     full: AtomicBool,
-    /// The free bytes at the last measurement, on the ledger's or the outbox's disk, whichever has fewer.
+    /// The most recently measured free space, in bytes, on the ledger's disk or the outbox's disk, whichever has less.
     free: AtomicU64,
-    /// The number of bytes that the outbox may still write before free disk space is next measured.
+    /// The number of bytes that the outbox may still write until the next measurement of free disk space.
     budget: AtomicI64,
 }
 

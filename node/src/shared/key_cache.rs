@@ -26,7 +26,7 @@ pub(crate) struct KeyCache {
 }
 
 impl KeyCache {
-    /// Creates an empty cache for a ledger that is judged by this version of the rules.
+    /// Creates an empty key cache for a ledger that uses the rules version `rules`.
     pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, randomness: RandomnessSource) -> Self {
         Self { state, found: Arc::default(), rules, randomness }
     }

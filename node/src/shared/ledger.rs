@@ -88,8 +88,8 @@ impl Ledger {
         }
     }
 
-    /// Looks up a record's leaf index by the first half of `id`. Returns `None` if the entry has been judged but is not
-    /// stored yet. In that case, waiting callers get the verdict from the task that is applying it.
+    /// Looks up a record's leaf index by the first 16 bytes of `id`. Returns `None` if the entry has been judged but is
+    /// not stored yet. In that case, waiting callers get the verdict from the task that is applying it.
     pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())

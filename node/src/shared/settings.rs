@@ -164,7 +164,7 @@ pub struct Tuning {
     pub pending_bytes_max: usize,
     /// Maximum number of incoming submissions that the node validates concurrently.
     pub admissions_max: usize,
-    /// How long a forwarded record may stay unapplied before it is forwarded again.
+    /// How long to wait for a forwarded record to be applied to the ledger before forwarding it again.
     pub reforward_after: Duration,
     /// How long the leader may omit a record that this node has promised, while adding other records to the ledger.
     /// After this time, the node blocks the leader.
@@ -177,7 +177,8 @@ pub struct Tuning {
     pub peer_timeout: Duration,
     /// How often to request missing cosignatures.
     pub cosign_retry: Duration,
-    /// The node logs a warning if its clock differs by this much from the leader's batch timestamps.
+    /// The clock skew, in milliseconds, at which the node logs a warning. It is measured against the leader's batch
+    /// timestamps.
     pub skew_warn_ms: u64,
     /// The node stops cosigning if its clock differs from the cluster's time by more than this.
     pub skew_withhold_ms: u64,
@@ -196,7 +197,7 @@ pub struct Tuning {
     /// The number of new Raft log entries that triggers compaction. Only entries that a published checkpoint covers are
     /// removed.
     pub compact_entries: u64,
-    /// The growth of the Raft log, in bytes, that triggers compaction even if `compact_entries` has not been reached.
+    /// The Raft log is compacted once it has grown by this many bytes, even if `compact_entries` has not been reached.
     pub compact_bytes: u64,
     /// Maximum number of Raft log entries kept after compaction, so that a node that was briefly offline can catch up
     /// from the log.

@@ -30,7 +30,8 @@ use super::proofs::{ProofVerifier, is_cell_proof};
 const AHEAD_BYTES_MAX: usize = 32 << 20;
 /// The number of submissions that one task verifies.
 const ITEMS_A_TASK: usize = 16;
-/// The number of submissions per task for a large batch. Verifying more signatures together makes each one cheaper.
+/// The number of submissions that each verification task handles when a large batch is split up. Verifying more
+/// signatures together makes each one cheaper.
 const ITEMS_TOGETHER: usize = 256;
 /// A batch with at least this many submissions counts as large.
 const LARGE: usize = 64;

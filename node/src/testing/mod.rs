@@ -195,7 +195,7 @@ impl TestElection {
         Submission::public(signed).to_bytes().into()
     }
 
-    /// A decision about the cluster, signed by all organisations.
+    /// Returns an encoded governance decision for `change`, signed by all organisations.
     #[must_use]
     pub fn decision(&self, change: &Governance) -> Bytes {
         let keys: Vec<SigningKey> = (1..=self.nodes()).map(record_key).collect();

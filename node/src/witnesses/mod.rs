@@ -184,7 +184,7 @@ impl Witnesses {
         self.inner.standing.read().clone()
     }
 
-    /// Asks each witness for cosignatures, independently of the others, until `stop`.
+    /// Keeps requesting cosignatures until `stop` is signalled. Each witness is contacted independently of the others.
     pub async fn ask(self, core: Arc<Core>, stop: Stop) {
         let origin = core.trust().origin().clone();
         tracing::info!(witnesses = self.inner.list.len(), %origin, "requesting cosignatures from outside witnesses");

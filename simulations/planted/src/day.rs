@@ -482,8 +482,8 @@ impl Day {
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// Appends a stage seal. If `lie` is the error that this run plants, the seal is first falsified with `change`. The
-    /// result is then `None`, because the election cannot continue after a false seal.
+    /// Appends a stage seal. If this run plants the error `lie`, the seal is first falsified with `change`. The result
+    /// is then `None`, because the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());

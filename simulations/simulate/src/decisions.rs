@@ -72,7 +72,7 @@ impl World<'_> {
         self.clients.decide(change, &mut self.model)
     }
 
-    /// Moves each membership change to its next stage, if that change is ready to proceed.
+    /// Advances every membership change that is ready for its next stage.
     pub(crate) fn advance_changes(&mut self) {
         for at in 0..self.changes.len() {
             let Change { node, by, until_ms, stage } = self.changes[at];

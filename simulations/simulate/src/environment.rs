@@ -119,7 +119,7 @@ pub(crate) struct DiskBound {
     pub(crate) hung: Arc<AtomicBool>,
 }
 
-/// The interval at which waiting work polls a hung disk, in ms.
+/// How often a blocked operation checks whether the disk is still hung, in ms.
 const HUNG_POLL_MS: u64 = 50;
 
 impl BlockingExecutor for DiskBound {

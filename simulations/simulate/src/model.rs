@@ -28,7 +28,7 @@ pub struct Model {
     stale_read: Option<String>,
     /// The number of reads that were answered.
     pub reads: u64,
-    /// For each node, the largest number of records in any read request that the node has answered.
+    /// The size, in records, of the largest read request that each node has answered.
     read: BTreeMap<u32, usize>,
 }
 
@@ -81,7 +81,7 @@ impl Model {
         *most = (*most).max(records);
     }
 
-    /// Returns whether `node` has answered a linearizable read that asked about at least `records` records.
+    /// Returns whether `node` has answered a linearizable read that covered at least `records` records.
     #[must_use]
     pub fn has_read_all(&self, node: u32, records: usize) -> bool {
         self.read.get(&node).is_some_and(|most| *most >= records)
@@ -104,7 +104,7 @@ impl Model {
         self.records.iter().filter(|(_, known)| !known.pending.is_empty())
     }
 
-    /// Describes an invalid answer or a pair of conflicting answers, if there was one.
+    /// Returns a description of an invalid answer or a pair of conflicting answers that clients received, if any.
     #[must_use]
     pub fn contradiction(&self) -> Option<&str> {
         self.contradiction.as_deref()

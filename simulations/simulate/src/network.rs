@@ -32,7 +32,7 @@ pub const PORT: u16 = 7_000;
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
 /// The HTTP/2 connection window. It matches the real node's peer listener.
 const WINDOW_BYTES: u32 = 16 << 20;
-/// The time that it takes to discover that a peer is unreachable.
+/// How long it takes to discover that a peer is unreachable.
 const UNREACHABLE: Duration = Duration::from_millis(100);
 /// The size of the largest message that can be duplicated.
 const TWICE_BYTES_MAX: usize = 1 << 20;
@@ -86,7 +86,7 @@ struct Inner {
 #[derive(Debug, Clone, Copy)]
 struct Fate {
     late_ms: u64,
-    /// The delay after which a duplicate arrives, if there is one.
+    /// The delay before a duplicate of the message arrives, or `None` if the message is not duplicated.
     again_ms: Option<u64>,
 }
 

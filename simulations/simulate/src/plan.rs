@@ -40,7 +40,7 @@ pub struct NetworkPlan {
     pub latency_ms_min: u64,
     /// The maximum latency of a message, in ms.
     pub latency_ms_max: u64,
-    /// How often sending a message triggers a brief outage of its link, per million messages.
+    /// The probability, in parts per million, that sending a message triggers a brief outage of its link.
     pub loss_per_million: u64,
     /// The number of calls that are delivered twice, per thousand calls.
     pub twice_permille: u64,
@@ -121,7 +121,7 @@ pub enum Fault {
     PowerCut {
         /// The node that loses power.
         node: u32,
-        /// The number of operations that may still modify the disk before the power fails.
+        /// How many more operations may modify the disk before the power fails.
         after_changes: u64,
         /// The time until the node restarts, in ms.
         down_ms: u64,
@@ -288,7 +288,7 @@ pub enum Fault {
 pub enum Target {
     /// The leader, or the node with the lowest id if there is none.
     Leader,
-    /// The node with the lowest id, apart from the leader.
+    /// The node with the lowest id among those that are not the leader.
     Follower,
     /// The node with this id.
     #[serde(untagged)]

@@ -125,8 +125,8 @@ pub(crate) struct World<'a> {
     pub(crate) blocked: BTreeMap<(u32, u32), u32>,
     /// The nodes whose processes are exiting on their own, each with the time at which the exit completes.
     ending: BTreeMap<u32, u64>,
-    /// For each node, the disk faults that were injected before its current process started. The process may only exit
-    /// because of a fault injected since then.
+    /// For each node, the disk faults that were injected before its current process started. Only a fault injected
+    /// later is a valid reason for the process to exit.
     excuses: BTreeMap<u32, InjectedFaults>,
     /// For each pending power cut: which unsynced writes survive, and how long the node then stays down.
     cuts: BTreeMap<u32, (Remains, u64)>,

@@ -17,7 +17,7 @@ use tamga_ledger::record::{Record, Scope, UnitId};
 /// A published vote count for one constituency, over a set of units.
 #[derive(Debug, Clone)]
 pub struct Statement {
-    /// Whether the counts are from the machine count or the hand count.
+    /// Whether the figures come from the machine count or the hand count.
     pub basis: Basis,
     /// The constituency that the ballots were cast for.
     pub constituency: u32,

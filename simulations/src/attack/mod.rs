@@ -32,7 +32,8 @@ pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
 /// The attacker's conclusions, before they are scored against the truth.
 #[derive(Debug, Default)]
 pub struct Claims {
-    /// The sets of ballots whose counts the attack has recovered, although they are too small to be published.
+    /// The groups of ballots whose counts the attack recovered, even though each group is too small for its counts to
+    /// be published.
     pub opened: Vec<ExposedBallots>,
     /// The people whom the attacker managed to find on a voter roll.
     pub named: Vec<NamedPerson>,

@@ -44,7 +44,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// Returns whether the attack gained nothing over guessing.
+    /// Returns whether the attack did no better than guessing.
     #[must_use]
     pub const fn is_secret(&self) -> bool {
         self.right <= self.by_guessing && self.opened == 0 && self.abstainers_named == 0 && self.tags_in_the_clear == 0

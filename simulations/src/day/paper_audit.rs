@@ -25,8 +25,8 @@ const PLAN_DELAY_MS: u64 = 1_000;
 const PLAN_DELAY_MS_MAX: u64 = 64_000;
 
 impl Day {
-    /// Audits every constituency whose outcome is decided in `state`. The sample of units is computed from the ledger
-    /// as audited by the holder `office`.
+    /// Audits every constituency whose outcome is decided in `state`. The sample of units is computed from the audited
+    /// ledger state that `office`, one of the holders, keeps.
     pub(super) async fn audit_paper(
         &self,
         state: &State,
@@ -63,7 +63,7 @@ impl Day {
         }
     }
 
-    /// Records the plan, and returns its id and the time of the dice roll.
+    /// Records the paper audit's plan, and returns its record id and the time of the dice roll.
     async fn announce_audit(&self, constituencies: Vec<u32>) -> Result<(RecordId, u64), DayError> {
         let mut plan = AuditPlan { constituencies, risk_limit_ppm: RISK_LIMIT_PPM, roll_ms: 0 };
         let mut delay_ms = PLAN_DELAY_MS;

@@ -11,7 +11,7 @@ use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 /// The maximum number of records that one author may have in flight. It must stay within the ledger's window of 256
 /// sequence numbers per author.
 const AT_ONCE: usize = 32;
-/// The number of stations whose members, device and scanner fit into one Key record.
+/// The number of stations whose member, device and scanner keys fit into one Key record.
 const STATIONS_PER_REGISTRATION: usize = GRANTS_MAX / (MEMBERS as usize + 2);
 
 impl Day {

@@ -44,7 +44,8 @@ pub struct Population {
     randomness: Randomness,
     size: Size,
     constituencies: Vec<Constituency>,
-    /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
+    /// Whether all voters get the same ballot. If so, they may vote at any station, and each station publishes all its
+    /// counts.
     has_single_ballot: bool,
     /// The index of the first voter on each ordinary station's roll, followed by the total number of voters.
     first_voter: Vec<u64>,
@@ -115,7 +116,7 @@ impl Population {
             .map_or(0, |one| one.positions())
     }
 
-    /// Returns the numbers of the voters on a station's roll.
+    /// Returns the range of voter numbers on a station's roll.
     #[must_use]
     pub fn roll(&self, station: u32) -> std::ops::Range<u64> {
         let at = (station as usize).wrapping_sub(1);
@@ -236,8 +237,7 @@ impl Population {
     }
 }
 
-/// Returns the number of remote voters per million among those who vote before 20:00. Everyone who votes later does so
-/// remotely.
+/// Returns the proportion of voters before 20:00 who vote remotely, in parts per million. All later voters are remote.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)

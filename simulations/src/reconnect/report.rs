@@ -32,7 +32,7 @@ pub struct Report {
     pub lost: u64,
     /// The number of voters who tried to vote at two online stations at the same time.
     pub asked_online: u64,
-    /// The total number of admissions of the voters who tried to vote at two online stations at once.
+    /// The total number of admissions among voters who tried to vote at two online stations at once.
     pub admitted_online: u64,
     /// The number of voters who tried to vote at two online stations at the same time and were admitted by both.
     pub admitted_twice: u64,

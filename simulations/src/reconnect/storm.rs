@@ -56,7 +56,7 @@ struct Delivery {
     problems: Vec<String>,
 }
 
-/// Has all devices deliver their spooled records at the same time, and returns when their spools are empty.
+/// Makes all devices deliver their spooled records at the same time, and returns when their spools are empty.
 pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Result<StormResults, ReconnectError> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();

@@ -35,8 +35,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 
-/// The number of voters on the roll per requested ledger entry. It is slightly above 1, so that some voters are left
-/// over.
+/// The ratio of voters on the roll to the number of ledger entries to generate. It is slightly above 1, so that some
+/// voters are left over.
 const SPARE: f64 = 1.01;
 /// The number of stations whose identifications are built in parallel.
 const STATIONS_TOGETHER: u32 = 64;

@@ -13,7 +13,8 @@ use tokio::time::Instant;
 const ALONE: u64 = 300;
 /// The throughput measurement's parameters: (concurrent clients, total records).
 const TOGETHER: (u32, u64) = (64, 3_000);
-/// The number of voters reserved for the latency and throughput measurements. The bulk load must not identify them.
+/// The number of voters reserved for the latency and throughput measurements. The bulk-loaded identifications must not
+/// use these voters.
 pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 

@@ -56,7 +56,7 @@ pub struct Bulk {
     pub ledger_bytes: u64,
 }
 
-/// Statistics of the time from starting a node's process until it is ready.
+/// Statistics on how long a node takes to become ready after its process starts.
 #[derive(Debug, Clone, Serialize)]
 pub struct Restart {
     /// The number of entries in the ledger.
@@ -84,7 +84,7 @@ pub struct InUse {
     pub proof_p50_ms: f64,
     /// The peak resident memory of the node that used the most, in MiB.
     pub rss_mib_max: u64,
-    /// The number of entries per second that an audit of a downloaded copy checks.
+    /// The throughput of an audit of a downloaded copy of the ledger, in entries per second.
     pub audited_per_s: f64,
 }
 

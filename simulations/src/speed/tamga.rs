@@ -26,8 +26,8 @@ pub(super) struct StoppedCluster {
     remaining: RemainingVoters,
 }
 
-/// The voters who have not voted yet, with the next voter last. Consecutive voters use different stations, because the
-/// ledger tolerates only slight reordering of one device's records.
+/// The voters who have not voted yet, in reverse order of arrival. Consecutive voters use different stations, because
+/// the ledger tolerates only slight reordering of one device's records.
 type RemainingVoters = Vec<Visit>;
 
 impl StoppedCluster {

@@ -107,8 +107,8 @@ impl Truth {
 
 /// Returns the ballot positions of all candidates who could win, depending on how ties are decided by lot.
 ///
-/// Seats after a tie are allocated too. Because of the limit on winners of the same sex, a later seat may go to the
-/// same candidate regardless of the lot.
+/// The seats that follow a tied seat are allocated too. Because of the limit on winners of the same sex, a later seat
+/// may go to the same candidate however the lot falls.
 fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
     match seats(&constituency.candidates, counts, places, same_sex_max) {
         Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),

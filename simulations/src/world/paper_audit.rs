@@ -15,7 +15,7 @@ use tamga_ledger::submission::Submission;
 /// The number of dice that are rolled for the seed.
 const DICE: u64 = 20;
 
-/// The contents of the sealed bag with a station's ballots.
+/// The contents of the sealed bag that holds a station's ballots.
 #[derive(Serialize)]
 pub(crate) struct BallotBag {
     unit: UnitId,
@@ -78,7 +78,8 @@ impl World {
         Ok(self.scribe.write(Scope::Election, &signers, &AuditSeed { plan, dice })?)
     }
 
-    /// Counts a unit's paper ballots, and builds the count's record. The second and third organisations sign it.
+    /// Counts a unit's paper ballots for a paper audit, and builds the `AuditCount` record. The second and third
+    /// organisations sign it.
     pub(crate) fn audit_count(&self, audit: &PaperAudit, unit: UnitId) -> Result<Submission, WorldError> {
         let found = self.desk(unit.station).zip(audit.frozen.units.get(&unit));
         let (desk, frozen) = found.ok_or(WorldError::Order("a count of a unit that is not under audit"))?;

@@ -185,8 +185,8 @@ impl World {
         ReleaseItem { constituency: set.constituency, set: Maybe(Some(digest)), sum: sum.reveal().0 }
     }
 
-    /// Has these holders propose, approve and carry out the release of every total that can be released now. Returns
-    /// the constituencies of those totals.
+    /// Makes the given holders propose, approve and carry out the release of every total that can be released now.
+    /// Returns the constituencies of those totals.
     pub fn release_totals(&mut self, holders: &[u8]) -> Vec<u32> {
         let legal = self.state.legal_at(self.time_ms);
         let all = self.state.definition().constituencies().iter().map(|constituency| constituency.number);

@@ -23,7 +23,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::{OsEntropy, SeededEntropy, random_bytes};
 use tokio::task::JoinSet;
 
-/// The number of voters that the clients process concurrently.
+/// The number of voters that the test's clients try to identify concurrently.
 const AT_ONCE: usize = 8;
 /// The maximum number of records created for one voter. After that, existing records are resubmitted.
 const RECORDS_MAX: usize = 4;

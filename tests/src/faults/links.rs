@@ -38,7 +38,7 @@ pub const FOUL: Link = Link {
     jitter: Duration::from_millis(12),
 };
 
-/// Counts of what has happened to packets. A test that asks for loss uses them to check that some occurred.
+/// Packet statistics. A test that injects packet loss uses them to check that packets really were lost.
 #[derive(Debug, Default)]
 pub struct PacketCounters {
     /// Packets that passed, including duplicated and reordered ones.

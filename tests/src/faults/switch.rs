@@ -26,7 +26,7 @@ pub fn address_of(node: u32) -> Ipv4Addr {
     Ipv4Addr::new(a, b, c, u8::try_from(node).unwrap_or(u8::MAX))
 }
 
-/// Forwards packets until it is dropped.
+/// A simulated network switch. It forwards packets until this value is dropped.
 #[derive(Debug)]
 pub struct Switch {
     _carriers: JoinSet<()>,

@@ -116,7 +116,7 @@ pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Markup {
 }
 
 /// Draws an estimated share as a bar with its margin of error, and the official share as a diamond. `scale` is the
-/// share that spans the full width.
+/// share that corresponds to the chart's full width.
 pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Markup {
     html! {
         svg.interval aria-hidden="true" {

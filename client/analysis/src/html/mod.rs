@@ -16,7 +16,7 @@ use sections::Sections;
 use tamga_words::{Language, say};
 
 const STYLE: &str = include_str!("style.css");
-/// The maximum number of stations that are described under one chart.
+/// The maximum number of stations described in the text below a chart.
 const NAMED_MAX: usize = 24;
 /// The maximum number of station ids that the report lists in one sentence.
 const IDS_MAX: usize = 12;

@@ -28,8 +28,8 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
 
-/// The minimum number of organisations that found a real election under rules version 4. With only three, the quorum
-/// would need all of them, so any one could block checkpoints and therefore the result.
+/// The minimum number of founding organisations for a real election under rules version 4. With only three, a quorum
+/// would need all of them, so any one of them could block checkpoints and therefore the result.
 const REAL_ORGANISATIONS_MIN: usize = 4;
 
 /// Returns the rules version for a new election with these definition parts: 4 if any part needs it, otherwise the
@@ -111,8 +111,8 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// Checks that the definition uses features of rules version 4 only if the election runs under that version, and that a
-/// real version 4 election has enough organisations.
+/// Rejects a definition that uses version 4 features under an earlier rules version. Also checks that a real
+/// (non-rehearsal) version 4 election has enough organisations.
 fn check_rules_4(
     rules_version: u32,
     is_real: bool,

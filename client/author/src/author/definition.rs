@@ -86,7 +86,7 @@ pub(super) fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// Splits `items` into encoded lists, putting as many items in each list as fit in one definition record.
+/// Splits `items` into encoded lists. Each list holds as many items as will fit in one definition record.
 fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
     what: &'static str,
     items: Vec<T>,

@@ -13,7 +13,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
 
-/// Returns the kinds of record that a key of this class, such as a device or a member, needs to sign.
+/// Returns the record kinds that a key of this class (such as a device key or a member key) must be able to sign.
 #[must_use]
 pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     match class {

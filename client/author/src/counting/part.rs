@@ -37,7 +37,8 @@ pub struct Part {
     pub batches: u32,
     /// Whether the counts are final: they include the last batch, or come from a hand protocol.
     pub complete: bool,
-    /// The counts and blinding factor for each constituency, except the one whose counts a hand protocol shows openly.
+    /// The counts and blinding factor for each constituency. For a hand protocol, the constituency with published
+    /// counts is omitted.
     pub openings: Vec<Opening>,
 }
 
@@ -85,8 +86,8 @@ pub enum PartError {
 }
 
 impl Part {
-    /// Builds batch `number` from the counts of all batches up to it, and returns it with the updated part (the unit's
-    /// secret running totals).
+    /// Builds ballot batch `number` from the counts of all batches so far. Returns the batch and the updated part (the
+    /// unit's secret running totals).
     ///
     /// `earlier` is the part from the previous batch, or from an earlier attempt at this one. Counts that were already
     /// committed must not have changed.

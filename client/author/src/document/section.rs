@@ -122,7 +122,7 @@ impl<'d, 't> Section<'d, 't> {
         Self { document, table, span, path, read_keys: RefCell::default() }
     }
 
-    /// Returns the section's byte range, for reporting a problem about it as a whole.
+    /// Returns the section's byte range, for reporting a problem with the section as a whole.
     #[must_use]
     pub fn span(&self) -> Range<usize> {
         self.span.clone()

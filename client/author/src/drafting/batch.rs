@@ -41,7 +41,7 @@ pub struct NextBatch {
     /// a seed produces the same blinding factors, which reveals how individual ballots were marked.
     pub needs_unique_seed: bool,
     number: u32,
-    /// Whether this batch follows one that was marked as the last.
+    /// Whether the previous ballot batch was marked as the unit's final one.
     follows_last: bool,
 }
 

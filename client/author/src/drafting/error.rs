@@ -44,7 +44,7 @@ pub enum DraftError {
     },
     /// A part, the secret file that opens a unit's cells, cannot be used.
     UnusablePart {
-        /// The name, usually a path, that the caller gave for the unusable file of secret counts.
+        /// The caller's name for the unusable file of secret counts. This is usually its path.
         path: String,
         /// The reason the file of secret counts cannot be used.
         problem: PartProblem,
@@ -111,7 +111,7 @@ pub enum DraftError {
         /// The unknown station number.
         number: u32,
     },
-    /// The new end of voting is not within the week that follows the station's closing time.
+    /// The extended closing time does not fall within the week after the station's scheduled closing time.
     ExtensionOutOfRange {
         /// The station's number.
         station: u32,
@@ -120,7 +120,7 @@ pub enum DraftError {
         /// The requested end of voting, in milliseconds since the Unix epoch.
         until_ms: u64,
     },
-    /// An act would take effect so far from election day that its date must be mistyped.
+    /// A legal act's effective date is so far from election day that it must be a typo.
     ImplausibleDate {
         /// When the act would take effect, in milliseconds since the Unix epoch.
         effective_ms: u64,

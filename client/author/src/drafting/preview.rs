@@ -81,8 +81,8 @@ pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<
     Ok(disclosing.any(|secret| lines.iter().any(|line| line.code == secret.code && line.value > 0)))
 }
 
-/// Returns whether a reason for rejection is permanent: neither waiting nor a later record can make the ledger accept
-/// the record.
+/// Returns whether a rejection is permanent, meaning that the ledger will not accept the record at a later time or
+/// after any other record.
 #[must_use]
 pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
     matches!(

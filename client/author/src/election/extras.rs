@@ -11,7 +11,7 @@ use tamga_ledger::record::UnitId;
 /// The settings that only rules version 4 supports, collected from all of the definition's files.
 #[derive(Debug, Default)]
 pub(super) struct Extras {
-    /// The first TOML key found that needs rules version 4, with its location.
+    /// The name and location of the first TOML key that requires rules version 4.
     pub(super) first_use: Option<WithLocation<&'static str>>,
     /// The territories read so far. Their stations are filled in later.
     territories: Vec<WithLocation<Territory>>,

@@ -131,7 +131,7 @@ impl GenesisValues {
         hours.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the first setting that both `self` and `definition` state with different values.
+    /// Returns the first setting for which `self` and `definition` both specify a value and the values differ.
     #[must_use]
     pub fn contradiction(&self, definition: &Self) -> Option<Contradiction> {
         self.0.iter().find_map(|(figure, stated)| {

@@ -117,7 +117,7 @@ impl Law {
         }
     }
 
-    /// Reports the legal choices that do not fit the constituencies or the forms.
+    /// Reports the legal choices that are inconsistent with the constituencies or the forms.
     pub(super) fn check(&self, constituencies: usize, majority: bool, forms: &[FormFile], problems: &mut Problems) {
         let choices = &self.choices;
         let mut report = |choice: Choice, what: &str| {

@@ -23,10 +23,10 @@ pub enum Concern {
         protocols: Vec<UnitId>,
         /// Units that await a recount.
         recounts: Vec<UnitId>,
-        /// Units with an unproven cell.
+        /// The units that have a hidden cell without a cell proof.
         proofs: Vec<UnitId>,
     },
-    /// Annulments remove more than a tenth of a constituency's hidden ballots.
+    /// More than a tenth of the ballots in a constituency's hidden cells have been annulled.
     Annulments {
         /// The constituency that loses ballots through the annulments.
         constituency: u32,
@@ -34,7 +34,7 @@ pub enum Concern {
         annulled_ballots: u64,
         /// The number of hidden ballots in all units, annulled or not.
         hidden_ballots: u64,
-        /// The annulled units that have hidden ballots.
+        /// The annulled units that have ballots in hidden cells.
         units: Vec<UnitId>,
         /// The leaf indexes of the legal acts that annul the units.
         acts: Vec<u64>,
@@ -42,7 +42,7 @@ pub enum Concern {
     /// The constituency's total has already been released once. After a second release, anyone could subtract one total
     /// from the other.
     SecondRelease {
-        /// The constituency whose total is being released again.
+        /// The constituency whose total of hidden cells is being released for a second time.
         constituency: u32,
         /// The units that are in the second release but not in the first.
         added: Vec<UnitId>,

@@ -58,14 +58,14 @@ impl Round {
 pub struct TotalStatus {
     /// The constituency's number.
     pub constituency: u32,
-    /// The stage that the opening of this total has reached.
+    /// How far the holders have progressed towards opening this constituency's total.
     #[serde(flatten)]
     pub stage: TotalStage,
     /// The number of ballots in the latest opened total, or 0.
     pub opened_ballots: u64,
 }
 
-/// The stage that the opening of a constituency's total has reached, from one holder's point of view.
+/// The progress of opening a constituency's total, as one holder sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "stage", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -74,7 +74,7 @@ pub enum TotalStage {
     Premature,
     /// No unit has hidden ballots for this constituency.
     NothingHidden,
-    /// So few hidden ballots have cell proofs that opening their total could reveal individual votes.
+    /// The hidden cells that have proofs contain too few ballots: opening their total could reveal individual votes.
     TooSmall,
     /// The operator has not confirmed a [`Concern`].
     Unconfirmed,
@@ -83,8 +83,8 @@ pub enum TotalStage {
         /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
-    /// This release would exceed the limits on what may be released, given the earlier releases in the holder's
-    /// journal.
+    /// Together with the earlier releases in the holder's journal, this release of hidden cells would reveal more than
+    /// is allowed.
     JournalConflict,
     /// This holder is about to submit a record that helps to open the total.
     Submitting,

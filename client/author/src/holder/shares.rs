@@ -41,7 +41,7 @@ pub struct ShareFault {
     pub leaf: u64,
 }
 
-/// The proof and ciphertext that a complaint about an invalid share needs.
+/// The proof and ciphertext needed to file a complaint about an invalid share.
 pub(super) struct ComplaintEvidence {
     unit: UnitId,
     proof: ProvenCells,

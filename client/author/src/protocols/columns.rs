@@ -12,7 +12,8 @@ use tamga_tables::read::places_of;
 pub(super) struct Columns {
     /// The number of cells in a full row.
     pub(super) width: usize,
-    /// The minimum number of cells in a row. Some programs omit trailing empty cells.
+    /// The minimum number of cells in a row. It can be less than the table's width, because some programs omit trailing
+    /// empty cells.
     pub(super) due: usize,
     /// The column names, which are empty if the table has no header.
     pub(super) names: Vec<String>,

@@ -5,7 +5,7 @@ use std::io::Read;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::{Encoding, Format, Table, TableError, plain};
 
-/// The maximum number of a table's columns that are listed in a draft mapping file.
+/// The maximum number of table columns listed in a draft mapping file.
 const COLUMNS_LISTED_MAX: usize = 300;
 
 /// Detects a table's file format and drafts a column mapping for `form`. The draft lists the table's columns in

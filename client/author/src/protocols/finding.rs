@@ -123,7 +123,7 @@ pub struct RelationReport {
     /// The reason why the control relation could not be tested on this table, or `None` if it could be tested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
-    /// The number of rows in which the relation was tested.
+    /// The number of rows that were checked against the control relation.
     pub tested: u64,
     /// The number of rows in which the relation does not hold.
     pub broken: u64,
@@ -140,7 +140,8 @@ pub struct CheckReport {
     pub empty: u64,
     /// The number of rows that are totals of other rows. They are also listed in `notices`.
     pub sums: u64,
-    /// The number of rows with an error. Control relations are still tested on the figures that could be read.
+    /// The number of malformed rows. Control relations are still checked for any figures in these rows that could be
+    /// read.
     pub malformed: u64,
     /// The number of rows in which every figure could be read.
     pub accepted: u64,

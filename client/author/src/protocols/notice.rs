@@ -23,7 +23,7 @@ pub enum Unlikely {
     NothingCast,
     /// At least 3% of the ballots are invalid.
     Invalid,
-    /// Two figures that are usually close differ by at least 2%, or by at least 15.
+    /// Two figures on the protocol should be nearly equal, but differ by at least 2%, or by at least 15.
     Apart {
         /// The control relation that compares the two figures.
         relation: String,

@@ -77,7 +77,7 @@ impl StatedSums {
         held.into_iter().map(|one| one.row).zip(verdicts).collect()
     }
 
-    /// Compares each row that is labelled as a total with the rows that it adds up. Call this after [`Self::release`].
+    /// Checks each totals row against the sum of the rows that it covers. Call this after [`Self::release`].
     pub(super) fn into_notices(self) -> impl Iterator<Item = (Unlikely, RowLocation)> {
         let Self { totals, named, .. } = self;
         named.into_iter().map(move |one| match totals.agrees(one.position, &one.figures) {

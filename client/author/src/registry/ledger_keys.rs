@@ -152,7 +152,7 @@ pub fn is_registry_key(
     Ok(!is_revoked)
 }
 
-/// Calls `visit` with each value that `select` returns for an accepted record of the given kinds. The record's
+/// Applies `select` to each accepted record of the given kinds, and passes any resulting value to `visit`. The record's
 /// inclusion in the ledger is verified first.
 fn visit_accepted<T>(
     opened: &VerifiedSource<'_>,

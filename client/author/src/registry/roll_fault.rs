@@ -51,7 +51,7 @@ pub enum RollFaultKind {
         /// The station that the current line gives for the voter.
         station: u32,
     },
-    /// There are no voters below the heading.
+    /// The table has a header row but lists no voters.
     NoVoters,
     /// The table has columns other than the personal number and the station.
     OtherTable,

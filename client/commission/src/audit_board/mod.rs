@@ -82,11 +82,11 @@ impl Task {
     }
 }
 
-/// The paper audit at the checkpoint that the board last read.
+/// The state of the paper audit, as of the last checkpoint that the audit board read.
 struct AuditView {
     state: State,
     status: Option<AuditStatus>,
-    /// The units that the audit is waiting for.
+    /// The units that still have to be counted for the paper audit.
     open: BTreeSet<Task>,
 }
 
@@ -122,7 +122,8 @@ impl Board {
         Ok(())
     }
 
-    /// Handles a unit's count form. Any `step` other than `review` or `sign` displays the form.
+    /// Handles the form for entering a unit's count. Unless the `step` field is `review` or `sign`, it just displays
+    /// the form.
     fn handle_count(&self, task: Task, mut form: FormData, language: Language) -> Response {
         let view = self.view();
         let Some(sheet) = CountSheet::new(&view.state, task) else { return redirect(language, "") };

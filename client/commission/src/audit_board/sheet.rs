@@ -9,7 +9,7 @@ use tamga_paper_audit::majority_line;
 use tamga_station::pages::kit::FormData;
 use tamga_words::{Language, say};
 
-/// The ballots of one constituency in the unit.
+/// A unit's paper ballots for one constituency.
 pub(super) struct Pile<'a> {
     pub(super) constituency: &'a Constituency,
     /// The commitment that the ballots must match, or `None` if the protocol shows their counts.
@@ -87,8 +87,8 @@ impl<'a> CountSheet<'a> {
         self.piles.iter().any(|pile| pile.commitment.is_some())
     }
 
-    /// If a protocol line is the base of the majority, returns the label of that line, which the audit board has to
-    /// count.
+    /// Returns the label of the protocol line from which the majority is calculated, if there is such a line. The audit
+    /// board has to count this line.
     pub(super) fn line_label(&self, language: Language) -> Option<String> {
         let definition = self.state.definition();
         let code = majority_line(definition)?;

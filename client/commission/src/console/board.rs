@@ -66,7 +66,7 @@ pub(super) struct BoardRow<'a> {
     pub(super) problems: BTreeSet<Problem>,
     /// The status of the polling room.
     pub(super) status: UnitStatus,
-    /// Whether every unit that must file a hand protocol has one that is included in the result.
+    /// Whether the result includes a hand protocol from each of the station's units that must file one.
     pub(super) is_counted: bool,
     pub(super) is_annulled: bool,
     pub(super) voters: u64,
@@ -74,7 +74,7 @@ pub(super) struct BoardRow<'a> {
     pub(super) live: Option<&'a StationStatus>,
 }
 
-/// Returns the stations whose polling room has a device's key and a quorum of members' keys, none of them revoked.
+/// Returns the stations whose polling room has an unrevoked device key and enough unrevoked member keys for a quorum.
 pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     let mut members: BTreeMap<u32, u32> = BTreeMap::new();
     let mut with_device = BTreeSet::new();

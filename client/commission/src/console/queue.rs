@@ -174,7 +174,7 @@ impl Queue {
         items
     }
 
-    /// Stores a new item, or adds its signatures to the stored one.
+    /// Adds an item to the queue. If it is already there, merges its signatures into the existing item.
     pub(super) fn merge(&mut self, item: QueueItem) -> Result<(), QueueError> {
         let Some(stored) = self.items.get(&item.id) else { return self.save(item) };
         if item.signatures.keys().all(|signer| stored.signatures.contains_key(signer)) {

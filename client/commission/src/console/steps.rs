@@ -17,7 +17,7 @@ pub(super) struct Step {
     pub(super) id: &'static str,
     pub(super) title: &'static str,
     pub(super) is_done: bool,
-    /// The unmet conditions. The list is empty if the step is done or can be taken now.
+    /// The step's unmet prerequisites. The list is empty if the step is done or can be taken now.
     pub(super) blockers: Vec<String>,
     /// The console's page for this step.
     pub(super) path: Option<&'static str>,
@@ -73,7 +73,8 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
     blockers
 }
 
-/// Describes the missing prerequisites that do not block sealing `stage`, but can no longer be added once it is sealed.
+/// Describes the unmet prerequisites that do not prevent `stage` from being sealed, but can no longer be met
+/// afterwards.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
     lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
@@ -175,7 +176,8 @@ impl Planner<'_> {
         steps
     }
 
-    /// Describes the protocols that are still outstanding. Stations can submit protocols before the Voting seal.
+    /// Describes the protocols that are still outstanding. Note that stations can start submitting protocols before the
+    /// Voting seal.
     fn missing_protocols(self) -> Vec<String> {
         let Self { state, now_ms, language } = self;
         let tally = tally_at(state, now_ms);
@@ -189,8 +191,8 @@ impl Planner<'_> {
         missing.iter().chain(&recounts).map(|lack| describe_prerequisite(lack, language)).collect()
     }
 
-    /// Describes those unmet prerequisites of a stage seal that match `select`. A missing earlier seal is always
-    /// reported.
+    /// Describes each unmet prerequisite of a stage seal for which `select` returns true. A missing earlier seal is
+    /// always reported.
     fn describe(self, stage: Stage, select: impl Fn(&Lack) -> bool) -> Vec<String> {
         let lacks = lacking(stage, self.state, self.now_ms);
         let selected = lacks.iter().filter(|lack| matches!(lack, Lack::Stage { .. }) || select(lack));
@@ -218,7 +220,8 @@ impl Planner<'_> {
     }
 }
 
-/// Returns the constituencies whose counts a territory's stations show. The territory signs one table for each.
+/// Returns the constituencies for which a territory's stations publish counts. The territorial commission signs one
+/// summary table for each of them.
 pub(super) fn table_constituencies(state: &State, territory: u32) -> Vec<u32> {
     let definition = state.definition();
     let stations = definition.stations_in(territory).into_iter();

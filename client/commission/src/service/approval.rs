@@ -26,11 +26,11 @@ pub struct PendingRequest {
     pub received_ms: u64,
     pub(super) request: EnrolmentRequest,
     pub(super) appointed: Vec<Appointee>,
-    /// The request's keys that the ledger already has.
+    /// The keys in the enrolment request that are already registered in the ledger.
     pub(super) registered: Vec<PublicKey>,
     /// The id of the still-valid key of another computer that is already enrolled for this unit, if there is one.
     pub(super) old_device: Option<KeyId>,
-    /// The still-valid keys of the unit's enrolled members that are missing from this request.
+    /// The unit's enrolled member keys that are still valid but are missing from this request.
     pub(super) old_members: Vec<KeyId>,
 }
 

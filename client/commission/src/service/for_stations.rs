@@ -14,9 +14,9 @@ use tamga_station::enrolment::{
     Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, SignedMessage, StationCall, Welcome,
 };
 
-/// The maximum number of unregistered computers that may use one enrolment code over the network. A commission may
-/// upload the same number of request files on top of that. Someone who steals a code therefore cannot lock out the real
-/// station by filling every slot.
+/// The maximum number of unregistered computers that may use one enrolment code over the network. Request files that a
+/// commission uploads have a separate limit of the same size. Someone who steals a code therefore cannot lock out the
+/// real station by filling every slot.
 pub(super) const WAITING_MAX: usize = 8;
 /// The maximum number of keys that the service remembers from earlier revisions of a computer's request.
 const EARLIER_KEYS_MAX: usize = 128;
@@ -40,7 +40,7 @@ impl StationFile {
 }
 
 impl EnrolmentService {
-    /// Answers a station's call. Blocks on the disk.
+    /// Handles a station's request to the enrolment service. Blocks on disk I/O.
     pub(super) fn answer_station(&self, body: &[u8]) -> Vec<u8> {
         match serde_json::from_slice(body) {
             Ok(StationCall::Hello { unit, code_proof }) => encode_result(&self.welcome(unit, &code_proof)),

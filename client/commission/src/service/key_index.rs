@@ -14,7 +14,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_station::enrolment::HexBytes;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
-/// Whether a key is unregistered, valid or revoked for a particular role, according to the ledger.
+/// A key's status in the ledger for a particular role: unregistered, valid or revoked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyStatus {
     Unregistered,

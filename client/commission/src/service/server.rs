@@ -61,7 +61,7 @@ pub struct ServicePlan {
     pub address: String,
     /// The servers that enrolled stations use.
     pub addresses: Addresses,
-    /// The disk that holds the folder.
+    /// The disk that holds the enrolment service's folder.
     pub disk: Arc<dyn Disk>,
     /// The clock used to timestamp requests and heartbeats.
     pub clock: Arc<dyn Clock>,

@@ -37,7 +37,7 @@ pub fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
     html! { @for sheet in sheets { (render_sheet(sheet, language)) } }
 }
 
-/// Renders the sheets as a web page that needs no other file.
+/// Renders the enrolment sheets as a self-contained web page.
 #[must_use]
 pub fn render_sheets_page(sheets: &[Sheet], language: Language) -> String {
     let title = language.say("Enrolment sheets");

@@ -21,8 +21,8 @@ pub(super) struct RequestBudget {
 }
 
 impl RequestBudget {
-    /// Takes one request from the budget, or returns the number of seconds to wait. If the clock jumps backwards, the
-    /// budget is not refilled and the client is not locked out.
+    /// Charges one request to the rate limit. If the limit is exceeded, returns the number of seconds to wait. A
+    /// backward clock jump neither refills the client's allowance nor locks the client out.
     pub(super) fn take(&mut self, per_minute: NonZeroU32, now_ms: u64) -> Result<(), u64> {
         let rate = u64::from(per_minute.get());
         self.used = self.used.saturating_sub(now_ms.saturating_sub(self.updated_ms).saturating_mul(rate));

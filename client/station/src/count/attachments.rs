@@ -118,7 +118,7 @@ pub enum ProofStatus {
     Missing,
     /// The nodes rejected a cell proof. Holds the reason, in English.
     Rejected(String),
-    /// A holder has shown that its share is invalid.
+    /// A holder has proved that the share it received from this unit is invalid.
     Complaint,
 }
 
@@ -160,7 +160,7 @@ impl Count {
         }
     }
 
-    /// Returns the total number of protocol notices and cell proofs. The number changes whenever a new proof is signed.
+    /// Returns the total number of protocol notices and cell proofs. The total changes whenever a new proof is signed.
     pub(crate) fn attachment_count(&self) -> usize {
         self.attachments().len()
     }

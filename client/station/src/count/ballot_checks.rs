@@ -30,7 +30,7 @@ impl BallotRemark {
         matches!(self, Self::LineDiffers { .. })
     }
 
-    /// Whether the ledger would flag the protocol, so that members must confirm the figures before signing.
+    /// Whether members must confirm the figures before signing, because the ledger would flag the protocol.
     pub(crate) const fn needs_confirmation(&self) -> bool {
         matches!(self, Self::AboveHandedOut { .. } | Self::ScannerDiffers { .. })
     }

@@ -20,8 +20,8 @@ use tamga_ledger::sign::Signer;
 impl Desk {
     /// Drafts the records that members sign together with `protocol`.
     ///
-    /// A cell that the ledger already has a proof for gets no new one. If the holders are not known yet, the protocol
-    /// is signed without proofs, and the members are asked for them later.
+    /// No new proof is drafted for a cell that already has one in the ledger. If the holders are not known yet, the
+    /// protocol is signed without proofs, and the members are asked to sign the proofs later.
     pub(super) fn draft_attachments(
         &self,
         count: &Count,

@@ -164,8 +164,8 @@ impl Desk {
         Ok(Some(outcome))
     }
 
-    /// If the ledger has accepted a correction, makes the correction's secret file of counts and blinding factors the
-    /// current one.
+    /// Once the ledger has accepted a corrected protocol, switches to that protocol's secret file of counts and
+    /// blinding factors.
     pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
         let journal = self.journal();

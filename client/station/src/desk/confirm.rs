@@ -15,7 +15,7 @@ pub(crate) enum Confirmation {
     Name(String),
     /// Type the first letters of the surname, which the registry checks.
     Surname,
-    /// Type the number a second time, because no name is available.
+    /// The clerk retypes the voter's personal number, because there is no name to check it against.
     Retype,
 }
 

@@ -24,12 +24,12 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::timeout;
 
-/// The timeout for a request to the registry, during which a voter is waiting.
+/// The timeout for a request to the registry. A voter is kept waiting during the request.
 pub(super) const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
 
 impl Desk {
-    /// Identifies a voter and says which ballot, if any, they are due. The previous voter is assumed to have received
-    /// their ballot, unless [`keep_ballot`](Self::keep_ballot) was called in between.
+    /// Identifies a voter and returns which ballot they should get, if any. The previous voter is assumed to have
+    /// received their ballot, unless [`keep_ballot`](Self::keep_ballot) has been called since they were identified.
     pub async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
         self.identify_subject(number, method).await.0
     }

@@ -95,8 +95,8 @@ impl Desk {
         Ok((record, self.submit_signed(&submission).await?))
     }
 
-    /// Advances the author's sequence number to one that has not been used anywhere else. This is needed because
-    /// members can also sign records on other machines and on the command line.
+    /// Advances the author's sequence number past any that have been used elsewhere. This is needed because members can
+    /// also sign records on other machines and on the command line.
     pub(crate) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
         if let Some(author) = signers.first().map(PublicKey::id) {
             let day = self.day();

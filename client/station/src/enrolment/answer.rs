@@ -145,7 +145,7 @@ impl Answer {
     }
 }
 
-/// The file that is carried to a station without a connection.
+/// The enrolment service's reply to an offline station, as a file that someone takes to the station.
 ///
 /// It has a section for each of the station's computers. The servers' addresses are protected by a MAC keyed with the
 /// enrolment sheet's one-time code, because nothing else authenticates them.

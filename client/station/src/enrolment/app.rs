@@ -25,7 +25,7 @@ use tokio::time::timeout;
 
 /// How long the desk waits to catch up with the nodes before it opens. The wait is short because voters may be queuing.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
-/// How long a desk that has no offline voter list waits for one before it opens.
+/// How long to delay opening the desk while waiting for a missing offline voter list.
 const VOTER_LIST_WITHIN: Duration = Duration::from_secs(8);
 const LOCK_FILE: &str = "enrolment.lock";
 /// The file from which an identification device on this computer reads its token.
@@ -171,8 +171,8 @@ impl App {
         self.computer.server.mount(pages::setup_routes(&self));
     }
 
-    /// Returns the sequence number of this computer's next election, or `None` if it has no keys for the current one
-    /// yet.
+    /// Returns the number of the next election on this computer, which numbers its elections from 1. Returns `None` if
+    /// the computer has no keys for the current election yet.
     pub(super) fn next_election(&self) -> Option<NonZeroU32> {
         self.number.checked_add(1).filter(|_| !matches!(*self.stage(), Stage::New))
     }
@@ -346,7 +346,7 @@ impl App {
     }
 }
 
-/// Rotates a list of servers by the station's number, so that the country's stations spread over all of them.
+/// Rotates a list of servers by the station's number, so that stations are spread across all the servers.
 fn rotate_for<T>(station: u32, mut servers: Vec<T>) -> Vec<T> {
     let first = (station as usize).checked_rem(servers.len()).unwrap_or(0);
     servers.rotate_left(first);

@@ -75,7 +75,8 @@ impl EnrolmentCode {
         blake3::Hash::from(self.prove(message).0) == proof.0
     }
 
-    /// Hashes `value` together with the bytes of the enrolment code that precede the range `part`.
+    /// Computes the hash that fills the byte range `part` of the enrolment code. It covers the code's preceding bytes
+    /// and `value`.
     fn hash_for(&self, part: &Range<usize>, value: &[u8]) -> [u8; 32] {
         blake3::derive_key("tamga 2025 enrolment code v1", &[&self.0[..part.start], value].concat())
     }

@@ -46,9 +46,9 @@ pub(super) struct Settings {
     pub(super) code: EnrolmentCode,
     pub(super) device: PublicKey,
     pub(super) members: Vec<Member>,
-    /// The revision of the request, or 0 until the members have sent it for the first time.
+    /// The revision number of the enrolment request, or 0 if the members have not sent the request yet.
     pub(super) revision: u64,
-    /// The service's answer, once the device key is in the ledger.
+    /// The enrolment service's answer, or `None` until the device key is registered in the ledger.
     pub(super) registration: Option<Registration>,
 }
 

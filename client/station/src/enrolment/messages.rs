@@ -93,9 +93,9 @@ pub struct Poll {
     pub unit: UnitId,
     /// The revision number of the station computer's latest enrolment request.
     pub revision: u64,
-    /// The state of the desk, once it is open.
+    /// The desk's current status, or `None` until the desk has opened.
     pub heartbeat: Option<Heartbeat>,
-    /// Whether the computer needs an [`Answer`].
+    /// Whether the station's computer is requesting an [`Answer`] from the enrolment service.
     pub wants_answer: bool,
     /// Whether the enrolment service's answer must include the election's data, because the computer was set up without
     /// a connection.
@@ -106,7 +106,7 @@ pub struct Poll {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Progress {
-    /// The service does not have this revision of the request, so the computer must send it.
+    /// The enrolment service lacks this revision of the enrolment request, so the station's computer must send it.
     Missing,
     /// The computer's key is not in the ledger yet.
     Waiting,

@@ -81,7 +81,7 @@ impl Session {
         Ok(())
     }
 
-    /// Like [`update`](Self::update), for a change that the service must learn about.
+    /// Like [`update`](Self::update), but for a change that must also be sent to the enrolment service.
     pub(super) fn revise(&mut self, change: impl FnOnce(&mut Settings)) -> Result<(), EnrolmentError> {
         self.update(|settings| {
             change(settings);

@@ -14,7 +14,7 @@ use std::time::Duration;
 use tamga_author::registry::RegistryError;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How often the desk's state is compared with the last one that was reported.
+/// How often to check whether the desk's state has changed since it was last reported to the enrolment service.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// The initial interval for polling the status of an enrolment request. The interval grows over time, because approval
 /// may take days.
@@ -33,7 +33,7 @@ pub fn registry_client(registry: &RegistryPin, own: &TlsIdentity) -> Result<Regi
     Ok(RegistryClient::new(&registry.address, registry.tls_key, own).map_err(io::Error::other)?)
 }
 
-/// Sends the request, polls for its approval, and sends heartbeats, until the program ends.
+/// Sends the enrolment request, polls for its approval, and sends heartbeats. Runs until the program exits.
 pub(super) async fn keep_reporting(app: Arc<App>) {
     let mut reported = None;
     let mut changed_at = Instant::now();
@@ -142,7 +142,8 @@ pub(super) async fn await_voter_list(app: &App) {
     }
 }
 
-/// Fetches the offline voter list until the desk has one, and then refreshes it until the polls open.
+/// Keeps trying to fetch the offline voter list until the desk has one, and then refreshes it periodically until the
+/// polls open.
 pub(super) async fn keep_voter_list_current(app: Arc<App>) {
     loop {
         sleep(POLL_EVERY_MIN).await;

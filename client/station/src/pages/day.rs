@@ -160,8 +160,8 @@ fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
     })
 }
 
-/// Renders the running totals of admitted voters and issued ballots, which the ballot boxes and the printer should
-/// match.
+/// Renders the running totals of admitted voters and issued ballots. They should match the counts from the ballot boxes
+/// and the printer.
 fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
     let [own, other] = day.admitted();
     let due = day.due();

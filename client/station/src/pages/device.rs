@@ -29,7 +29,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 #[serde(deny_unknown_fields)]
 struct Identify {
     personal_number: String,
-    /// How the person was recognised.
+    /// How the voter was identified, for example by fingerprint or by document.
     method: Method,
 }
 

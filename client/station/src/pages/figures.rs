@@ -83,7 +83,7 @@ pub(super) struct FigureRow<'a> {
     /// The default value, which is shown if the submitted form has no value for this field.
     pub(super) known: Option<u32>,
     pub(super) is_optional: bool,
-    /// Whether the input takes the focus if the form has no errors.
+    /// Whether this input gets the initial focus when the form has no errors.
     pub(super) is_first: bool,
     /// A remark to show if the field has no error.
     pub(super) remark: Option<&'a String>,

@@ -92,7 +92,8 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
     }
 }
 
-/// Returns whether the station is still in offline mode even though its records are reaching the ledger.
+/// Returns whether the connection appears to be restored: the station is still in offline mode, but its records are
+/// reaching the ledger.
 fn is_connection_back(site: &PageState, day: &Day) -> bool {
     let went_offline = day.reports.iter().rfind(|report| report.phase == Phase::OfflineStart as u8);
     day.is_offline() && went_offline.is_some_and(|report| report.leaf.is_some()) && site.desk().not_sent() == 0

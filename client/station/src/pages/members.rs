@@ -105,8 +105,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new().route("/{language}/check-passphrase", post(check_passphrase))
 }
 
-/// Checks one member's passphrase, and returns an error message, or an empty string if it is correct. The page calls
-/// this as soon as a passphrase is typed, because a rejected form would clear every member's passphrase.
+/// Checks one member's passphrase. Returns an empty string if it is correct, and an error message otherwise. The page
+/// calls this as soon as a passphrase is typed, because a rejected form would clear every member's passphrase.
 async fn check_passphrase(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,

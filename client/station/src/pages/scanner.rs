@@ -69,7 +69,7 @@ pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
     say!(language, "The scanner's counts were rejected: {reason}", reason = language.translate_error(reason))
 }
 
-/// Renders the entered counts, with a warning wherever they exceed the ballots handed out.
+/// Renders the scanner counts that were entered, with a warning wherever they exceed the number of ballots issued.
 pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: Language) -> Markup {
     let figures = to_figures(count);
     let numbers: Vec<u32> = figures.keys().map(|field| field.constituency).collect();

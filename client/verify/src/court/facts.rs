@@ -33,7 +33,7 @@ enum CountBody {
     Audit(AuditFinding),
 }
 
-/// An audit board's finding, according to the flags of its record.
+/// The outcome of an audit board's count, derived from the flags on the count's record.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum AuditFinding {
     Agrees,
@@ -168,7 +168,7 @@ impl<'a> Facts<'a> {
         self.counts.iter().find(|earlier| Some(earlier.id) == entry.supersedes)
     }
 
-    /// Returns the latest counts of each of the subject's units.
+    /// Returns the latest counts of each unit that the court bundle covers.
     pub(super) fn latest_counts(&self) -> BTreeMap<UnitId, UnitCounts<'_>> {
         let mut latest: BTreeMap<UnitId, UnitCounts<'_>> =
             self.units.iter().map(|unit| (*unit, UnitCounts::default())).collect();
@@ -214,7 +214,8 @@ pub(super) fn subject_units(subject: &Subject, definition: &Definition) -> Vec<U
     definition.units().filter(belongs).collect()
 }
 
-/// Returns the constituency that a bundle is about, or the one whose counts its station publishes.
+/// Returns the constituency that a court bundle is about. For a bundle about a station, this is the constituency whose
+/// counts that station publishes.
 pub(super) fn subject_constituency<'a>(subject: &Subject, definition: &'a Definition) -> Option<&'a Constituency> {
     match subject {
         Subject::Station(number) => definition.constituency(definition.shown_constituency(*number)),

@@ -24,8 +24,8 @@ pub(super) fn describe_record(record: &Record, definition: &Definition, language
     Some(before.chain(figures).collect::<Vec<_>>().join("\n"))
 }
 
-/// Labels form lines with their titles and counts with candidate names. Returns `None` if the definition has no
-/// matching labels.
+/// Formats a record's figures with labels. Each form line gets its title, and each vote count gets the candidate's
+/// name. Returns `None` if the definition has no matching labels.
 fn figures(record: &Record, definition: &Definition, language: Language) -> Option<Vec<String>> {
     let (constituency, counts, mut figures) = match Kind::from_number(record.kind)? {
         Kind::Protocol => {

@@ -12,17 +12,17 @@ use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_resu
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Answer {
-    /// Annulling or reinstating the station gives a different outcome.
+    /// Annulling or reinstating the station would change the outcome.
     Yes,
-    /// A change cannot be ruled out, because it depends on how uncounted or recounted ballots are marked.
+    /// The station might change the outcome, depending on the votes on uncounted or recounted ballots.
     Possibly,
     /// The outcome would be the same after an annulment, a reinstatement or any recount.
     No,
-    /// The station's influence is unknown, because the election's outcome is not certain yet.
+    /// It is not known whether the station can change the outcome, because the outcome is not certain yet.
     Undecided,
 }
 
-/// The results that a station's annulment, reinstatement or recount would produce.
+/// What the election results would be if a station were annulled, reinstated or recounted.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Influence {
     pub(super) answer: Answer,
@@ -32,8 +32,8 @@ pub(super) struct Influence {
     /// The result that the station's own constituency would have if the station were reinstated. `None` if the station
     /// has no annulments.
     pub(super) if_reinstated: Option<CertainResult>,
-    /// Whether the outcome in the station's own constituency would stay the same after any recount of the station. The
-    /// recount is assumed to be able to find any distribution of votes, up to the station's capacity.
+    /// Whether the outcome in the station's own constituency would stay the same after any recount of the station. This
+    /// assumes that a recount could find any distribution of votes, up to the station's capacity.
     pub(super) holds_in_any_recount: bool,
     /// The other constituencies whose outcome could depend on the station's remote ballots.
     pub(super) other_constituencies: Vec<u32>,

@@ -25,14 +25,15 @@ pub struct LedgerFindings {
     pub(super) size: u64,
     /// The time of the last audited entry, which determines the acts in force.
     pub(super) time_ms: u64,
-    /// The entries missing from the court bundle, although they concern its subject and its checkpoint covers them.
+    /// The entries that the court bundle omits, even though they concern its subject and are covered by its checkpoint.
     pub(super) omitted_entries: Vec<u64>,
     /// The entries that concern the court bundle's station or constituency, but were recorded after the bundle's
     /// checkpoint.
     pub(super) later_entries: Vec<u64>,
     /// The leaf indexes of those legal acts in `acts` that are in force.
     pub(super) acts_in_force: Vec<u64>,
-    /// The result of the subject's constituency, unless the subject is a station that has none.
+    /// The result of the constituency that the court bundle concerns. `None` if the bundle is about a station without a
+    /// constituency.
     pub(super) result: Option<CertainResult>,
     /// Whether the outcome is only advisory, as it is under rules versions 1 to 3.
     pub(super) is_advisory: bool,
@@ -44,8 +45,8 @@ pub struct LedgerFindings {
     pub(super) acts: Vec<RecordedAct>,
     #[serde(skip)]
     pub(super) counts: Vec<CountEntry>,
-    /// The units covered by the court bundle whose hand protocol failed a check and is therefore excluded from the
-    /// result.
+    /// The court bundle's units that have a blocked hand protocol. Such a protocol failed a check and is excluded from
+    /// the result.
     #[serde(skip)]
     pub(super) blocked: BTreeSet<UnitId>,
     /// The full election definition, from the ledger. The copy in a court bundle may be incomplete.

@@ -26,7 +26,7 @@ pub struct PageContext<'a> {
     pub id: &'a str,
     /// The checkpoint that the figures are based on.
     pub checkpoint: &'a VerifiedCheckpoint,
-    /// The number of organisations in the trust policy in force.
+    /// The number of organisations that the current trust policy lists.
     pub organisations_of: usize,
     /// The time of the last entry, in milliseconds since the Unix epoch.
     pub sequenced_ms: u64,

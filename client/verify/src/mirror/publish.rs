@@ -46,7 +46,8 @@ impl Mirror {
         Ok(())
     }
 
-    /// Publishes the checkpoint. Call this only after all the files it covers and all pages are in place.
+    /// Publishes the checkpoint on the mirror. Call this only once the mirror has all its pages and every file that the
+    /// checkpoint covers.
     pub(super) fn publish_checkpoint(
         &self,
         ledger: &VerifiedSource<'_>,

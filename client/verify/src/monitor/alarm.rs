@@ -21,7 +21,7 @@ pub enum AlarmKind {
     StaleTime,
     /// A promise was not kept.
     BrokenPromise,
-    /// A source shows a checkpoint that does not verify.
+    /// A source serves a checkpoint that fails verification.
     Invalid,
     /// A source's tiles or entries do not match its checkpoint.
     FalseFiles,
@@ -68,7 +68,7 @@ pub struct Alarm {
     /// The kind of problem.
     #[serde(rename = "alarm")]
     pub kind: AlarmKind,
-    /// The source or organisation concerned.
+    /// The ledger source or the organisation that the alarm is about.
     pub about: String,
     /// A human-readable description.
     pub text: String,
@@ -89,7 +89,7 @@ pub enum Event {
         /// The kind of alarm that cleared.
         #[serde(rename = "alarm")]
         kind: AlarmKind,
-        /// The source or organisation concerned.
+        /// The ledger source or the organisation that the cleared alarm was about.
         about: String,
         /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,

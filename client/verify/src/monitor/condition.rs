@@ -11,8 +11,8 @@ use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 /// refuse to sign once the delay reaches the allowed skew.
 const LATE_FACTOR: u64 = 2;
 
-/// The shortest gap between polling rounds that suggests that the machine was asleep. The gap must also be more than
-/// `PAUSE_FACTOR` times the previous one.
+/// The monitor assumes that the machine was asleep if the gap between two polling rounds reaches this length and is
+/// also more than `PAUSE_FACTOR` times the previous gap.
 const PAUSE_MS: u64 = 900_000;
 const PAUSE_FACTOR: u64 = 3;
 

@@ -81,8 +81,8 @@ impl Follower {
         self.shown_by.len() == 1
     }
 
-    /// Returns whether the audited entries fail to match the checkpoint's root hash. If so, this `Follower` must be
-    /// discarded.
+    /// Returns whether the root hash of the audited entries differs from the checkpoint's. If so, this `Follower` must
+    /// be discarded.
     pub(super) fn has_diverged(&self) -> bool {
         self.auditor.findings().iter().any(|finding| finding.check == Check::RootDiffers)
     }

@@ -57,7 +57,7 @@ pub struct MonitorOptions {
     pub behind_ms: u64,
     /// Raise an alarm if an organisation in the policy does not cosign for this long.
     pub missing_ms: u64,
-    /// The maximum tolerated clock skew.
+    /// The maximum clock skew that the monitor tolerates in cosignature and entry timestamps, in milliseconds.
     pub skew_ms: u64,
     /// Whether the monitor audits every entry instead of verifying only checkpoints.
     pub follow: bool,
@@ -95,7 +95,7 @@ pub struct Monitor {
     options: MonitorOptions,
     saved: MonitorState,
     follower: Option<Follower>,
-    /// The source whose entries could not be audited last time. Other sources are tried first.
+    /// The source whose entries could not be audited on the previous attempt. Other sources are tried first.
     failed: Option<String>,
     /// The active alarms by kind and subject, so that each is only reported once.
     standing: BTreeMap<(AlarmKind, String), u64>,

@@ -19,10 +19,10 @@ use tamga_ledger::state::{RecordedAct, in_force};
 pub struct SurvivingCopy {
     /// The act's number.
     pub number: String,
-    /// The leaf index of the act's record that is still in force. The same act was recorded more than once.
+    /// For a legal act that was recorded more than once, the leaf index of the copy that is still in force.
     pub leaf: u64,
-    /// The record id, in hexadecimal, of the entry that keeps the legal act in force. The act was recorded more than
-    /// once.
+    /// For a legal act that was recorded more than once, the record id (in hexadecimal) of the copy that is still in
+    /// force.
     pub record: String,
     /// The leaf index of a duplicate record of the same legal act. That duplicate has been cancelled or suspended.
     pub set_aside_leaf: u64,

@@ -23,7 +23,7 @@ const PROTOCOL_LATE_MS: u64 = 12 * 3_600_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AnomalyKind {
-    /// A voter tried to be admitted a second time and was rejected.
+    /// A voter tried to vote a second time, and the identification was rejected.
     SecondAttempt,
     /// A voter was identified offline despite having been admitted before.
     OfflineConflict,
@@ -57,7 +57,7 @@ pub enum AnomalyKind {
     LateProtocol,
     /// A unit suspended voting.
     Suspension,
-    /// A voter was admitted and got no ballot.
+    /// A voter was admitted but did not receive a ballot.
     VoidIdentification,
     /// A device, scanner or box was replaced.
     Replacement,

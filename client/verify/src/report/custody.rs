@@ -32,7 +32,8 @@ pub struct PieceLine {
     pub sealed: bool,
     /// The signing key stored in the item, and whether that key is still valid (not revoked).
     pub key: Option<(KeyId, bool)>,
-    /// The equipment checks that failed or have not been carried out since the item was last deployed.
+    /// The equipment checks that the item has not passed since it was last deployed, because they failed or were not
+    /// carried out.
     pub missing: Vec<&'static str>,
     /// The leaf index of the item's last custody event.
     pub leaf: u64,

@@ -47,7 +47,7 @@ section:first-of-type{break-before:auto}.facts tr,li,.yes,.no,.trial{break-insid
 const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 
-/// Returns each language with its code and its own name, starting with `first`.
+/// Returns each language with its code and its native name, starting with `first`.
 pub(crate) fn languages_from(first: Language) -> [(Language, &'static str, &'static str); 3] {
     let mut languages = LANGUAGES;
     languages.sort_by_key(|(language, ..)| *language != first);

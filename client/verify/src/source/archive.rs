@@ -11,7 +11,7 @@ const PAGE: usize = 256;
 pub struct CheckpointListing {
     /// Each checkpoint's size and signed text, in ascending order of size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
-    /// The size at which the next page starts, or `None` if this is the last page.
+    /// The checkpoint size at which the next page starts, or `None` if this is the last page.
     pub next: Option<TreeSize>,
 }
 
@@ -39,8 +39,8 @@ enum ArchiveCursor {
 }
 
 impl<'a> Archive<'a> {
-    /// Opens the archive for sizes greater than `after` and at most `upto`, and reads the first page. Returns `None` if
-    /// the source has no archive.
+    /// Opens the checkpoint archive and reads its first page. Only checkpoint sizes greater than `after` and at most
+    /// `upto` are included. Returns `None` if the source has no archive.
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read, or if its listing or index is malformed.

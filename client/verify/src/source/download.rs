@@ -55,7 +55,7 @@ pub struct DownloadSummary {
     pub checkpoint: VerifiedCheckpoint,
     /// The number of files written.
     pub files: u64,
-    /// The number of files that were already present.
+    /// The number of files that did not need downloading because they were already present.
     pub kept: u64,
     /// The number of bytes written.
     pub bytes: u64,
@@ -87,8 +87,8 @@ pub(crate) struct BaseCopy<'a> {
     pub(crate) folder: &'a Path,
 }
 
-/// Like [`download`], but skips immutable files that `base` has, as well as those left in `folder` by an interrupted
-/// download. The new archive index also lists the checkpoints in `base`.
+/// Like [`download`], but skips immutable files that are already in `base`, or that an interrupted download left in
+/// `folder`. The new archive index also lists the checkpoints in `base`.
 pub(crate) fn download_with_base(
     source: &dyn Source,
     trust: &Trust,
@@ -216,7 +216,7 @@ struct FileCounts {
     /// The number of files written.
     written: u64,
     bytes: u64,
-    /// The number of files that were already present.
+    /// The number of files that did not need downloading because they were already present.
     kept: u64,
     /// The number of files that the source withholds, possibly only for now.
     withheld: u64,

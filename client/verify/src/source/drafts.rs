@@ -20,8 +20,8 @@ pub struct DraftAnswer {
     /// The flags that the ledger would raise if the record were submitted now.
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
-    /// The Merkle root over the admitted voters. A node only returns it if the draft is the commission's Voting seal
-    /// and lacks nothing but this root.
+    /// The Merkle root over the admitted voters. A node returns it only for the commission's draft of the Voting seal,
+    /// and only if this root is all that the draft still needs.
     #[serde(default)]
     pub admitted_root: Option<Digest>,
 }

@@ -100,8 +100,8 @@ impl<'a> LedgerFiles<'a> {
         Ok(FetchOutcome::Absent)
     }
 
-    /// Returns the larger files that can be truncated to obtain this partial tile or bundle. These are the full version
-    /// and the version at the source's current ledger size.
+    /// Returns the larger versions of this partial tile or bundle: the full one, and the one at the source's current
+    /// ledger size. Either can be truncated to obtain the requested file.
     fn wider(&self, resource: Resource) -> Vec<Resource> {
         let full = resource.to_full();
         if full == resource {

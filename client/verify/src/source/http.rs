@@ -30,9 +30,9 @@ const BUSY_WAIT_MAX: Duration = Duration::from_secs(60);
 /// It accepts compressed responses. Size limits apply after decompression, so a small response cannot expand without
 /// bound.
 pub struct HttpSource {
-    /// The HTTP client for data that is verified after it is read.
+    /// The HTTP client for fetching data that the caller verifies afterwards.
     reading: ureq::Agent,
-    /// The HTTP client for requests whose answers are unsigned. It requires a trusted certificate.
+    /// The HTTP client for requests whose responses are unsigned. It requires a trusted certificate.
     strict: ureq::Agent,
     known: Arc<TrustedKeys>,
     base: String,

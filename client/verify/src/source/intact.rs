@@ -28,7 +28,7 @@ pub(super) fn entries_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> b
     hashes == tile
 }
 
-/// Returns whether a full bundle's confidential bodies match the digests in its records.
+/// Returns whether a full entry bundle's confidential bodies match the digests in its records.
 pub(super) fn bodies_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
     let bodies = read(disk, folder, Resource::Confidential(path));
     let Some((bodies, entries)) = bodies.zip(read(disk, folder, Resource::Entries(path))) else { return false };
@@ -46,7 +46,7 @@ pub(crate) fn bodies_belong(entries: &[u8], bodies: &[u8]) -> bool {
     entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || body_matches(entry, body))
 }
 
-/// Returns whether any confidential body in the earlier bundle is empty in the later one.
+/// Returns whether any confidential body that is present in the `earlier` bundle is empty in the `later` one.
 pub(crate) fn bodies_are_erased(earlier: &[u8], later: &[u8]) -> bool {
     let (Ok(earlier), Ok(later)) = (decode_bundle(earlier), decode_bundle(later)) else { return false };
     earlier.iter().zip(&later).any(|(earlier, later)| !earlier.is_empty() && later.is_empty())

@@ -104,7 +104,7 @@ pub enum Resource {
 }
 
 impl Resource {
-    /// Returns the file's maximum size.
+    /// Returns the maximum size of this resource, in bytes.
     #[must_use]
     pub const fn bytes_max(&self) -> usize {
         match self {

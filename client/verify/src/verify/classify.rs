@@ -41,8 +41,8 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
 }
 
 /// Returns whether a checkpoint error proves that the source served false data. This includes a checkpoint with too few
-/// valid signatures. An unknown signing key is no excuse, because the source must supply every governance decision
-/// needed to verify its checkpoints.
+/// valid signatures. That holds even if the signing keys are unknown, because the source must supply every governance
+/// decision needed to verify its checkpoints.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,

@@ -157,7 +157,7 @@ impl VerifyError {
         Self::OtherElection { pinned, found: *other.election_id(), title, rehearsal }
     }
 
-    /// Returns whether the source or the disk could not be read, so that nothing is known about its contents.
+    /// Returns whether the source or the disk was unreadable, in which case nothing is known about its contents.
     #[must_use]
     pub const fn is_out_of_reach(&self) -> bool {
         match self {

@@ -25,7 +25,7 @@ const REPLACED: &[u8] = b"\xef\xbf\xbd";
 pub enum ProofFile {
     /// A receipt bundled with the ledger's genesis entry.
     Bundle(ProofBundle),
-    /// A receipt on its own.
+    /// A bare receipt, without the ledger's genesis entry.
     Receipt(Receipt),
     /// A court bundle.
     Court(CourtBundle),

@@ -78,7 +78,8 @@ pub struct ConstituencyView {
     pub coverage: Coverage,
     /// By how many votes each candidate won or missed a seat, or `None` while the outcome is undetermined.
     pub margins: Option<Vec<Margin>>,
-    /// The stations and units whose annulment or reinstatement would change a seat or the second round.
+    /// The stations and units whose annulment or reinstatement would change who wins a seat or advances to the second
+    /// round.
     pub flips: Vec<Flip>,
     /// Units that have not yet delivered the hand count for their own constituency.
     pub missing_by_hand: Vec<UnitId>,
@@ -101,12 +102,12 @@ pub struct ActView {
     pub date: String,
     /// The kind of body that issued the act, or `None` if its code is not recognised.
     pub issuer: Option<Issuer>,
-    /// Identifies the act's issuer among bodies of the same kind, such as several courts. It is 0 if there is only one
-    /// such body.
+    /// A number that distinguishes the act's issuer from other authorities of the same kind, such as other courts. It
+    /// is 0 if there is only one such authority.
     pub issuer_number: u32,
     /// The machine-readable name of the act's effect.
     pub effect: &'static str,
-    /// The place or the other act that this act applies to.
+    /// The subject of this legal act: either a place, such as a station, or another act.
     pub about: ActSubject,
     /// When the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     pub effective_ms: u64,

@@ -11,7 +11,7 @@ use tamga_ledger::record::Record;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// Describes a record of a kind that rules version 4 adds, and returns `None` for any other.
+/// Describes a record whose kind was introduced in rules version 4. Returns `None` for any other kind.
 pub(super) fn describe(record: &Record, wording: Wording) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let body = record.body.as_slice();

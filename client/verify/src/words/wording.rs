@@ -17,13 +17,15 @@ pub struct Wording {
 }
 
 impl Wording {
-    /// Creates a wording that names every constituency, for use when the election's definition is not available.
+    /// Creates wording options under which descriptions always name the constituency. Use this when the election's
+    /// definition is not available.
     #[must_use]
     pub const fn new(language: Language) -> Self {
         Self { language, is_single_office: false }
     }
 
-    /// Creates the wording for an election. If the election fills a single office, texts do not name its constituency.
+    /// Creates the wording options for an election. If the election is for a single office, descriptions omit the
+    /// constituency.
     #[must_use]
     pub fn for_election(definition: &Definition, language: Language) -> Self {
         Self { language, is_single_office: is_single_office(definition) }

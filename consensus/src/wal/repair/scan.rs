@@ -18,7 +18,7 @@ use crate::types::LogPosition;
 /// earlier entries are trusted.
 const GAP_MAX: u64 = 1 << 24;
 
-/// Where the repair can find a log entry: on disk, in memory, or nowhere because it is lost.
+/// The location of a Raft log entry during a repair: on disk, in memory or lost.
 #[derive(Debug, Clone)]
 pub(super) enum EntrySlot {
     /// The entry is on disk. The fields give the location of its record.

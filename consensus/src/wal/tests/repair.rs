@@ -186,7 +186,7 @@ async fn a_ballot_that_nothing_restates_demands_a_new_identity() {
     assert_eq!(open(&disk).await.unwrap().with_view(|view| view.vote), Some(vote(2)));
 }
 
-/// A completely unreadable frame may have contained a truncation of earlier entries.
+/// Entries before a completely unreadable frame cannot be trusted, because that frame may have truncated them.
 #[tokio::test]
 async fn entries_before_an_unreadable_frame_are_not_trusted() {
     let disk = MemDisk::default();

@@ -13,8 +13,8 @@ use super::loss::Loss;
 /// Controls how thoroughly crashes are enumerated.
 #[derive(Debug, Clone)]
 pub struct Plan {
-    /// Maximum number of crash points within one write. A short write is cut at every byte, and a longer one at this
-    /// many evenly spaced points.
+    /// Maximum number of crash points within one write. A small write is interrupted at every byte, and a larger one at
+    /// this many evenly spaced points.
     pub cuts_max: usize,
     /// The maximum number of unsynced changes (to sectors, file lengths or names) for which crashes are tested
     /// exhaustively, with every combination of kept and lost changes.

@@ -119,7 +119,7 @@ impl SimDisk {
         self.state().is_cut
     }
 
-    /// Returns the number of changes made since the disk was created.
+    /// Returns the number of modifications made to the disk since it was created.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.state().changes

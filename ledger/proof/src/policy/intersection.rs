@@ -36,7 +36,7 @@ pub const fn smallest_intersecting_k(organisations: usize) -> usize {
     organisations / 2 + liars / 2 + (organisations % 2 + liars % 2) / 2 + 1
 }
 
-/// Two sets of organisations that both satisfy the policy but have too few in common.
+/// Two sets of organisations that both satisfy the policy but have too few members in common.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CounterExample {
     /// A set of organisations that satisfies the policy.

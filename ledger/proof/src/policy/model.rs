@@ -95,7 +95,7 @@ impl fmt::Display for Threshold {
 pub enum Member {
     /// The member is the witness with this index.
     Witness(usize),
-    /// The index of a group that is defined earlier in the policy.
+    /// The member is the group with this index, which must be defined earlier in the policy.
     Group(usize),
 }
 

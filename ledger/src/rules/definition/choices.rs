@@ -42,8 +42,8 @@ choice! {
 }
 
 choice! {
-    /// Whether stations that belong to no constituency, such as those abroad, publish their counts (article 39: each
-    /// station's result is published).
+    /// Whether stations that belong to no constituency, such as those abroad, publish their counts. Article 39 requires
+    /// each station's result to be published.
     VisitorCounts {
         /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
         #[default]
@@ -244,8 +244,8 @@ impl<'b, C> Decode<'b, C> for Base {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct CancelledLimit {
-    /// The numerator of the largest fraction of votes that may be cancelled without the election failing. It is 0 if
-    /// there is no limit.
+    /// The numerator of the limit on cancelled votes, or 0 if there is no limit. The election fails if a larger
+    /// fraction of the votes is cancelled.
     #[n(0)]
     pub numerator: u32,
     /// The denominator of the largest fraction of votes that may be cancelled without the election failing. It is 0 if
@@ -332,7 +332,7 @@ pub struct ChoiceSource {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct LegalChoices {
-    /// The rule for which voters from other stations may vote at an ordinary station.
+    /// The rule that determines who may vote at an ordinary station while on another station's roll.
     #[n(0)]
     pub visitors: Visitors,
     /// Whether stations that belong to no constituency, such as those abroad, publish their counts.
@@ -381,8 +381,8 @@ pub struct LegalChoices {
     /// its admitted voters by this number.
     #[n(14)]
     pub wrong_ballots_max: u32,
-    /// How long a quorum of organisations must wait after the last station's closing time before it may act without the
-    /// commission.
+    /// The grace period after the last station's closing time. Once it ends, a quorum of organisations may act without
+    /// the commission.
     #[n(15)]
     pub closing_grace_ms: u64,
     /// The legal basis of each legal choice, sorted by the choice's number. A choice that is not listed here is

@@ -33,7 +33,8 @@ impl Definition {
         }
     }
 
-    /// Returns the constituency whose counts this station's units show, or 0 if all their cells are hidden.
+    /// Returns the constituency for which this station's units publish their counts, or 0 if all their cells are
+    /// hidden.
     #[must_use]
     pub fn shown_constituency(&self, station: u32) -> u32 {
         match (self.station(station), self.choices().visitor_counts) {

@@ -37,7 +37,8 @@ pub(in crate::rules) fn decide(
     accept(flag.into_iter().collect(), move |state, leaf| state.insert_keys(entries, leaf))
 }
 
-/// Checks that a key has no role in this election. In a second round, also checks that it was not revoked in the first.
+/// Checks that a key is not already registered in this election. In a second round, also checks that the key was not
+/// revoked in the first round.
 pub(super) fn check_unregistered(state: &State, key: &PublicKey) -> Result<(), Refusal> {
     let id = key.id();
     if state.keys.contains_key(&id) || state.nodes.holds_key(key) {

@@ -14,8 +14,8 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 use tamga_proof::governance::RotationReason;
 
-/// The maximum number of keys that a station's own members may replace. There is a limit because every node keeps every
-/// key.
+/// The maximum number of keys that a station's own members may replace. The limit is needed because every node stores
+/// all keys.
 pub const MEMBER_REPLACEMENTS_MAX: usize = 64;
 
 /// A record that revokes keys and registers a successor for each, so that a station never has more valid keys than

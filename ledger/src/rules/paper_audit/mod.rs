@@ -26,7 +26,7 @@ use std::sync::Arc;
 /// The highest risk limit that a plan may set, in parts per million.
 pub const RISK_LIMIT_PPM_MAX: u32 = 200_000;
 
-/// The number of digits that a seed may have. Twenty ten-sided dice give 66 bits.
+/// The allowed number of digits in the dice roll that seeds a paper audit's sample. Twenty ten-sided dice give 66 bits.
 pub const AUDIT_DICE: RangeInclusive<usize> = 20..=100;
 
 /// The maximum number of audit plans. There is a limit because the state keeps a copy of the protocols for each.
@@ -43,8 +43,8 @@ pub struct AuditPlan {
     /// The highest acceptable chance of confirming a wrong outcome, in parts per million.
     #[n(1)]
     pub risk_limit_ppm: u32,
-    /// When the dice will be rolled in public, in milliseconds (UTC). It must be at least one checkpoint interval away,
-    /// so that the plan is published first.
+    /// When the dice that seed the audit's sample will be rolled in public, in Unix milliseconds. This must be at least
+    /// one checkpoint interval in the future, so that the plan is published before the roll.
     #[n(2)]
     pub roll_ms: u64,
 }
@@ -55,7 +55,7 @@ body!(AuditPlan, AuditPlan);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct AuditSeed {
-    /// The record id of the plan.
+    /// The record id of the paper audit's plan.
     #[n(0)]
     pub plan: RecordId,
     /// The dice in the order in which they were rolled, as one ASCII digit each ([`AUDIT_DICE`]).
@@ -70,7 +70,7 @@ body!(AuditSeed, AuditSeed);
 #[cbor(array)]
 #[non_exhaustive]
 pub struct PaperAudit {
-    /// The plan's record id.
+    /// The record id of the paper audit's plan.
     #[n(0)]
     pub id: RecordId,
     /// The plan's leaf index.

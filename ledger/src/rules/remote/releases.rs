@@ -46,7 +46,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// The part of a release step that concerns one constituency.
+/// One constituency's portion of a holder's step towards releasing hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ReleaseItem {

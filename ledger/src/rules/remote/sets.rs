@@ -18,8 +18,8 @@ use std::collections::BTreeSet;
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
-/// The minimum number of stations from which a group of hidden cells must come. It applies to the cells that a second
-/// release adds, and separately to those that it removes. It also applies to all the cells of a first release, if
+/// The minimum number of stations that a group of hidden cells must span. In a constituency's second release, the added
+/// cells and the removed cells must each meet this minimum. The first release as a whole must meet it too, if
 /// annulments have removed a station from that release.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
@@ -162,9 +162,10 @@ impl State {
     /// Returns the set that may replace a constituency's latest release, if that release is still unopened and a holder
     /// has proved that it contains an invalid share.
     ///
-    /// Otherwise one cheating station and one absent holder could block the total forever. A cell with an invalid share
-    /// uses its newer proof if it has one, and is left out if not. The two sets therefore differ only in cells that
-    /// already count as [known](Self::is_cell_known), and only a station that cheated can lose the secrecy of its cell.
+    /// Without such a replacement, one cheating station and one absent holder could block the total forever. In the new
+    /// set, a cell with an invalid share is included with its newer proof, or omitted if it has none. The two sets
+    /// therefore differ only in cells that already count as [known](Self::is_cell_known), and only a station that
+    /// cheated can lose the secrecy of its cell.
     #[must_use]
     pub fn repaired_release_set(&self, constituency: u32) -> Option<ReleaseSet> {
         let (latest, earlier) = self.total_releases(constituency).split_last()?;
@@ -224,8 +225,8 @@ impl State {
         SetDifference::new(&earlier.filter(is_undisputed), &later.filter(is_undisputed))
     }
 
-    /// Returns whether two totals can both be published without compromising secrecy, given the cells in which they
-    /// differ.
+    /// Returns whether two totals can both be published without compromising ballot secrecy. `difference` holds the
+    /// cells in which they differ.
     fn is_safe_difference(&self, constituency: u32, difference: &SetDifference) -> bool {
         let is_safe_group = |group: &[ReleasedCell]| {
             (group.is_empty() && !difference.has_corrections) || self.is_large_group(constituency, group)
@@ -245,10 +246,11 @@ impl State {
         self.cell_proofs(unit).any(|proof| proof.complaint.is_some() && proof.cell(constituency).is_some())
     }
 
-    /// Checks that annulments have not narrowed a first release down to one or two stations. Otherwise the commission
-    /// could have the holders open the cell of a station that it picks.
+    /// Checks that annulments have not reduced a constituency's first release to fewer than three stations. Otherwise
+    /// the commission could annul the other stations, and so make the holders open the cell of a station that it picks.
     ///
-    /// The minimum does not apply to every first release, because a small election may have no third station.
+    /// A release with fewer than three stations is allowed if annulments have not removed any station from it, because
+    /// a small election may have no third station.
     fn check_first_set_stations(&self, set: &ReleaseSet, legal: &Legal) -> Result<(), Refusal> {
         let constituency = set.constituency;
         let mut stations: BTreeSet<u32> =

@@ -124,7 +124,7 @@ fn check_signers(state: &State, record: &Record, territory: u32) -> Result<(), R
     if record.signers.iter().all(is_responsible) { Ok(()) } else { state.check_commission(record) }
 }
 
-/// Compares a territorial table with the protocols and tables in force now.
+/// Compares a territory's summary table with the protocols and tables that are currently in force.
 #[must_use]
 pub fn check_territorial_table(state: &State, body: &TerritorialTable, legal: &Legal) -> TableCheck {
     compare(state, body.area(), &body.table, legal)

@@ -32,7 +32,7 @@ pub(super) struct LostHeaderClues<'a> {
     pub(super) before: Option<LogPosition>,
     /// The Raft log position of the next frame.
     pub(super) behind: Option<LogPosition>,
-    /// This frame's Raft log position, if it is known from elsewhere.
+    /// This frame's Raft log position, if it is known independently of the lost header.
     pub(super) own: Option<LogPosition>,
     /// The end offsets of earlier frames, which are the possible values of the lost header's `synced` field.
     pub(super) ends: &'a [u32],

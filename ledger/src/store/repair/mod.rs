@@ -340,7 +340,7 @@ fn reasons(refusals: &[Refusal]) -> String {
     refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// The smallest unit in which a disk loses data.
+/// The disk block size, in bytes. A disk loses data in whole blocks.
 const BLOCK_BYTES: usize = 4096;
 
 /// Reads a whole file of at most `max` bytes, and reports whether all of it was readable. Unreadable blocks are filled

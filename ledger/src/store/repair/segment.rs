@@ -191,7 +191,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Finds where the next segment with a usable header begins. Returns `None` for the last segment.
+    /// Finds the start of the next segment that has a usable header. Returns `None` if `number` is the last segment.
     fn later_segments(&self, number: u32, count: u32) -> Result<Option<LaterSegments>, StoreError> {
         // A file that was copied from elsewhere may refer to leaves before this segment.
         let follows = |first_leaf: u64| first_leaf >= self.next_leaf;
@@ -248,7 +248,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         parts
     }
 
-    /// Repairs one segment. Returns `true` if the ledger must be truncated within it.
+    /// Repairs one segment. Returns `true` if the ledger must be truncated at a point in this segment.
     fn segment(&mut self, number: u32, behind: Option<&LaterSegments>) -> Result<bool, RepairError> {
         let ((old, readable), path) = (self.read(number)?, self.folders.segment(number));
         let mut draft = self.draft(number, &old)?;

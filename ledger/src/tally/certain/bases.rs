@@ -63,7 +63,7 @@ pub struct Turnout {
     pub voters: u64,
     /// The number of voters on the roll.
     pub roll: u64,
-    /// The share in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`.
+    /// The turnout in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`.
     pub hundredths: Option<u32>,
 }
 

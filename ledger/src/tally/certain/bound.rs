@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 pub struct Bound {
     /// The maximum number of ballots that may be missing from the counts. Formulas call this number `M`.
     pub missing: u64,
-    /// The number of ballots that the counts wrongly include, or that a recount may remove (`X`).
+    /// The number of ballots that the counts wrongly include, or that a recount may remove. Formulas call this number
+    /// `X`.
     pub excess: u64,
     /// The reasons why ballots may be missing or wrongly included, largest first. A unit can appear under two causes,
     /// for example if its hidden cell was corrected after being included in an opened total.
@@ -48,7 +49,7 @@ pub struct Cause {
     /// The number of units whose ballots are uncertain for this reason. It includes any that were omitted from the
     /// `units` list.
     pub unit_count: u64,
-    /// The units whose ballots are uncertain for this reason, in descending order of ballot count.
+    /// The units affected by this cause of uncertainty, in descending order of ballot count.
     pub units: Vec<UnitBallots>,
 }
 
@@ -143,11 +144,11 @@ pub enum Remedy {
     /// The uncertainty can be resolved by a corrected protocol, a recount, or a legal act that raises the unit's
     /// capacity.
     Correction,
-    /// The uncertainty can be resolved by the protocol of a recount that has already been ordered.
+    /// A recount has already been ordered, and its protocol can resolve the uncertainty.
     Recount,
     /// The uncertainty can be resolved by a new cell proof from the unit.
     CellProof,
-    /// A release, in which the holders open the total of the hidden cells.
+    /// The uncertainty can be resolved by a release, in which the holders open the total of the hidden cells.
     Release,
     /// A legal act is needed, because no count can resolve the uncertainty without revealing votes.
     Act,

@@ -44,9 +44,9 @@ pub(super) enum TieBreak<'a> {
 /// The total against which a majority is measured: the winner needs more than half of it.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum MajorityBase {
-    /// The majority is measured against a sum of counts, which changes when ballots are added or removed.
+    /// The majority is measured against a sum of vote counts. This sum changes when ballots are added or removed.
     Ballots(u64),
-    /// The majority is measured against a figure from outside the counts: a protocol line or the roll.
+    /// The majority is measured against a protocol line or the size of the roll, rather than against the vote counts.
     External(Interval),
 }
 
@@ -131,7 +131,7 @@ impl Conclusion {
     }
 }
 
-/// Whether a statement is true for all, some or none of the ways in which the uncounted ballots could be marked.
+/// Whether a statement is true for all, some or none of the possible votes on the uncounted ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Holds {
     Never,
@@ -140,7 +140,7 @@ enum Holds {
 }
 
 impl Holds {
-    /// Returns whether a figure that lies between `min` and `max` is always, possibly or never above zero.
+    /// Returns whether a value in the range `min..=max` is always, possibly or never positive.
     const fn positive(min: i128, max: i128) -> Self {
         match (min > 0, max > 0) {
             (true, _) => Self::Always,
@@ -316,8 +316,8 @@ impl<'a> BoundedContest<'a> {
     }
 }
 
-/// Returns whether `candidate` wins a seat when outranked by exactly the candidates in `above`. The order of `above`
-/// does not matter, and adding a candidate to it can never turn a loss into a win.
+/// Returns whether `candidate` wins a seat if the candidates in `above`, and no others, rank higher. The order of
+/// `above` does not matter, and adding a candidate to it can never turn a loss into a win.
 fn leaves_a_seat<'a>(
     above: impl Iterator<Item = Runner<'a>>,
     candidate: &Candidate,

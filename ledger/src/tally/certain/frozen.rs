@@ -18,7 +18,7 @@ use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// The decided results of selected constituencies, and the protocols that those results are based on.
+/// A snapshot of the decided results in selected constituencies, with the protocols that those results are based on.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -135,8 +135,8 @@ pub struct FrozenUnit {
     /// ballots nor admitted voters are omitted.
     #[n(5)]
     pub cells: Vec<FrozenCell>,
-    /// The unit's value for the protocol line that is the base of the majority. It is 0 if the base is not a protocol
-    /// line.
+    /// The unit's figure on the protocol line against which a majority is measured. It is 0 if the majority is measured
+    /// against something else.
     #[n(6)]
     pub line: u64,
 }

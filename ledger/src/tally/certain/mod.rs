@@ -47,13 +47,13 @@ use units::TallyUnits;
 #[cbor(index_only)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The Voting seal has not been recorded, so there is no limit on the ballots that may still be cast.
+    /// The Voting seal has not been recorded, so any number of ballots may still be cast.
     #[n(0)]
     Voting,
     /// Uncounted ballots could change who wins a seat or who advances to the second round.
     #[n(1)]
     Undecided,
-    /// The counts are exact, and a lot must decide a tie.
+    /// The counts are exact and show a tie, which must be decided by drawing lots.
     #[n(2)]
     Tied,
     /// The winner of every seat that can be filled is certain.
@@ -77,7 +77,7 @@ pub enum Outcome {
     /// An act in force annuls the vote in the constituency.
     #[n(9)]
     Annulled,
-    /// The constituency does not vote, because all its candidates are of the same sex.
+    /// No vote is held in the constituency, because all its candidates are of the same sex.
     #[n(10)]
     NoVote,
 }

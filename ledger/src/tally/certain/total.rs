@@ -24,8 +24,8 @@ pub(super) struct TotalInForce<'a> {
     constituency: u32,
     pub(super) counts: &'a [u64],
     cells: Cells<'a>,
-    /// The cached result of [`Self::may_change`]. It is computed lazily, because that reads every unit and is often not
-    /// needed.
+    /// The cached result of [`Self::may_change`]. It is computed lazily, because the computation reads every unit and
+    /// the result is often not needed.
     may_change: OnceCell<bool>,
 }
 

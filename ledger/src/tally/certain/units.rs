@@ -11,7 +11,7 @@ pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
     pub(super) all: Vec<TallyUnit<'a>>,
-    /// Whether the number of ballots in every unit has an upper bound. Before the Voting seal there is none, because
+    /// Whether every unit has an upper bound on its number of ballots. This is false before the Voting seal, because
     /// more voters may still arrive.
     pub(super) are_bounded: bool,
 }
@@ -22,7 +22,7 @@ pub(super) struct TallyUnit<'a> {
     /// The constituency whose counts the unit publishes instead of hiding them, or 0 for none.
     pub(super) shown: u32,
     pub(super) is_annulled: bool,
-    /// The hand protocol that states the unit's ballots, or the reason why there is none.
+    /// The hand protocol that gives the unit's ballot counts, or the reason why there is none.
     pub(super) protocol: Result<&'a ProtocolInForce, Reason>,
     pub(super) recorded: Option<&'a UnitState>,
 }

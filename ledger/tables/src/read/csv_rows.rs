@@ -30,7 +30,7 @@ pub(super) struct CsvRows<R> {
     buffer: Vec<u8>,
     filled: usize,
     used: usize,
-    /// The line number of the next byte, from 1.
+    /// The one-based number of the line that contains the next byte.
     line: u64,
     after_return: bool,
     quote: Option<u8>,

@@ -65,7 +65,7 @@ impl Encoding {
     }
 }
 
-/// Detects UTF-16 and its byte order, from the byte order mark or from the high bytes of Latin and Cyrillic letters.
+/// Detects UTF-16 and its byte order, using either the byte order mark or the high bytes of Latin and Cyrillic letters.
 pub(super) fn utf16(head: &[u8]) -> Option<Decoder> {
     const LETTERS: usize = 64;
     let high = |odd: usize| {

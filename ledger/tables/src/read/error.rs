@@ -10,13 +10,13 @@ pub enum Measure {
     /// The limit on the workbook's file size.
     #[error("MiB")]
     Size,
-    /// The size of the file's unpacked contents.
+    /// The limit on the workbook's decompressed size.
     #[error("MiB when it is unpacked")]
     Unpacked,
-    /// The number of cells, including empty cells that lie between filled ones.
+    /// The limit on the number of cells in a workbook. Empty cells between filled ones count towards it.
     #[error("cells")]
     Cells,
-    /// The number of columns in one sheet.
+    /// The limit on the number of columns in one sheet.
     #[error("columns")]
     Columns,
     /// The limit on the number of strings or styles in a workbook.
@@ -49,7 +49,7 @@ pub enum Defect {
     /// A stray quotation mark has joined several rows into one cell.
     #[error("a quotation mark joins all rows up to line {last} into one cell: remove it or close it")]
     JoinedRows {
-        /// The number of the last line that the stray quotation mark has joined into the cell.
+        /// The number of the last line that was merged into the cell because of the stray quotation mark.
         last: u64,
     },
     /// The row is hidden or filtered out, so someone viewing the spreadsheet would not see it.
@@ -73,7 +73,7 @@ pub enum Defect {
     /// A totals row states a number of rows that does not match the table.
     #[error("the total says {stated}, which does not match its rows (the table has {rows}): rows may be missing")]
     WrongCount {
-        /// The number of data rows that the table should have, according to its totals row.
+        /// The number of data rows stated in the table's totals row.
         stated: u32,
         /// The actual number of data rows in the whole table.
         rows: u64,
@@ -200,7 +200,7 @@ pub enum TableError {
         /// The encoding of the preceding rows.
         encoding: &'static str,
     },
-    /// A row that cannot be trusted.
+    /// A row has a defect that makes its data unreliable.
     #[error("line {line}: {defect}")]
     Row {
         /// The line on which the row starts.
@@ -226,13 +226,13 @@ pub enum TableError {
         /// The maximum number of rows that the importer accepts.
         max: usize,
     },
-    /// Hidden columns have values, which a reader of the sheet does not see.
+    /// Some hidden columns contain values, which someone viewing the sheet would not see.
     #[error("these columns are hidden but have values: {columns}. Unhide them to keep them, or delete them")]
     HiddenColumns {
         /// The letters of the hidden columns.
         columns: String,
     },
-    /// Some columns were not imported, but could change the result.
+    /// Some columns were not imported, although their contents could affect the outcome of the import.
     #[error(
         "these columns were not read, but could change the result: {columns}. Rename them as the manual describes, \
          or confirm each with --ignore-column"

@@ -119,7 +119,7 @@ pub(super) fn mentions_station(text: &str) -> bool {
     has_any(&words(text), STATION)
 }
 
-/// Returns whether a cell says that a person or a station has been removed.
+/// Returns whether a table cell's text marks a person or a station as removed.
 pub(super) fn mentions_removal(text: &str) -> bool {
     has_any(&words(text), STATUS)
 }
@@ -139,7 +139,7 @@ pub fn station_key(text: &str) -> String {
     same(if is_label { rest } else { text })
 }
 
-/// Returns whether a text was decoded with the wrong code page, such as `РњРёСЃР°Р»` for `Мисал`.
+/// Returns whether `text` looks as if it was decoded with the wrong code page, such as `РњРёСЃР°Р»` for `Мисал`.
 #[must_use]
 pub fn is_garbled(text: &str) -> bool {
     // What Windows-1251 makes of the second byte of a Cyrillic letter in UTF-8.

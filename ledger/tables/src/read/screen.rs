@@ -15,7 +15,7 @@ use std::io::Read;
 
 /// The maximum number of line numbers in each list of skipped rows in [`Omissions`].
 const LINES_LISTED_MAX: usize = 100_000;
-/// The number of cells in an unread column that are searched for words such as "withdrawn".
+/// The maximum number of cells to search for words such as "withdrawn", in a column that is not imported.
 const CELLS_SEARCHED_MAX: u32 = 10_000;
 /// Headings of status columns, whose values may mark a person or a station as removed.
 const STATUS_HEADINGS: &[&str] = &[

@@ -168,7 +168,7 @@ fn select_sheets(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<S
     })
 }
 
-/// Returns the only sheet that is not empty. Fails if several sheets have cells, instead of concatenating them.
+/// Returns the workbook's only non-empty sheet. If there are several, it fails rather than concatenating them.
 fn read_only_filled_sheet(
     names: Vec<String>,
     mut read: impl FnMut(&str) -> Result<Grid, TableError>,

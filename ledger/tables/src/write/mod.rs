@@ -336,7 +336,7 @@ fn would_be_misread(text: &str) -> bool {
     !kept
 }
 
-/// Returns whether spreadsheets skip this character as whitespace, visible or not.
+/// Returns whether spreadsheets skip this character because it is whitespace or invisible.
 fn is_blank(one: char) -> bool {
     one.is_whitespace() || matches!(one, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}')
 }

@@ -155,18 +155,19 @@ impl Lists {
         self.by_serial.get(serial).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the leaf index of the protocol with this printed short code, even if that protocol has been replaced.
+    /// Looks up a protocol by the short code on its paper copy, and returns its leaf index. Replaced protocols are
+    /// found too.
     pub fn coded(&self, code: &str) -> Option<u64> {
         self.by_code.get(code).copied()
     }
 
-    /// Returns how many records were flagged or rejected. The map's key is the record kind and the flag or rejection
-    /// code.
+    /// Returns the number of flagged or rejected records, keyed by record kind and by flag or rejection code.
     pub const fn remarks(&self) -> &BTreeMap<(u16, u16), u64> {
         &self.remarks
     }
 
-    /// Returns a record's rejection code and all its flag codes, including those that [`Line::remarks`] cannot return.
+    /// Returns a record's rejection code and all its flag codes. Unlike [`Line::remarks`], this includes high-numbered
+    /// flags.
     pub fn remarks_of(&self, line: &Line) -> impl Iterator<Item = u16> + use<'_> {
         line.remarks().chain(self.high_flags.get(&line.leaf).into_iter().flatten().copied())
     }

@@ -128,9 +128,9 @@ pub struct TableView {
     pub holds: bool,
     /// The form lines whose value in the summary table differs from the sum of the protocols and tables that it lists.
     pub lines: Vec<Unequal>,
-    /// The vote counts in the summary table that differ from the sum of the protocols and tables that it lists.
+    /// The summary table's vote counts that do not equal the sum of its source protocols and tables.
     pub counts: Vec<Unequal>,
-    /// The record ids of the summary table's sources that are not in force or are listed twice.
+    /// The ids of the records that the summary table lists as sources, but that are not in force or are listed twice.
     pub void_sources: Vec<String>,
     /// The units that the summary table should cover but does not.
     pub uncovered: Vec<UnitId>,

@@ -37,8 +37,8 @@ pub struct PieceView {
     pub key_valid: Option<bool>,
     /// The readiness checks that the item has failed, or that have not been run since its last deployment.
     ///
-    /// A deployed item is assumed to pass every check until it is checked again. That is because deploying an unchecked
-    /// item already causes a flag.
+    /// Deploying an unchecked item is already flagged, so a deployed item is treated as passing every check until it is
+    /// checked again.
     pub missing: Vec<String>,
     /// Whether the item is ready for use. It must pass every readiness check and must not be lost or retired. If it has
     /// a key, the key must be valid.
@@ -52,7 +52,7 @@ pub struct UnitEquipment {
     pub deployed: u32,
     /// The number of the unit's deployed items that are ready for use.
     pub ready: u32,
-    /// The serial numbers of deployed items that are not ready.
+    /// The serial numbers of the equipment that is deployed to the unit but is not ready for use.
     pub unready: Vec<String>,
     /// The serial numbers of items that are deployed to the unit but that it does not report using. Empty until the
     /// unit has opened.

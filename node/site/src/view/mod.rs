@@ -69,19 +69,19 @@ pub struct View {
     /// the roll is already sealed or the rules set no such deadline (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// The ledger size of the last successful computation, set only if computing the current figures failed. The
-    /// turnout, results, decisions, equipment and units then date from that size. All other fields are current as of
-    /// [`View::head`].
+    /// The ledger size at which the figures were last computed successfully. It is set only if computing the current
+    /// figures failed. The turnout, results, decisions, equipment and units then reflect that size. All other fields
+    /// are current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
 
-/// How long before the first station opens the site starts to warn about a missing Roll seal, in milliseconds.
+/// The site starts warning about a missing Roll seal this many milliseconds before the first station opens.
 const ROLL_DUE_SHOWN_MS: u64 = 48 * 3_600_000;
 
 impl View {
-    /// Returns whether the Roll seal is still missing although its deadline is near or has passed. No polling station
-    /// can open without that seal.
+    /// Returns whether the Roll seal is missing and its deadline is near or has passed. No polling station can open
+    /// without that seal.
     #[must_use]
     pub fn is_roll_due(&self, now_ms: u64) -> bool {
         self.roll_due_ms.is_some_and(|opens_ms| now_ms.saturating_add(ROLL_DUE_SHOWN_MS) >= opens_ms)

@@ -104,7 +104,7 @@ pub enum ReleaseStage {
     Proposed,
     /// The set of cells is fixed, but too few holders have submitted their sums so far.
     Approved,
-    /// The total of the release's cells is public.
+    /// The total of the released hidden cells has been opened and is public.
     Opened,
 }
 

@@ -70,7 +70,7 @@ pub struct HiddenCells {
     pub ballots: u64,
     /// The number of ballots in hidden cells that have no cell proof.
     pub unproven: u64,
-    /// The number of ballots in hidden cells whose newest cell proof gave a holder an invalid share.
+    /// The number of ballots in hidden cells whose latest cell proof contains an invalid share for some holder.
     pub complained: u64,
 }
 

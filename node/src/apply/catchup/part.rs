@@ -58,9 +58,9 @@ pub(super) enum InvalidPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
-    /// The published ledger's real root hashes at the size of the checkpoint that contradicts it.
+    /// The published ledger's actual root hashes, at the same tree size as the conflicting checkpoint.
     pub(super) roots: Roots,
-    /// The root hashes that the contradicting checkpoint claims.
+    /// The root hashes claimed by a checkpoint that contradicts the published ledger.
     pub(super) claimed: Roots,
     pub(super) note: String,
 }
@@ -146,7 +146,8 @@ fn verify_checkpoints(
 }
 
 /// Appends received entries to both Merkle trees, and compares the resulting roots with those of each checkpoint. A
-/// mismatch is only evidence against the checkpoint once the entries are proven to belong to the published ledger.
+/// mismatch does not count as evidence against the checkpoint until the entries are proven to belong to the published
+/// ledger.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],

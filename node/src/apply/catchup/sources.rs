@@ -32,7 +32,7 @@ pub(super) struct ReceivedPart {
     pub(super) upto: u64,
 }
 
-/// The error returned when a catch-up has no peers left to fetch entries from.
+/// The error returned when there are no peers left to catch up from.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no node that could be asked is left; put aside: {0:?}")]
 pub(crate) struct NoPeersLeft(Vec<u32>);
@@ -119,8 +119,8 @@ impl Sources {
         self.give_back(0);
     }
 
-    /// Cancels the request at index `place` and all later ones after a peer has failed. Any entries already received
-    /// for them are discarded and requested again.
+    /// Handles a peer's failure by cancelling the request at index `place` and all later requests. Any entries already
+    /// received for them are discarded and requested again.
     fn give_back(&mut self, place: usize) {
         self.ranges.truncate(place);
         self.next = self.ranges.back().map_or(0, |range| range.upto);

@@ -48,7 +48,7 @@ const ACCUSERS_MAX: usize = 1_024;
 /// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. It is 2
 /// because a record may have to wait for a full queue to drain before it can join the queue itself.
 const QUEUES: u64 = 2;
-/// Shortens the time that a leader may delay a record. The time limit is divided by this value if this node has already
+/// The divisor that shortens the time for which a leader may delay a record. It applies if this node has already
 /// blocked the same leader in the same term. Each node then blocks that leader again sooner, so that the nodes'
 /// blocking periods overlap.
 const SOONER: u32 = 4;
@@ -57,8 +57,8 @@ const SOONER: u32 = 4;
 /// been applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
-/// Tracks how long the leader has kept this node's records waiting, which `/status` reports. Also tracks the growth of
-/// the Raft log.
+/// Tracks how long the leader has kept this node's records waiting, for reporting in `/status`. Also tracks the growth
+/// of the Raft log.
 #[derive(Debug, Default)]
 pub(crate) struct Starvation {
     /// How long this node's oldest unsequenced record has waited, in ms, or 0 if the wait is still normal.
@@ -89,8 +89,8 @@ struct Accusations {
 }
 
 impl Accusations {
-    /// Records that the current leader is suspected of delaying the record `one`. Returns false if too many other
-    /// leaders were already suspected of delaying the same record.
+    /// Notes that the current leader is suspected of delaying the given record. Returns false if too many other leaders
+    /// have already been suspected of delaying the same record.
     fn add(&mut self, one: &WaitingRecord) -> bool {
         if self.by_record.len() >= ACCUSERS_MAX {
             self.by_record.pop_first();
@@ -164,8 +164,8 @@ impl LeaderWatch {
         Growth { leaves: self.ledger.store.size().get(), log: *self.starvation.log.lock() }
     }
 
-    /// Returns the oldest record in the outbox. Returns `None` unless another node is the leader and is in a position
-    /// to add the record to the Raft log.
+    /// Returns the oldest record in the outbox, but only if another node is the leader and is able to add the record to
+    /// the Raft log.
     fn oldest_waiting(&self, status: &Status, before: Option<WaitingRecord>) -> Option<WaitingRecord> {
         let leader = status.leader.as_ref()?.id;
         let hangs = self.context.stall().is_some_and(Stall::is_storage);

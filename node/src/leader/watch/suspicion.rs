@@ -12,17 +12,18 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
-/// The number of batches with spare capacity that must omit a waiting record before the leader is suspected. Two
-/// omissions are tolerated: one batch may already have been in flight, and another may have been proposed only to
+/// The leader comes under suspicion once it has left a waiting record out of this many batches that had room for it.
+/// Two omissions are tolerated: one batch may already have been in flight, and another may have been proposed only to
 /// create a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
-/// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
+/// A batch of at most this many bytes has room for more records: it has reached neither the size limit nor the item
+/// limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
 /// This node starts watching the leader closely once a record has waited for `1 / CLOSER_AFTER` of the allowed time.
 /// Records rarely wait that long.
 const CLOSER_AFTER: u32 = 2;
 
-/// How far this node's ledger and log have grown.
+/// Counters that track the growth of this node's ledger and Raft log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Growth {
     /// The number of entries in the ledger. A batch that only repeats old records adds no entries, so it does not count
@@ -49,13 +50,13 @@ impl LogGrowth {
 /// How long a leader may delay a record before it is suspected of withholding it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
-    /// How long a record may wait when the leader is clearly able to add it to a batch.
+    /// How long the leader may delay a record that it could clearly have added to a batch.
     pub(super) wait: Duration,
-    /// The longer limit on a record's wait. It applies when the delay might have a cause that this node cannot see,
-    /// such as a slow disk or an unresponsive leader.
+    /// How long a record may wait when the delay might have a cause that this node cannot see, such as a slow disk or
+    /// an unresponsive leader. This is longer than `wait`.
     pub(super) wait_max: Duration,
-    /// This node suspects the leader if it sequences more than this many bytes of other records ahead of a waiting
-    /// record.
+    /// The leader comes under suspicion if it sequences more than this many bytes of other records ahead of one that
+    /// this node is waiting for.
     pub(super) queue_bytes: u64,
 }
 

@@ -110,7 +110,8 @@ pub struct RecoveryReport {
     pub size: u64,
     /// The number of entries dropped from this node's ledger because they lie beyond the recovery point.
     pub entries_given_up: u64,
-    /// The number of records to be resubmitted, from dropped entries and from batches that were only in the log.
+    /// The number of records to resubmit. They come from dropped ledger entries, and from batches that were in the Raft
+    /// log but had not reached the ledger.
     pub resubmitted: u64,
     /// The number of entries that the recovery dropped and that have no record to resubmit, such as the stub of a
     /// record that was submitted too early.

@@ -105,7 +105,8 @@ struct Repair {
     _lock: LockGuard,
 }
 
-/// Repairs the configured node, which must be stopped while the other nodes are running. Calls `progress` at each step.
+/// Repairs the configured node. That node must be stopped, and the other nodes must be running. Calls `progress` at
+/// each step.
 ///
 /// # Errors
 /// Returns a [`RepairCommandError`] if the repair cannot start. Later failures are in the report.

@@ -39,7 +39,7 @@ pub struct Report {
     pub outcome: Outcome,
     /// Why the repair failed, if it did.
     pub error: Option<String>,
-    /// The peers that were available to ask.
+    /// The peers from which the repair could request data.
     pub peers: Vec<String>,
     /// The damage found and repaired in the ledger.
     pub ledger: LedgerView,

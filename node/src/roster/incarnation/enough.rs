@@ -30,7 +30,7 @@ pub(super) struct Answers {
 }
 
 impl Answers {
-    /// Creates an empty set of confirmations for the currently known Raft voters.
+    /// Creates an empty set for tracking which of `voters` have confirmed this node's incarnation.
     pub(super) const fn nothing(own: u32, voters: BTreeSet<u32>) -> Self {
         Self { own, voters, decisions: 0, yes: BTreeMap::new() }
     }
@@ -48,9 +48,9 @@ impl Answers {
         }
     }
 
-    /// Returns whether enough Raft voters have confirmed this node's incarnation. It is enough if a majority of the
-    /// other voters have confirmed it and already take part in consensus. For a new cluster, `at_the_beginning` returns
-    /// the required number of confirmations.
+    /// Returns whether enough Raft voters have confirmed this node's incarnation. Confirmations from a majority of the
+    /// other voters are sufficient, provided that those voters already take part in consensus. For a new cluster,
+    /// `at_the_beginning` returns the required number of confirmations.
     pub(super) fn is_enough(&self) -> bool {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);

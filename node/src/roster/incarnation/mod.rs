@@ -63,14 +63,14 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::settings::CoreDeps;
 
-/// How long to wait before retrying peers that have not answered a request to confirm this node's data folder.
+/// How long to wait before retrying peers that have not answered a request to confirm this node's incarnation.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 /// The incarnation (random id) of this node's data folder, and the known incarnations of other nodes.
 #[derive(Debug)]
 pub(crate) struct Incarnations {
     own: IncarnationId,
-    /// The table of incarnations, as stored on disk. The lock is held while it is written.
+    /// The table of incarnations, as stored on disk. The lock is held while the table is being written.
     table: Mutex<IncarnationTable>,
     /// Describes what this node is waiting for. It is set only until peers confirm the node's data folder.
     waits: Mutex<Option<String>>,

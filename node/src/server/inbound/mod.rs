@@ -25,8 +25,8 @@ use tokio::time::Instant;
 use super::gate::caller_network;
 pub(super) use request::meter_request;
 
-/// The maximum size that a client can cause one connection's TLS and HTTP read buffers to reach. The buffers never
-/// shrink afterwards.
+/// The maximum size to which one connection's TLS and HTTP read buffers can grow, whatever the client sends. The
+/// buffers never shrink afterwards.
 const BUFFER_BYTES_MAX: usize = 64 * 1024;
 /// When memory is short, idle connections whose buffers have grown to this size are closed first.
 const ENLARGED_BUFFER_BYTES: usize = 16 * 1024;

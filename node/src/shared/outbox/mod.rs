@@ -255,8 +255,8 @@ impl Outbox {
         Put::Kept { number, accepted_ms: now_ms }
     }
 
-    /// Requests a write of this record and waits until it is durable or applied. Returns false if that can never
-    /// happen.
+    /// Asks for the record with this outbox number to be written to disk, and waits until it is durable or in the
+    /// ledger. Returns `false` if neither can happen any more.
     pub(crate) async fn wait_durable(&self, number: u64) -> bool {
         {
             let mut inner = self.inner.lock();
@@ -304,8 +304,8 @@ impl Outbox {
         inner.ready = inner.live.keys().copied().collect();
     }
 
-    /// Queues records to be forwarded again if they were forwarded before the instant `before` and are still not
-    /// applied. Returns the number of records queued.
+    /// Requeues for forwarding every unapplied record that was forwarded earlier than `before`. Returns the number of
+    /// records queued.
     pub(crate) fn ready_stale(&self, before: Instant) -> usize {
         let mut inner = self.inner.lock();
         let mut count = 0;
@@ -525,8 +525,9 @@ impl OutboxState {
         }
     }
 
-    /// Counts the segments that hold at least one unapplied record. Fully applied segments are only deleted by the next
-    /// write. Counting them could make the outbox appear full and so prevent that write.
+    /// Counts the segments that hold at least one unapplied record. Fully applied segments are excluded, because they
+    /// stay on disk until the next write. If they counted, the outbox could appear full and refuse the write that would
+    /// delete them.
     fn segments_in_use(&self) -> usize {
         self.segments.values().filter(|live| **live > 0).count()
     }

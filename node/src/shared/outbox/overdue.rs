@@ -7,8 +7,8 @@
 
 /// An upper bound on the time between checking a checkpoint for overdue records and cosigning it.
 const SIGNING_MS: u64 = 5_000;
-/// The longest that one overdue record may hold up checkpoints. After that, the record is assumed to be stuck and
-/// publication resumes without it.
+/// The maximum time for which one overdue record may delay checkpoints. After that, the record is assumed to be stuck
+/// and publication resumes without it.
 const HELD_BACK_MS_MAX: u64 = 600_000;
 /// The maximum time that one interval between checks can add to an overdue record's waiting time. A longer interval
 /// indicates an outage, during which no record could have entered the ledger.
@@ -32,7 +32,7 @@ struct OverdueRecord {
     /// When the record was accepted.
     since_ms: u64,
     checked_ms: u64,
-    /// How long checkpoints have been held back while waiting for this overdue record.
+    /// How long this node has been withholding cosignatures because of this overdue record.
     waited_ms: u64,
 }
 

@@ -32,7 +32,7 @@ pub enum CeremonyError {
     OtherCount {
         /// The number of organisations in the draft.
         drafted: usize,
-        /// The number of organisations' cards that the person reviewing the draft has.
+        /// The number of organisation cards held by the draft's reviewer.
         held: usize,
     },
     /// The draft lists definition parts that differ from the reviewer's own copies.

@@ -59,7 +59,7 @@ pub enum ImportError {
     Rows(RowFaults),
 }
 
-/// The errors in a table's incomplete or ambiguous rows.
+/// The errors reported for a table's incomplete or ambiguous rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct RowFaults {
     /// Each error with its line number, or its row number in a workbook.

@@ -321,7 +321,7 @@ fn invalid_line(form: &Form) -> Option<usize> {
     form.lines.iter().position(|line| line.code == *code).map(|index| LINES + index)
 }
 
-/// Returns the accepted headings for each column, apart from candidates' names.
+/// Returns the accepted headings for each column of a table of protocols. Candidates' names are not included.
 fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let mut all = vec![owned(super::STATION_HEADINGS), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];

@@ -82,7 +82,7 @@ pub struct SecondRound {
     pub candidates: Vec<String>,
     /// The number of stations that take part in the second round.
     pub stations: usize,
-    /// The number of voters on the first-round rolls of the stations that vote again.
+    /// The number of voters on the first-round rolls of the stations that take part in the second round.
     pub voters: u64,
     /// Whether some first-round stations do not vote again. Their voters must not be on any roll.
     pub fewer_stations: bool,
@@ -200,7 +200,7 @@ pub fn second_round(
     })
 }
 
-/// Builds the data by which the second round refers to the first. `state` is the first round's audited state.
+/// Builds the second round's reference to the first round. `state` is the first round's audited state.
 fn follows_of(state: &State) -> Follows {
     let head = state.head();
     Follows {
@@ -215,8 +215,8 @@ fn read_plan(files: &[SecondRoundFile]) -> Result<ElectionPlan, SecondRoundError
     ElectionPlan::read(&GeneratedFiles(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
 }
 
-/// Adds the file of carried keys and returns how many keys it has. Which keys carry over depends on the new definition,
-/// so the definition is first read with an empty list of keys.
+/// Adds the list of carried keys to the generated files, and returns the number of keys. Which keys carry over depends
+/// on the new definition, so the definition is first read with an empty list of keys.
 fn add_carried_keys(
     state: &State,
     follows: &Follows,

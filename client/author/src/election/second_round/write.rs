@@ -100,8 +100,9 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "retention_months = {}\n", election.retention_months);
 }
 
-/// Writes a constituency as TOML, with its new number and the candidates who advance. `registered` lists the first
-/// round's ballot positions, sorted by when each candidate was registered. It is only given if that order breaks ties.
+/// Writes a second-round constituency as TOML, with its new number and the candidates who advanced. `registered` lists
+/// the first round's ballot positions, sorted by when each candidate was registered. It is only given if that order is
+/// used to break ties.
 pub(super) fn constituency(
     text: &mut String,
     number: u32,

@@ -57,7 +57,7 @@ impl Checker<'_> {
         faults
     }
 
-    /// Returns an error if the row is too long or has the wrong number of cells, so that it cannot be parsed at all.
+    /// Returns an error if the row cannot be parsed at all, because it is too long or has the wrong number of cells.
     pub(super) fn check_shape(&self, row: &Row<'_>) -> Option<RowFault> {
         if row.too_long {
             let what = row.defect().map_or(MalformedReason::TooLong { lines: row.lines }, MalformedReason::Row);

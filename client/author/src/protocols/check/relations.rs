@@ -8,8 +8,8 @@ use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::kinds::Relation;
 use tamga_tables::read::Row;
 
-/// The maximum number of failing rows that are checked for whether the figures of two form lines were swapped. The
-/// check is costly because it tries every pair of lines.
+/// The maximum number of failing rows to check for figures that were swapped between two form lines. The check is
+/// costly because it tries every pair of lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 impl Checker<'_> {

@@ -20,7 +20,7 @@ use tamga_words::{Language, say};
 /// The maximum number of candidates that can be ranked in the form for recording a drawing of lots.
 const LOT_CANDIDATES_MAX: usize = 12;
 
-/// An act's effect, without its details.
+/// The kind of effect that a legal act has, such as an annulment or a recount.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ActKind {
     Annul,

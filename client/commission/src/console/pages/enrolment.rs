@@ -22,7 +22,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
-/// The maximum number of enrolment requests in the list. Pending requests beyond the limit can still be approved.
+/// The maximum number of enrolment requests that the console displays. Pending requests that are not displayed can
+/// still be approved.
 const REQUESTS_SHOWN: usize = 200;
 
 pub(super) fn routes() -> Routes {

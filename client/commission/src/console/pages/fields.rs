@@ -14,7 +14,7 @@ pub(super) type Options = Vec<(String, String)>;
 /// Specifies who must sign a record in addition to its author.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cosigners {
-    /// A commission signs alone. Other organisations can sign instead if they form a quorum.
+    /// A commission needs no other signer. Other organisations can sign in its place if they form a quorum.
     OnlyForQuorum,
     /// Under rules version 4, a second organisation must sign.
     Required,
@@ -101,7 +101,7 @@ pub(super) fn read_choice<T>(
     chosen
 }
 
-/// Returns the value by which forms and links refer to a place.
+/// Encodes a scope, such as a constituency or a station, for use in forms and links.
 pub(super) fn place_value(scope: Scope) -> String {
     match scope {
         Scope::Election => "election".to_owned(),

@@ -27,7 +27,8 @@ pub(super) struct Page {
     pub(super) view: Arc<LedgerView>,
     pub(super) language: Language,
     pub(super) now_ms: u64,
-    /// Whose console this is. It is `None` until the ledger has been read, or if the key is not registered.
+    /// The commission or organisation that this console belongs to. It is `None` until the ledger has been read, or if
+    /// the key is not registered.
     pub(super) party: Option<Party>,
 }
 
@@ -98,7 +99,7 @@ impl Page {
         RecordBuilder::new(self.console.plan.election, Arc::clone(&self.console.plan.entropy))
     }
 
-    /// Drafts one record, or rejects the form if that fails.
+    /// Drafts one record. If that fails, marks the submitted form as invalid.
     pub(super) fn draft(
         &self,
         form: &mut FormData,

@@ -29,7 +29,7 @@ pub(crate) struct CheckpointView {
 /// An earlier audit that a command resumed from.
 #[derive(Serialize)]
 pub(crate) struct EarlierAudit {
-    /// The number of entries that the earlier audit covered.
+    /// The number of ledger entries covered by the earlier audit that this command resumed from.
     pub(crate) entries: u64,
     /// The time of the earlier audit that this command resumed from, in milliseconds since the Unix epoch.
     pub(crate) time_ms: Option<u64>,

@@ -12,7 +12,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// Opens every address of each of `places` as a source of its own.
+/// Resolves each of `places` to its addresses, and opens each address as a separate source.
 pub(crate) fn open_sources(places: &[String], disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
     let opened = places.iter().map(|place| open_each_source(place, disk)).collect::<Result<Vec<_>, _>>()?;
     Ok(opened.concat())

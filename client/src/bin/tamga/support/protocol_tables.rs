@@ -46,9 +46,9 @@ pub(crate) fn read_mapping(disk: &dyn Disk, path: &Path, form: &FormFile) -> Res
 /// The rows and columns of a table that were not read.
 #[derive(Serialize)]
 pub(crate) struct SkippedRows {
-    /// The numbers of the rows that contain no figures.
+    /// The row numbers of rows that contain no figures.
     blank: Vec<u64>,
-    /// The numbers of the rows that are totals of other rows.
+    /// The row numbers of rows that total other rows.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,

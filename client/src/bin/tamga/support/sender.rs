@@ -104,8 +104,8 @@ impl NodeClient {
     }
 }
 
-/// Returns the nodes given with `--node`. Without that option, it returns the nodes of the pinned election that
-/// includes `source`. If there are none, it returns `source` itself.
+/// Returns the nodes given with `--node`. Without that option, it returns the nodes of the pinned election that lists
+/// `source` among its addresses. If there are no such nodes, it returns `source` itself.
 pub(crate) fn find_nodes(
     trust: &Trust,
     named: &[NodeAddress],

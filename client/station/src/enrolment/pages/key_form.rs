@@ -37,7 +37,7 @@ pub(super) fn render_waiting(app: &App, session: &Session, language: Language, f
     }
 }
 
-/// Renders the instructions, the status and the printable form.
+/// Renders the printable key form, together with instructions and the enrolment status.
 pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
     let status = read_status(app, language);
     html! {

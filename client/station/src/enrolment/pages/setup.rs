@@ -23,7 +23,8 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
 use tamga_words::{Language, say};
 
-/// The form value that reveals the field for the genesis digest, after the service could not be reached.
+/// The name of a hidden form field that is set when the enrolment service cannot be reached. The form then also asks
+/// for the genesis digest.
 const OFFLINE: &str = "offline";
 
 pub(super) fn routes() -> Router<Arc<App>> {
@@ -65,7 +66,7 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ma
     }
 }
 
-/// Reads the fields `address` and `code`.
+/// Parses the enrolment service's address and the one-time code from the form's `address` and `code` fields.
 pub(super) fn read_invitation(form: &mut FormData, unit: UnitId, language: Language) -> Option<Invitation> {
     let service = form.read_required("address", language);
     let service = service.map(|address| address.split_whitespace().collect::<String>());

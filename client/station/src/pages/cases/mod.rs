@@ -101,7 +101,7 @@ fn render_cases(site: &PageState, form: &FormData, language: Language) -> Respon
     render_page(site, language, "/cases", &main)
 }
 
-/// Renders the fields with which one member signs a case.
+/// Renders the form fields that a member uses to sign a case.
 fn render_filing_fields(site: &PageState, form: &FormData, language: Language) -> Markup {
     html! {
         input type="hidden" name="salt" value=(hex::encode(random_bytes::<16>(site.desk().entropy())));

@@ -32,7 +32,7 @@ pub fn url(language: Language, path: &str) -> String {
     format!("/{}{path}", language_code(language))
 }
 
-/// Redirects to the page at `path`, so that reloading it does not submit a form again.
+/// Redirects to the page at `path`, so that reloading it does not resubmit a form.
 #[must_use]
 pub fn redirect(language: Language, path: &str) -> Response {
     Redirect::to(&url(language, path)).into_response()

@@ -39,8 +39,8 @@ impl Layout {
         Self { place: Some(place), ..self }
     }
 
-    /// Adds a link to the navigation. The link whose path is the longest prefix of the page's path is marked as
-    /// current.
+    /// Adds a link to the navigation. The navigation highlights the link whose path is the longest prefix of the
+    /// current page's path.
     pub fn link(mut self, path: &str, title: &str) -> Self {
         self.links.push((path.to_owned(), title.to_owned()));
         self
@@ -62,7 +62,7 @@ impl Layout {
         Self { footer: Some(footer), ..self }
     }
 
-    /// Returns the page with `main` as its content, which should begin with a heading.
+    /// Renders the page with `main` as its content. `main` should begin with a heading.
     #[must_use]
     pub fn render(self, main: &Markup) -> Response {
         let language = self.language;

@@ -19,7 +19,7 @@ use tokio::net::TcpListener;
 /// constituencies.
 const REQUEST_BYTES_MAX: usize = 8 << 20;
 
-/// A web server that only a browser on this machine can use, and only after it has opened
+/// A web server for a browser on this machine only. To gain access, the browser must first open
 /// [`ServerHandle::address`].
 pub struct LocalServer {
     listener: TcpListener,

@@ -106,7 +106,8 @@ pub(super) fn render(
     }
 }
 
-/// Renders the form's lines beside the votes, so that a message about a line is visible while the votes are typed.
+/// Renders the protocol form's lines next to the vote count fields. This keeps any message about a line visible while a
+/// member types the vote counts.
 fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
     let mut known = site.desk().known_figures(sheet);
     // The first member edits the protocol that is being corrected. The second still types all of it from the paper.

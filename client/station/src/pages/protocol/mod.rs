@@ -80,7 +80,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
     render_page(site, language, "/protocol", &main)
 }
 
-/// Explains why the counts are held back longer than scheduled, if an act that extends voting is the reason.
+/// Renders a notice if a legal act has extended voting, so that the counts are withheld for longer than scheduled.
 pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Markup {
     html! {
         @if let Some(end_ms) = site.desk().extended_embargo_end_ms() {
@@ -117,7 +117,7 @@ fn render_restart(language: Language) -> Markup {
     }
 }
 
-/// Renders the figures with `panel` beside them, so that members see what they sign without scrolling.
+/// Renders the protocol's figures next to `panel`, so that members can see what they are signing without scrolling.
 fn render_figures_beside(
     site: &PageState,
     sheet: &Sheet<'_>,

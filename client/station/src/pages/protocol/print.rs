@@ -150,7 +150,7 @@ fn render_seals(seals: &[String], language: Language) -> Markup {
     }
 }
 
-/// Renders a line for the handwritten signature of every member, with their role.
+/// Renders a signature line for each member, labelled with their role.
 fn render_signatures(site: &PageState, protocol: Option<&Protocol>, language: Language) -> Markup {
     let dissenting = protocol.map_or(&[][..], |protocol| &protocol.dissenting);
     html! {

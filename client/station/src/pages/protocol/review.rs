@@ -48,7 +48,7 @@ pub(super) fn render(
     }
 }
 
-/// Returns the fields whose figures contradict each other, so that the protocol cannot be signed.
+/// Returns the fields with contradictory figures that prevent the protocol from being signed.
 fn contradicting_fields(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) -> Vec<Field> {
     let relations = sheet.remarks(figures).into_iter().filter(|remark| remark.hard);
     let ballots = site.desk().ballot_remarks(sheet, figures).into_iter().filter(BallotRemark::is_blocking);

@@ -18,8 +18,8 @@ use tamga_words::{Language, say};
 /// The name of the hidden field that identifies which version of the scanner's counts the form showed. Errors about
 /// those counts are attached to this field.
 const SCANNER_COUNTS: &str = "scanner_counts";
-/// The name of the checkbox that members of an offline station tick to confirm that the scanner sends its own counts to
-/// the ledger.
+/// The name of a checkbox shown at an offline station. Members tick it to confirm that the scanner sends its own counts
+/// to the ledger.
 const SCANNER_SENDS: &str = "scanner_sends";
 
 pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
@@ -78,8 +78,8 @@ fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Mar
     }
 }
 
-/// Renders the list of admitted voters who have not received a ballot. Members only report at closing time that these
-/// voters have left, because a voter might still return and the report cannot be undone.
+/// Renders the list of admitted voters who have not received a ballot. Members wait until closing time to report these
+/// voters as having left, because a voter might still return and the report cannot be undone.
 fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     let due: Vec<_> = day.due().into_iter().filter_map(|visit| Some((visit, visit.records.last()?))).collect();

@@ -66,7 +66,7 @@ pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static s
     }
 }
 
-/// Whether a report of this phase may be the unit's next one. This matches both [`render_report_forms`] and the
+/// Returns whether the unit's next phase report may be of this kind. This matches both [`render_report_forms`] and the
 /// ledger's rules.
 fn can_follow(kind: Phase, day: &Day) -> bool {
     match kind {

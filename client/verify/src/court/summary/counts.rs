@@ -11,13 +11,14 @@ use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
-/// The number of ballot positions that get a row of their own on the first sheet. The others share one row.
+/// The number of ballot positions that get their own row on the first page of a court report. The remaining positions
+/// are combined into one row.
 const POSITIONS_MAX: usize = 9;
 const CHANGES_LISTED_MAX: usize = 4;
 const UNITS_LISTED_MAX: usize = 4;
 
-/// Sums the counts of the units that have both a machine and a hand count. If there are none, it sums the public hand
-/// counts alone.
+/// Sums the counts of the units that have both a machine and a hand count. If no unit has both, sums only the public
+/// hand counts.
 pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable> {
     let labels = position_labels(facts.constituency()?, language);
     let latest = facts.latest_counts();

@@ -22,7 +22,7 @@ use crate::report::sheet::{clock, local_time};
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_words::say;
 
-/// The mark appended to each statement that the court bundle alone does not prove.
+/// The dagger that is appended to any statement that cannot be proven from the court bundle alone.
 const MARK: char = '†';
 
 /// The summary of a bundle about a station or a constituency, in one language.
@@ -91,7 +91,7 @@ impl Summary {
     }
 }
 
-/// Appends the mark that shows that a statement comes from the audited ledger.
+/// Appends a dagger to a statement, to show that it comes from the audited ledger.
 fn from_ledger(text: &str) -> String {
     format!("{text}\u{a0}{MARK}")
 }

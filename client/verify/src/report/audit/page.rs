@@ -41,13 +41,14 @@ pub fn page(about: &AuditPage<'_>) -> String {
     page_with(about, &[])
 }
 
-/// Renders the audit page, including the programs that the nodes claim to run.
+/// Renders the audit page, including the software that each node reports running.
 #[must_use]
 pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
     page_with_steps(about, programs, &[])
 }
 
-/// Renders the audit page, including the nodes' programs and any entries that are dated before the previous entry.
+/// Renders the audit page. It lists the software that each node reports running (executable digest and release
+/// version), and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
     sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], &[], language))
@@ -80,7 +81,7 @@ fn program_table(programs: &[Program], language: Language) -> Markup {
     }
 }
 
-/// Returns the release that a node claims to run, or a phrase that explains why none is known.
+/// Returns the software release that a node claims to run, or a phrase that explains why none is known.
 #[must_use]
 pub fn program_word(program: &Program, language: Language) -> String {
     match (&program.release, &program.sha256) {

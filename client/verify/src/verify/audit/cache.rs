@@ -40,7 +40,7 @@ const SAVE_INTERVAL_ENTRIES: u64 = 1 << 18;
 const CONTEXT: &str = "tamga 2025 audit memory v1";
 const VERSION: u32 = 1;
 
-/// An audit cache: a folder with what earlier runs have verified.
+/// An audit cache: a folder that records what earlier audit runs have verified.
 #[derive(Debug)]
 pub struct AuditCache {
     pub(super) disk: Arc<dyn Disk>,
@@ -134,8 +134,8 @@ impl AuditCache {
         self
     }
 
-    /// Makes the next audit read all entries again and save the result. The source is still checked against the newest
-    /// checkpoint seen before.
+    /// Makes the next audit reread all entries and save the result. The source is still checked against the newest
+    /// checkpoint from earlier audits.
     #[must_use]
     pub const fn afresh(mut self) -> Self {
         self.afresh = true;

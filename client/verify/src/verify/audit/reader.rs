@@ -20,7 +20,7 @@ const BYTES_AT_ONCE: usize = 4 << 20;
 pub(super) struct ReadPosition {
     /// The index of the next entry.
     pub(super) next: u64,
-    /// Whether confidential bodies have been available so far.
+    /// Whether the source has provided confidential bodies so far.
     pub(super) confidential: bool,
     /// Whether an invalid hash tile has been found. From then on, entries are not compared with tiles.
     pub(super) unsound: bool,

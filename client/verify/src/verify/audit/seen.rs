@@ -27,7 +27,7 @@ pub(super) enum CheckpointRelation {
 }
 
 impl AuditCache {
-    /// Checks the source's checkpoint against the newest one seen before.
+    /// Checks the source's checkpoint against the newest checkpoint that an earlier audit saw.
     ///
     /// # Errors
     /// Returns [`VerifyError`] if the source cannot be read. Damaged tiles are ignored here, because they prove nothing
@@ -51,7 +51,7 @@ impl AuditCache {
         }
     }
 
-    /// Returns the newest tree head that an earlier run has seen.
+    /// Returns the newest tree head seen by an earlier audit.
     ///
     /// The saved checkpoint is not verified again, because the cache folder is trusted. Verifying it would also need
     /// governance decisions that the source could withhold. Older caches have no saved checkpoint, so the head of their

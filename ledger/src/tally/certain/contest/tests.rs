@@ -45,8 +45,8 @@ enum Exact {
     SecondRound(BTreeSet<u32>),
 }
 
-/// Goes down the ranking and elects each candidate who has votes, as long as a seat is free and the limit per sex
-/// allows it.
+/// Elects candidates in ranking order until the seats are filled. Skips anyone who has no votes or would exceed the
+/// gender quota.
 fn seat_in_turn(rules: &BoundedContest<'_>, counts: &[u64], order: &[u32], seats: u32, limit: u32) -> BTreeSet<u32> {
     let sex = |position: u32| rules.candidates[position as usize - 1].sex;
     let mut ranking: Vec<u32> = order.iter().copied().filter(|one| !rules.without_seat.contains(one)).collect();

@@ -259,8 +259,8 @@ address = {address}
         )
     }
 
-    /// Writes the card (public keys) to share with the other organisations. Returns its path and, for an organisation's
-    /// card, its fingerprint.
+    /// Writes the card of public keys that is to be shared with the other organisations. Returns its path and, for an
+    /// organisation's card, its fingerprint.
     fn card(&self, arguments: &InitArguments, keys: &Path, passphrases: &Passphrases) -> Result<Card, Failure> {
         let failed = |error: &dyn std::fmt::Display| failure(FAILED)(error);
         let node = PublicNode::card_of_folder_at(&OsDisk, keys, passphrases, Some(&self.address));

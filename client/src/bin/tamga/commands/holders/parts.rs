@@ -334,7 +334,7 @@ pub(super) fn unlock(
     }))
 }
 
-/// Lists the files that failed, each with the reason, and says how many succeeded.
+/// Lists the files that could not be decrypted, each with the reason, and says how many succeeded.
 fn format_outcomes(closed: &[(String, String)], open: usize, language: Language) -> String {
     let lines = closed.iter().map(|(_, why)| format!("! {why}\n")).collect::<String>();
     say!(language, "{lines}{open} of {all} can be decrypted", lines, open, all = open + closed.len())

@@ -19,8 +19,8 @@ use tamga_platform::disk::Disk;
 use tamga_verify::words::Wording;
 use tamga_words::{Language, say};
 
-/// The maximum number of consecutive attempts in which this holder's records may be rejected. Holders work
-/// concurrently, so a record can be out of date by the time it arrives.
+/// The maximum number of consecutive retries after the ledger rejects this holder's records. Holders work concurrently,
+/// so a record can be out of date by the time it arrives.
 const REJECTED_ROUNDS_MAX: u32 = 5;
 /// How long to wait for a checkpoint that covers this holder's own record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(120);

@@ -27,7 +27,7 @@ use tamga_platform::entropy::OsEntropy;
 
 /// How often a waiting holder asks for a new checkpoint.
 pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
-/// The subfolder of the holder's folder that caches its audit.
+/// The name of the audit cache's subfolder inside the holder's folder.
 const AUDIT_CACHE: &str = "audit";
 
 /// Audits the ledger. Resumes from the audit cache in the holder's folder if the cache was written with this holder's

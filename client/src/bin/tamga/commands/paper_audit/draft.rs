@@ -51,7 +51,8 @@ pub(super) fn draft_seed(arguments: &DiceArgs, disk: &Arc<dyn Disk>, output: &Ou
     })
 }
 
-/// Returns the published plan that is waiting for its dice roll. If there are several, `wanted` has to name one.
+/// Returns the id of the published paper audit plan that is waiting for its dice roll. If several plans are waiting,
+/// `wanted` must select one.
 fn select_plan(state: &State, wanted: Option<RecordId>) -> Result<RecordId, Failure> {
     let audits = tamga_paper_audit::status(state).map(|status| status.constituencies).unwrap_or_default();
     let waiting = audits.iter().filter(|audit| audit.seed.is_none() && wanted.is_none_or(|id| id == audit.plan));

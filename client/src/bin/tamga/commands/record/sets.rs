@@ -56,7 +56,7 @@ pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFi
 /// A description of a file with several records, for text and JSON output.
 #[derive(Serialize)]
 struct SetSummary {
-    /// The id of the first record.
+    /// The id of the first record in the set.
     record: String,
     election: String,
     records: Vec<RecordDescription>,

@@ -19,7 +19,7 @@ fn stem(draft: &Path) -> String {
     name.strip_suffix(".cbor").unwrap_or(&name).to_owned()
 }
 
-/// Returns the default path of one key's signature of a draft.
+/// Returns the default path of the file that holds `key`'s signature on a draft.
 pub(super) fn signature_path(draft: &Path, key: &KeyId) -> PathBuf {
     draft.with_file_name(format!("{}.{}.{SIGNATURE_EXTENSION}", stem(draft), &key.to_string()[..8]))
 }

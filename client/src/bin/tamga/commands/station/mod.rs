@@ -94,7 +94,7 @@ struct StationInfo {
     not_sent: usize,
     /// The nodes that the station submits to, as `ID=HOST:PORT`, in the order in which it tries them.
     nodes: Vec<String>,
-    /// Whether the station started from its saved data because the ledger could not be read.
+    /// Whether the station could not read the ledger at startup and fell back to its saved data.
     from_folder: bool,
     /// Whether the registry signed the offline voter list, or `None` if there is no list.
     pack_signed: Option<bool>,

@@ -162,8 +162,8 @@ fn load_pack(
     Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
 }
 
-/// Reads the ledger on another thread. A timeout applies only if the station could start from the data already saved in
-/// its folder.
+/// Reads the ledger on another thread. The read has a timeout only if the station can fall back on data already saved
+/// in its folder.
 fn read_ledger(
     arguments: &StationRunArgs,
     has_saved: bool,

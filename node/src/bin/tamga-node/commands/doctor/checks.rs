@@ -26,7 +26,7 @@ const HEARD_WITHIN_MS: u64 = 15_000;
 const SIGNED_WITHIN_MS: u64 = 5_000;
 /// The `doctor` command reports that action is needed if the disk is expected to fill up within this many seconds.
 const DISK_FULL_WITHIN_S: f64 = 48.0 * 3_600.0;
-/// How many days before a certificate expires to start warning.
+/// `doctor` warns about a certificate that expires within this many days.
 const CERTIFICATE_DAYS: i64 = 30;
 /// How long a peer may take to accept a connection.
 const CONNECT: Duration = Duration::from_secs(3);

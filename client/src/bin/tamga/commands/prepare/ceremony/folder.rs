@@ -160,7 +160,8 @@ pub(super) fn resolve_files(
     Ok((files, folder))
 }
 
-/// Returns the message printed after signing: either that the genesis file is complete, or who has yet to sign.
+/// Returns the message to print after signing. It either says that the genesis file is complete or lists who has yet to
+/// sign.
 pub(super) fn format_after_signing(missing: &[String], out: &Path, language: Language) -> String {
     let out = out.display();
     let names = missing.join(", ");

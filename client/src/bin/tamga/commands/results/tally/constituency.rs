@@ -167,7 +167,7 @@ fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, l
     }
 }
 
-/// Describes who holds the seats now, and what could change that.
+/// Describes the current seat holders, and what could still change the allocation of seats.
 fn format_seat_holders(
     row: &ConstituencyResult,
     view: &ConstituencyView,

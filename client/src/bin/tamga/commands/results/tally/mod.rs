@@ -46,7 +46,7 @@ struct ResultsOutput {
     surviving_copies: Vec<SurvivingCopy>,
 }
 
-/// The vote shares that decide a seat for which a majority is required.
+/// The vote shares used to determine whether a candidate has the required majority.
 #[derive(Serialize)]
 struct DecidingShares {
     constituency: u32,
@@ -226,7 +226,7 @@ fn format_results(
     text
 }
 
-/// Formats the legal acts and the pending matters that could still change the results.
+/// Formats the legal acts, and anything pending that could still change the results.
 fn format_legal(
     results: &ResultsView,
     survivors: &[SurvivingCopy],
