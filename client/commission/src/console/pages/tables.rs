@@ -12,6 +12,7 @@ use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::kinds::{Basis, Form};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::Legal;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_words::say;
 
@@ -61,12 +62,13 @@ fn read(page: &Page, form: &mut FormData) -> Option<Draft> {
 }
 
 /// Returns how many of a summary table's units have filed a hand protocol, and how many are required to file one.
-fn count_protocols(page: &Page, territory: u32, constituency: u32) -> (usize, usize) {
+/// Annulled units are left out.
+fn count_protocols(page: &Page, legal: &Legal, territory: u32, constituency: u32) -> (usize, usize) {
     let state = page.state();
     let stations = page.definition().stations_in(territory).into_iter();
     let stations = stations.filter(|station| page.definition().shown_constituency(*station) == constituency);
     let units = stations.flat_map(|station| state.units_of(Scope::Station(station)));
-    let due: Vec<UnitId> = units.filter(|unit| state.is_due(*unit, Basis::Hand)).collect();
+    let due: Vec<UnitId> = units.filter(|unit| state.is_due(*unit, Basis::Hand) && !legal.is_annulled(*unit)).collect();
     let has_protocol = |unit: &&UnitId| state.unit(**unit).is_some_and(|unit| unit.protocol(Basis::Hand).is_some());
     (due.iter().filter(has_protocol).count(), due.len())
 }
@@ -78,6 +80,7 @@ fn render(page: &Page, form: &FormData) -> Response {
     let hint =
         language.say("A table adds up the protocols in the ledger. Compare it with the paper table before you sign.");
     let tables = tables(page);
+    let legal = page.state().legal_at(page.now_ms);
     let main = html! {
         (form.render_errors(language))
         p {
@@ -92,7 +95,7 @@ fn render(page: &Page, form: &FormData) -> Response {
                         th { (language.say("Protocols")) } th colspan="2" { (language.say("Summary table")) }
                     } }
                     tbody { @for (territory, constituency) in tables {
-                        @let (received, total) = count_protocols(page, territory, constituency);
+                        @let (received, total) = count_protocols(page, &legal, territory, constituency);
                         @let is_current = has_current_table(page.state(), territory, constituency);
                         tr data-territory=(territory) data-current[is_current] {
                             th scope="row" { (names::territory(definition, territory, language)) }
