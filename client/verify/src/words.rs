@@ -3,7 +3,7 @@
 mod version_4;
 mod wording;
 
-pub use wording::Wording;
+pub use wording::TextOptions;
 
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
@@ -32,14 +32,14 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
 /// # Errors
 /// Fails if the body cannot be decoded as the record's kind.
 pub fn record_in_words(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
-    record_in_wording(record, Wording::new(language))
+    record_in_wording(record, TextOptions::new(language))
 }
 
 /// Like [`record_in_words`], but can leave out the constituency in a presidential election.
 ///
 /// # Errors
 /// Fails if the body cannot be decoded as the record's kind.
-pub fn record_in_wording(record: &Record, wording: Wording) -> Result<Option<String>, CodecError> {
+pub fn record_in_wording(record: &Record, wording: TextOptions) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let place = wording.describe_place(record.scope);
     if let Some(said) = version_4::describe(record, wording)? {
@@ -153,7 +153,7 @@ pub(crate) fn is_figure(line: &str, language: Language) -> bool {
     names.iter().any(|name| figure.strip_prefix(name).is_some_and(|rest| rest.starts_with(' ')))
 }
 
-fn counters(of: &Counters, wording: Wording) -> String {
+fn counters(of: &Counters, wording: TextOptions) -> String {
     let language = wording.language;
     let [identified_local, identified_remote, printed_own, printed_other] = if wording.is_single_office {
         [
@@ -183,7 +183,7 @@ fn counters(of: &Counters, wording: Wording) -> String {
     rows.iter().map(|(what, figure)| format!("\n  {what}: {figure}")).collect()
 }
 
-fn phase(body: &StationPhase, wording: Wording) -> String {
+fn phase(body: &StationPhase, wording: TextOptions) -> String {
     let language = wording.language;
     let known = Phase::from_number(body.phase);
     let mut text = known.map_or("?", |phase| phase_word(phase, language)).to_owned();
@@ -233,7 +233,7 @@ fn void(body: &IdentificationVoid, language: Language) -> String {
 }
 
 /// Lists the number of ballots in each non-empty cell. The votes in a cell are committed to but not shown.
-fn describe_hidden_cells(cells: &[Cell], wording: Wording) -> String {
+fn describe_hidden_cells(cells: &[Cell], wording: TextOptions) -> String {
     let language = wording.language;
     let describe = |cell: &Cell| {
         let label = wording.label_hidden_cell(cell.constituency);
@@ -246,7 +246,7 @@ fn describe_hidden_cells(cells: &[Cell], wording: Wording) -> String {
     cells.iter().filter(|cell| cell.papers > 0).map(describe).collect()
 }
 
-fn batch(body: &BallotBatch, wording: Wording) -> String {
+fn batch(body: &BallotBatch, wording: TextOptions) -> String {
     let language = wording.language;
     let what = language.say("scanner batch");
     let last = match body.last {
@@ -258,7 +258,7 @@ fn batch(body: &BallotBatch, wording: Wording) -> String {
     format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, describe_hidden_cells(&body.cells, wording))
 }
 
-fn opening(body: &TotalOpening, scope: Scope, wording: Wording) -> String {
+fn opening(body: &TotalOpening, scope: Scope, wording: TextOptions) -> String {
     let language = wording.language;
     let basis = match Basis::from_number(body.basis) {
         Some(Basis::Machine) => language.say("the ballot scanners"),
@@ -281,7 +281,7 @@ fn opening(body: &TotalOpening, scope: Scope, wording: Wording) -> String {
     format!("{what}\n  {source}\n  {papers}: {sum}{}", figures(&[], &body.counts, language))
 }
 
-fn protocol(body: &Protocol, record: &Record, wording: Wording) -> String {
+fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
     let language = wording.language;
     let basis = match ProtocolBasis::from_number(body.basis) {
         Some(ProtocolBasis::Machine) => language.say("machine protocol"),
@@ -434,7 +434,7 @@ fn seal(body: &VotingSeal, language: Language) -> String {
     text
 }
 
-fn keys(body: &KeyRegistration, wording: Wording) -> String {
+fn keys(body: &KeyRegistration, wording: TextOptions) -> String {
     let language = wording.language;
     let mut text = language.say("keys are registered").to_owned();
     for grant in &body.grants {

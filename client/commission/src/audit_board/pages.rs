@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::BallotCondition;
 use tamga_paper_audit::{Decision, Finding, UnitCount, words};
 use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, url};
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 fn render_page(view: &AuditView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
@@ -187,7 +187,7 @@ pub(super) fn render_finding(view: &AuditView, task: Task, language: Language) -
             Some((audit.constituency, sampled.count.as_ref()?))
         })
         .collect();
-    let wording = Wording::for_election(view.state.definition(), language);
+    let wording = TextOptions::for_election(view.state.definition(), language);
     let main = html! {
         @if let Some((_, first)) = counts.first() {
             p #recorded {

@@ -3,7 +3,7 @@
 use super::figures::{describe_location, describe_record};
 use crate::evidence::Language;
 use crate::report::sheet::{clock, details, head, list, local_time, rows, signers_table, verify_command, without_ids};
-use crate::words::{Wording, class_word, record_in_wording, rotation_word};
+use crate::words::{TextOptions, class_word, record_in_wording, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -30,7 +30,8 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
     }
     let _ = writeln!(text, "\n{}", heading(Heading::Entries, language));
     for item in verified.items.iter().filter(|item| item.asked) {
-        let _ = writeln!(text, "  {}", row(item, Wording::for_election(&verified.definition, language)).join(" · "));
+        let _ =
+            writeln!(text, "  {}", row(item, TextOptions::for_election(&verified.definition, language)).join(" · "));
     }
     for (title, beside) in background_sections(verified, iso_utc, language) {
         let _ = writeln!(text, "\n{}", heading(title, language));
@@ -183,9 +184,11 @@ impl<'a> Signers<'a> {
             return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
         }
         match self.granted.get(key) {
-            Some(&(class, scope)) => {
-                describe_role(HolderClass::from_number(class), scope, Wording::for_election(self.definition, language))
-            }
+            Some(&(class, scope)) => describe_role(
+                HolderClass::from_number(class),
+                scope,
+                TextOptions::for_election(self.definition, language),
+            ),
             None => format!("{} {key}", language.say("key")),
         }
     }
@@ -193,7 +196,7 @@ impl<'a> Signers<'a> {
 
 /// Describes the role of a key's owner and where they serve. A territorial key's scope holds a territory's number, not
 /// a constituency's.
-fn describe_role(class: Option<HolderClass>, scope: Scope, wording: Wording) -> String {
+fn describe_role(class: Option<HolderClass>, scope: Scope, wording: TextOptions) -> String {
     let language = wording.language;
     let place = match (class, scope) {
         (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
@@ -210,7 +213,7 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
     let what = words.map_or_else(
         || {
-            let wording = Wording::for_election(&verified.definition, language);
+            let wording = TextOptions::for_election(&verified.definition, language);
             let place = item.record.as_ref().map(|record| wording.describe_place(record.scope));
             place.map_or_else(
                 || kind_name(kind, language).to_owned(),
@@ -249,7 +252,7 @@ const fn heading(heading: Heading, language: Language) -> &'static str {
 
 pub(super) fn subject(subject: &Subject, definition: &Definition, language: Language) -> String {
     match subject {
-        Subject::Constituency(number) if Wording::for_election(definition, language).omits(*number) => {
+        Subject::Constituency(number) if TextOptions::for_election(definition, language).omits(*number) => {
             language.say("Court bundle: the whole election").to_owned()
         }
         Subject::Station(number) => say!(language, "Court bundle: station {number}", number),
@@ -334,14 +337,14 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
-        let words = record_in_wording(record, Wording::for_election(&verified.definition, language)).ok()??;
+        let words = record_in_wording(record, TextOptions::for_election(&verified.definition, language)).ok()??;
         Some(vec![format!("№ {}", item.leaf), time(item.entry.time_ms), words.replace("\n  ", "; ")])
     };
     verified.items.iter().filter_map(to_row).collect()
 }
 
 /// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
-fn row(item: &VerifiedItem, wording: Wording) -> Vec<String> {
+fn row(item: &VerifiedItem, wording: TextOptions) -> Vec<String> {
     let language = wording.language;
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let place = match item.record.as_ref().map(|record| record.scope) {
@@ -499,7 +502,8 @@ mod tests {
 
     #[test]
     fn a_territorial_signer_is_not_placed_in_the_constituency_of_that_number() {
-        let role = describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), Wording::new(Language::En));
+        let role =
+            describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), TextOptions::new(Language::En));
         assert_eq!(role, "territorial commission, territory 7");
     }
 }

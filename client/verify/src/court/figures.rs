@@ -4,7 +4,7 @@
 use super::acts::describe_act;
 use crate::evidence::Language;
 use crate::report::is_single_office;
-use crate::words::{Wording, is_figure, record_in_wording};
+use crate::words::{TextOptions, is_figure, record_in_wording};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Body as _, Constituency, Kind, LegalAct, Protocol, TotalOpening};
@@ -15,7 +15,7 @@ pub(super) fn describe_record(record: &Record, definition: &Definition, language
     if record.kind == Kind::LegalAct as u16 {
         return Some(describe_act(&LegalAct::from_bytes(&record.body).ok()?, record.scope, &[], definition, language));
     }
-    let words = record_in_wording(record, Wording::for_election(definition, language)).ok().flatten()?;
+    let words = record_in_wording(record, TextOptions::for_election(definition, language)).ok().flatten()?;
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
     };

@@ -3,7 +3,7 @@
 
 use crate::evidence::Language;
 use crate::verify::ActSubject;
-use crate::words::Wording;
+use crate::words::TextOptions;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::Scope;
@@ -47,7 +47,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
 #[must_use]
 pub fn describe_act_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
     match about {
-        ActSubject::Place(scope) => Wording::for_election(definition, language).describe_place(scope),
+        ActSubject::Place(scope) => TextOptions::for_election(definition, language).describe_place(scope),
         ActSubject::Act(_) => about_word(about, language),
     }
 }

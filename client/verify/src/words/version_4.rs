@@ -1,6 +1,6 @@
 //! Describes the kinds of record that rules version 4 adds.
 
-use super::{Wording, class_word, figures, rotation_word, table};
+use super::{TextOptions, class_word, figures, rotation_word, table};
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
@@ -12,7 +12,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// Describes a record whose kind was introduced in rules version 4. Returns `None` for any other kind.
-pub(super) fn describe(record: &Record, wording: Wording) -> Result<Option<String>, CodecError> {
+pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let body = record.body.as_slice();
     Ok(Some(match Kind::from_number(record.kind) {
@@ -57,7 +57,7 @@ fn describe_holders(body: &Holders, language: Language) -> String {
     text
 }
 
-fn describe_proof(body: &CellProof, wording: Wording) -> String {
+fn describe_proof(body: &CellProof, wording: TextOptions) -> String {
     let language = wording.language;
     let mut text = language.say("proof of the hidden counts, with encrypted shares for the holders").to_owned();
     for cell in &body.proof.cells {
@@ -76,7 +76,7 @@ fn describe_setup(body: UnitSetup, language: Language) -> &'static str {
     }
 }
 
-fn describe_plan(body: &AuditPlan, wording: Wording) -> String {
+fn describe_plan(body: &AuditPlan, wording: TextOptions) -> String {
     let language = wording.language;
     let percent = format!("{}.{:04}", body.risk_limit_ppm / 10_000, body.risk_limit_ppm % 10_000);
     let percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned();
@@ -99,7 +99,7 @@ fn describe_plan(body: &AuditPlan, wording: Wording) -> String {
     )
 }
 
-fn describe_audit_count(body: &AuditCount, wording: Wording) -> String {
+fn describe_audit_count(body: &AuditCount, wording: TextOptions) -> String {
     let language = wording.language;
     let condition = match BallotCondition::from_number(body.condition) {
         Some(BallotCondition::Intact) => language.say("the seals were intact and the ballots were counted"),
@@ -121,7 +121,7 @@ fn describe_audit_count(body: &AuditCount, wording: Wording) -> String {
     text
 }
 
-fn describe_replacement(body: &KeyReplacement, wording: Wording) -> String {
+fn describe_replacement(body: &KeyReplacement, wording: TextOptions) -> String {
     let language = wording.language;
     let reason = rotation_word(RotationReason::from_number(body.reason), language);
     let mut text = format!("{} ({reason})", language.say("replacement of keys"));

@@ -8,7 +8,7 @@ use tamga_ledger::record::Scope;
 
 /// The language in which records are described, and whether the descriptions name constituencies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Wording {
+pub struct TextOptions {
     /// The language of the descriptions.
     pub language: Language,
     /// Whether the election is for a single office, such as the presidency. If so, descriptions do not mention its only
@@ -16,7 +16,7 @@ pub struct Wording {
     pub is_single_office: bool,
 }
 
-impl Wording {
+impl TextOptions {
     /// Creates wording options under which descriptions always name the constituency. Use this when the election's
     /// definition is not available.
     #[must_use]

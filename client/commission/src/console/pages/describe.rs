@@ -17,7 +17,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_verify::report::{effect_word, issuer_word};
-use tamga_verify::words::{Wording, case_category_word, case_state_word, class_word, record_in_wording};
+use tamga_verify::words::{TextOptions, case_category_word, case_state_word, class_word, record_in_wording};
 use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
@@ -49,7 +49,7 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
             Some(Kind::Key) => language.say("Register keys").to_owned(),
             Some(Kind::KeyReplacement) => format!("{}: {place}", language.say("Replace keys")),
             Some(Kind::KeyRevocation) => language.say("Revoke keys").to_owned(),
-            _ => record_in_wording(record, Wording::for_election(definition, language))
+            _ => record_in_wording(record, TextOptions::for_election(definition, language))
                 .ok()
                 .flatten()
                 .unwrap_or_default()
@@ -100,7 +100,7 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup>
             ul { @for key in &revocation.keys { li { (names::signer(page.state(), key, page.language)) } } }
         });
     }
-    let text = record_in_wording(record, Wording::for_election(page.definition(), page.language)).ok()??;
+    let text = record_in_wording(record, TextOptions::for_election(page.definition(), page.language)).ok()??;
     // The page's title and its warnings already say what a seal's first line says.
     let is_explained = seal_stage(record).is_some() && page.view.trust.is_some() && is_alone;
     let text = text.lines().skip(usize::from(is_explained)).map(str::trim_start).collect::<Vec<_>>().join("\n");

@@ -16,7 +16,7 @@ use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
 use tamga_client::verify::FailureKind;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 /// The maximum number of consecutive retries after the ledger rejects this holder's records. Holders work concurrently,
@@ -48,7 +48,7 @@ pub(super) fn run(
     let text = || {
         let mut lines = vec![report.shares.text(language)];
         lines.extend(round.totals.iter().map(|total| describe_total(total, is_single_office, language)));
-        lines.extend(outstanding.map(|concern| describe_concern(concern, Wording { language, is_single_office })));
+        lines.extend(outstanding.map(|concern| describe_concern(concern, TextOptions { language, is_single_office })));
         lines.push(match round.is_complete() {
             true => language.say("Every total that can be opened is open.").to_owned(),
             false => language.say("Not finished. You can safely run this command again.").to_owned(),
@@ -74,7 +74,7 @@ fn run_rounds(
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
     session.refresh()?;
-    let wording = Wording::for_election(session.state.definition(), output.language());
+    let wording = TextOptions::for_election(session.state.definition(), output.language());
     let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, wording, output);
     loop {
         let round = session.holder.next_round(&session.builder, &session.state, SystemClock.now_ms(), &mut confirm);
@@ -133,7 +133,7 @@ fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output)
     Ok(rejection)
 }
 
-fn ask_operator(concerns: &[Concern], yes: bool, wording: Wording, output: &Output) -> bool {
+fn ask_operator(concerns: &[Concern], yes: bool, wording: TextOptions, output: &Output) -> bool {
     let language = output.language();
     for concern in concerns {
         output.print_notice(&describe_concern(concern, wording));
@@ -153,7 +153,7 @@ fn join_all<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-fn describe_concern(concern: &Concern, wording: Wording) -> String {
+fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
     let language = wording.language;
     let acts_label = language.say("entries of the annulling acts");
     match concern {
@@ -257,7 +257,7 @@ mod tests {
     fn a_warning_names_the_constituency_unless_the_election_is_presidential() {
         let concern = Concern::Repair { constituency: 1, removed: Vec::new() };
         let describe =
-            |is_single_office| describe_concern(&concern, Wording { language: Language::En, is_single_office });
+            |is_single_office| describe_concern(&concern, TextOptions { language: Language::En, is_single_office });
         assert!(describe(false).starts_with("Constituency 1: the release contains invalid shares"));
         assert!(describe(true).starts_with("The release contains invalid shares"));
     }

@@ -17,7 +17,7 @@ use tamga_ledger::kinds::{AuditPlan, AuditSeed};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 
 pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let PlanArgs { size, roll_at, draft: drafting } = arguments;
@@ -32,7 +32,7 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
             ));
         }
         let estimates = estimate_selected(size, state)?;
-        let wording = Wording::for_election(state.definition(), output.language());
+        let wording = TextOptions::for_election(state.definition(), output.language());
         output.print_early(&format_estimates(&estimates, size.risk_limit.ppm, wording));
         let constituencies = estimates.iter().map(|estimate| estimate.constituency).collect();
         let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };

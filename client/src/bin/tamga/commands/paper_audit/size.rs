@@ -10,7 +10,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, Outcome, certain_results};
 use tamga_paper_audit::{Estimate, estimate, forecast, words};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 use tamga_words::say;
 
 #[derive(Serialize)]
@@ -22,18 +22,18 @@ struct SizeOutput<'a> {
 pub(super) fn print_forecast(arguments: &ForecastArgs, output: &Output) {
     let limit_ppm = arguments.risk_limit.ppm;
     let estimate = forecast(arguments.margin, arguments.stations, limit_ppm);
-    print_estimates(&[estimate], limit_ppm, Wording::new(output.language()), output);
+    print_estimates(&[estimate], limit_ppm, TextOptions::new(output.language()), output);
 }
 
 pub(super) fn print_size(arguments: &SizeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, _, state| {
-        let wording = Wording::for_election(state.definition(), output.language());
+        let wording = TextOptions::for_election(state.definition(), output.language());
         print_estimates(&estimate_selected(arguments, state)?, arguments.risk_limit.ppm, wording, output);
         Ok(())
     })
 }
 
-fn print_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: Wording, output: &Output) {
+fn print_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: TextOptions, output: &Output) {
     let content = SizeOutput { risk_limit_ppm, constituencies: estimates };
     output.print(NAME, "estimated", &content, || format_estimates(estimates, risk_limit_ppm, wording));
 }
@@ -71,7 +71,7 @@ pub(super) fn estimate_selected(arguments: &SizeArgs, state: &State) -> Result<V
     Ok(estimate(state, &frozen, arguments.risk_limit.ppm))
 }
 
-pub(super) fn format_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: Wording) -> String {
+pub(super) fn format_estimates(estimates: &[Estimate], risk_limit_ppm: u32, wording: TextOptions) -> String {
     let language = wording.language;
     let limit = words::risk(language, risk_limit_ppm);
     let mut lines = vec![say!(language, "With a risk limit of {limit}, and if no discrepancy is found:", limit)];

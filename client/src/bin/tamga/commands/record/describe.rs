@@ -15,11 +15,11 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::{Wording, case_category_word, case_state_word, record_in_wording};
+use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
 
 /// Describes an act for its signers to read before they sign.
-fn describe_act(scope: Scope, act: &LegalAct, wording: Wording) -> String {
+fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
     let language = wording.language;
     let place = wording.describe_place(scope);
     let effect = match &act.effect {
@@ -83,7 +83,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: Wording) -> String {
 }
 
 /// Describes a case (a complaint or incident) for its signer to read before signing.
-fn describe_case(scope: Scope, case: &Case, wording: Wording) -> String {
+fn describe_case(scope: Scope, case: &Case, wording: TextOptions) -> String {
     let language = wording.language;
     let category = case_category_word(case.category, language);
     let state = case_state_word(case.state, language);
@@ -208,17 +208,17 @@ impl<'a> RecordSummary<'a> {
         family: CommandFamily,
         draft: &Draft,
         soft: &'a [BrokenRelation],
-        wording: Wording,
+        wording: TextOptions,
     ) -> Result<Self, Failure> {
         let record = draft.record();
         let description = describe_record(record, wording)?;
         // Programs read the JSON fields, so those always name the constituency.
-        let says = describe_record(record, Wording::new(wording.language))?;
+        let says = describe_record(record, TextOptions::new(wording.language))?;
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
         let decision = if family.has_translated_json() {
             None
         } else {
-            Some(tamga_words::source_english(|english| describe_record(record, Wording::new(english)))?)
+            Some(tamga_words::source_english(|english| describe_record(record, TextOptions::new(english)))?)
         };
         Ok(Self {
             record: draft.id().to_string(),
@@ -252,27 +252,27 @@ impl<'a> RecordSummary<'a> {
 
 /// Returns the options for describing drafts in the election of `opened`. If the election's definition cannot be read,
 /// the descriptions include constituencies.
-pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], language: Language) -> Wording {
-    let general = Wording::new(language);
-    let presidential = Wording { language, is_single_office: true };
+pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], language: Language) -> TextOptions {
+    let general = TextOptions::new(language);
+    let presidential = TextOptions { language, is_single_office: true };
     let differs = |record| describe_record(record, general).ok() != describe_record(record, presidential).ok();
     // The definition can be large, so it is only fetched if it affects a description.
     if !drafts.iter().map(Draft::record).any(differs) {
         return general;
     }
-    definition(opened).ok().flatten().map_or(general, |definition| Wording::for_election(&definition, language))
+    definition(opened).ok().flatten().map_or(general, |definition| TextOptions::for_election(&definition, language))
 }
 
 /// Returns the wording options for describing a draft without access to the ledger. The election is only treated as
 /// single-office (presidential) if the user has pinned it as such.
-pub(super) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> Wording {
+pub(super) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> TextOptions {
     let pins = Pins::read(disk).unwrap_or_default();
-    Wording { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
+    TextOptions { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
 }
 
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
-pub(super) fn describe_record(record: &Record, wording: Wording) -> Result<String, Failure> {
+pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<String, Failure> {
     let language = wording.language;
     let unknown =
         |_| usage_error!("cli.unknown_record", "this program does not know what the record says: do not sign it");

@@ -35,7 +35,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 /// The contents of a file with several records.
@@ -78,12 +78,12 @@ impl SetSummary {
     /// Summarises a set of draft records without consulting the ledger.
     fn from_file(set: &DraftSet, disk: &dyn Disk, language: Language) -> Result<Self, Failure> {
         let wording = set.drafts().first().map(|draft| pinned_wording(&draft.record().election, disk, language));
-        Self::new(set, wording.unwrap_or(Wording::new(language)))
+        Self::new(set, wording.unwrap_or(TextOptions::new(language)))
     }
 
-    fn new(set: &DraftSet, wording: Wording) -> Result<Self, Failure> {
+    fn new(set: &DraftSet, wording: TextOptions) -> Result<Self, Failure> {
         let describe = |draft: &Draft| {
-            let says = describe_record(draft.record(), Wording::new(wording.language))?;
+            let says = describe_record(draft.record(), TextOptions::new(wording.language))?;
             let description = describe_record(draft.record(), wording)?;
             Ok(RecordDescription {
                 record: draft.id().to_string(),

@@ -18,7 +18,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::summary::check_territorial_table;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
-use tamga_verify::words::Wording;
+use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 /// The result of checking a territory's summary table against the records that it adds up.
@@ -134,7 +134,7 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
 fn format_tables(content: &TablesOutput, language: Language) -> String {
     let mut text = format!("{}\n  {}\n\n", headline(true, language), content.checkpoint.describe(language));
     let give = language.say("the sources add up to");
-    let wording = Wording { language, is_single_office: content.is_single_office };
+    let wording = TextOptions { language, is_single_office: content.is_single_office };
     let place =
         |table: &TableReport| wording.describe_place(table.constituency.map_or(Scope::Election, Scope::Constituency));
     let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
