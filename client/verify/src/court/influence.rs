@@ -22,7 +22,7 @@ pub(super) enum Answer {
     Undecided,
 }
 
-/// What the election results would be if a station were annulled, reinstated or recounted.
+/// The results as they would be if a station were annulled, reinstated or recounted.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Influence {
     pub(super) answer: Answer,
