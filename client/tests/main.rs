@@ -18,7 +18,6 @@ mod court;
 mod court_story;
 mod definition;
 mod election;
-mod enrolment;
 mod evening;
 mod evidence;
 mod exports;
