@@ -44,7 +44,7 @@ impl StationFile {
         let unit = request.unit();
         let is_dropped = |key: &PublicKey| request.keys().all(|own| own != *key);
         let mut device = keys.valid_carried_keys(HolderClass::Device, Scope::Unit(unit)).next();
-        let mut members: BTreeSet<KeyId> = keys.valid_carried_keys(HolderClass::Member, member_scope(unit)).collect();
+        let mut members = BTreeSet::new();
         for other in self.computers.iter().filter(|other| other.request.unit() == unit) {
             let status = other.status(keys);
             if status == KeyStatus::Valid && is_dropped(&other.request.card.record_key) {
@@ -56,7 +56,9 @@ impl StationFile {
                     .extend(known.filter(|key| member_status(key, unit, keys) == KeyStatus::Valid).map(|key| key.id()));
             }
         }
-        (device, members.into_iter().collect())
+        // New keys replace these in order, so a leftover carried key must not come before an enrolled one.
+        let carried = keys.valid_carried_keys(HolderClass::Member, member_scope(unit));
+        (device, members.into_iter().chain(carried).collect())
     }
 }
 

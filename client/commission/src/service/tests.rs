@@ -389,17 +389,40 @@ async fn a_forgotten_passphrase_and_a_broken_computer_replace_exactly_the_old_ke
     assert!(matches!(country.poll(&spare, None).await, Ok(Progress::Registered(_))));
 }
 
-#[tokio::test]
-async fn enrolling_for_a_second_round_replaces_the_first_rounds_keys() {
+/// Starts a second round in which station 1 carries over a device key (seed 9,000) and `members` members' keys.
+async fn second_round(members: u32) -> Country {
     let carry = |seed, class, scope, kind: Kind| CarriedKey::new(public(&key(seed)), class, scope, vec![kind as u16]);
     let mut carried = CarriedKeys::new(ElectionId([1; 32]), 5, Digest([2; 32]));
-    carried.keys =
-        (9_001..=9_003).map(|seed| carry(seed, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
+    let seeds = 9_001..=9_000 + members;
+    carried.keys = seeds.map(|seed| carry(seed, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
     carried.keys.push(carry(9_000, HolderClass::Device, Scope::Unit(unit(1)), Kind::Identification));
     carried.keys.sort_by_key(|carried| carried.key);
     let mut plan = Plan4::new();
     plan.extra.carried_keys = Some(carried);
-    let mut country = Country::from_plan(plan).await;
+    Country::from_plan(plan).await
+}
+
+#[tokio::test]
+async fn a_members_replacement_revokes_their_key_rather_than_a_leftover_carried_one() {
+    let mut country = second_round(8).await;
+    let mut computer = country.computer(unit(1), 1).await;
+    country.enrol(&computer).await.unwrap();
+    country.register(&computer).await;
+
+    let member = computer.members.iter_mut().max_by_key(|member| id(member)).unwrap();
+    let dismissed = id(&std::mem::replace(member, key(899_998)));
+    let carried = (9_001..=9_008).map(|seed| id(&key(seed)));
+    let leftover = carried.filter(|key| country.world.state.replacement_of(key).is_none()).min().unwrap();
+    assert!(leftover < dismissed, "the order of ids must favour the wrong key");
+    computer.revision += 1;
+    country.enrol(&computer).await.unwrap();
+    let approval = country.register(&computer).await;
+    assert_eq!(approval.replacements[0].1.keys.iter().map(|key| key.old).collect::<Vec<_>>(), [dismissed]);
+}
+
+#[tokio::test]
+async fn enrolling_for_a_second_round_replaces_the_first_rounds_keys() {
+    let mut country = second_round(3).await;
     let computer = country.computer(unit(1), 1).await;
     country.enrol(&computer).await.unwrap();
     assert_eq!(country.register(&computer).await.registrations, []);
