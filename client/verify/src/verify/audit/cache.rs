@@ -209,7 +209,7 @@ impl AuditCache {
         }
         // If no earlier entry needed its body, ask for bodies again. Otherwise this run would skip bodies that have
         // become public, and the next one would have to start over.
-        reading.confidential |= found.withheld == 0;
+        reading.confidential |= found.withheld == 0 && reading.next < ledger.size().get();
         Ok(Some((state, found, reading)))
     }
 
