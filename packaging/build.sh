@@ -30,6 +30,12 @@ git -c tar.umask=022 -c core.autocrlf=false archive "$commit" | tar -x -C "$work
 cd "$work/source"
 
 compile() {
+    # Cargo reads the configuration in every parent folder, and anyone can write to /tmp.
+    local folder=$work
+    while [ -n "$folder" ]; do
+        folder=${folder%/*}
+        [ ! -e "$folder/.cargo" ] || { echo "$folder/.cargo would affect the build. Set another TMPDIR." >&2; exit 2; }
+    done
     # With its own copy of the dependencies, the build needs neither the network nor the user's cargo configuration.
     mkdir "$work/cargo"
     cargo vendor --locked --quiet --respect-source-config "$work/vendor" >/dev/null
