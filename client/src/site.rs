@@ -69,8 +69,8 @@ struct SavedState {
     #[serde(default)]
     has_admitted: bool,
     moments: Vec<SavedSnapshot>,
-    /// A full copy of the state that the site currently shows. It is kept on disk because it may become a historical
-    /// snapshot at the start of the next hour.
+    /// A full copy of the state that the site currently shows. The copy is kept on disk because it may become a
+    /// historical snapshot when the next hour begins.
     shown: Option<SavedSnapshot>,
 }
 
@@ -106,7 +106,7 @@ impl MirrorSite {
         }
     }
 
-    /// Loads the state saved by earlier updates, unless the mirror is new.
+    /// Loads the site's state as saved by earlier updates of the mirror. A new mirror starts with an empty state.
     fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) {
         if self.files.is_some() && before.is_some() {
             return;
@@ -170,9 +170,9 @@ impl MirrorSite {
 
     /// Indexes new entries, and returns the leaves at which the site should keep a historical snapshot.
     ///
-    /// Each snapshot holds the state just before its leaf. Each leaf comes with a flag. `true` marks a legal act or
-    /// stage seal, for which the state after the leaf is kept too. `false` marks the first leaf of a new hour, or of a
-    /// new quarter-hour while protocols are arriving.
+    /// A snapshot holds the state just before its leaf. Each leaf is paired with a `bool`. It is `true` for a legal act
+    /// or stage seal, where the state after the leaf is also kept. It is `false` for the first leaf of each hour, or of
+    /// each quarter-hour while protocols are arriving.
     fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();

@@ -14,8 +14,8 @@ pub trait Application: Send + 'static {
     /// Returns the position of the last applied entry whose effects will survive a crash, because they are durable or
     /// can be recovered.
     ///
-    /// After a restart, all later entries are applied again, and no others. The position must never be lower than an
-    /// index that [`Consensus::compact`](crate::Consensus::compact) was allowed to purge.
+    /// After a restart, exactly the entries after this position are applied again. The position must never be lower
+    /// than an index that [`Consensus::compact`](crate::Consensus::compact) was allowed to purge.
     fn applied(&self) -> Option<LogPosition>;
 
     /// Applies committed entries, which arrive in order and without gaps. Returns one response for each
@@ -59,8 +59,8 @@ pub trait Application: Send + 'static {
     }
 }
 
-/// A hook that is called before and after a payload is appended to this node's Raft log. The first call can refuse the
-/// payload. The second lets expensive checks start before the payload is committed.
+/// Hooks that run before and after a payload is appended to this node's Raft log. The hook that runs before can refuse
+/// the payload. The one that runs after lets the application start expensive checks before the payload is committed.
 pub trait Observer: Send + Sync + 'static {
     /// Checks whether this node accepts a payload that the leader `position.leader` is proposing.
     ///

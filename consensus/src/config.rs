@@ -34,7 +34,8 @@ pub struct Config {
     pub heartbeat_ms: u64,
     /// The minimum election timeout, in milliseconds: how long a follower waits for the leader before campaigning.
     pub election_ms_min: u64,
-    /// The maximum election timeout, in milliseconds. Each follower picks a random timeout between the two bounds.
+    /// The maximum election timeout, in milliseconds. Each follower picks a random timeout between the minimum and this
+    /// value.
     pub election_ms_max: u64,
     /// How long a call to a peer may take without progress, in milliseconds.
     pub rpc_timeout_ms: u64,
@@ -48,15 +49,15 @@ pub struct Config {
     /// from the cache, and slower ones from disk. Actual memory use can be about 50% higher, because received entries
     /// keep their network buffers alive.
     pub cache_bytes: usize,
-    /// The minimum free disk space, in bytes, excluding preallocated segments. Below this amount, proposals are
-    /// refused. Below a quarter of it, entries from the leader are refused too.
+    /// The minimum free disk space, in bytes, excluding preallocated segments. If less is free, proposals are refused.
+    /// If less than a quarter of this amount is free, entries from the leader are refused too.
     pub disk_reserve_bytes: u64,
     /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
     /// catch up without a snapshot.
     pub log_entries_kept: u64,
     /// The maximum total size, in bytes, of the pre-snapshot entries that are kept after compaction. The
-    /// `log_entries_kept` limit applies as well. Even older entries may remain in the oldest segment, but they do not
-    /// count towards either limit.
+    /// `log_entries_kept` limit applies as well. Entries beyond these limits may still remain on disk in the oldest
+    /// segment, and are not counted.
     pub log_bytes_kept: u64,
     /// Whether to refuse calls whose connection has no [`PeerIdentity`](crate::PeerIdentity). Only tests disable this.
     pub require_peer_identity: bool,
@@ -97,7 +98,8 @@ impl Config {
         }
     }
 
-    /// Builds the matching openraft configuration. Numbers in parentheses refer to openraft's issue tracker.
+    /// Converts these settings to an openraft configuration. In the comments below, numbers in parentheses are openraft
+    /// issue numbers.
     pub(crate) fn openraft(&self) -> Result<Arc<openraft::Config>, StartError> {
         let config = openraft::Config {
             cluster_name: self.cluster.to_string(),

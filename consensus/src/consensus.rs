@@ -66,7 +66,7 @@ struct Replica {
     last_heard: LastHeard,
     newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     log_was_new: bool,
-    /// While set, this replica does not respond to any peer. It only ever changes from true to false.
+    /// While this flag is set, the replica does not respond to any peer. Once cleared, the flag is never set again.
     apart: Arc<AtomicBool>,
     signals: Signals,
     fatal: watch::Receiver<Option<Fatal>>,
@@ -77,7 +77,7 @@ struct Replica {
 /// How long this replica ignores a leader after refusing one of its proposals, as a multiple of the maximum election
 /// timeout.
 const SHUN_FACTOR: u64 = 4;
-/// The memory that this node's pending proposals may hold, in KiB.
+/// The memory limit for this node's pending proposals, in KiB.
 const QUEUE_KIB_MAX: u32 = 64 * 1024;
 
 impl fmt::Debug for Consensus {
@@ -134,8 +134,8 @@ impl Consensus {
         to_applied_proposal(written.map_err(|_| self.timeout_error())?.map_err(|error| self.propose_error(error))?)
     }
 
-    /// Like [`propose`](Self::propose), for a payload that is only valid in `term`. A leader that has been deposed and
-    /// re-elected in the meantime is in a later term and refuses it.
+    /// Like [`propose`](Self::propose), for a payload that is only valid in `term`. If the leader has since been
+    /// deposed and re-elected, it is in a later term and refuses the payload.
     ///
     /// # Errors
     /// The same as [`propose`](Self::propose). The leader named in `NotLeader` may be this replica.
@@ -175,7 +175,8 @@ impl Consensus {
         }
     }
 
-    /// Returns the timeout for a proposal. It applies separately to reserving memory and to waiting for the outcome.
+    /// Returns the timeout for a proposal. The timeout is applied twice: once while reserving memory, and again while
+    /// waiting for the outcome.
     fn time_limit(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
@@ -199,7 +200,7 @@ impl Consensus {
         }
     }
 
-    /// Waits until this node has applied everything that was committed before the call, and returns that position.
+    /// Returns the commit position as of this call, after waiting until this node has applied the log up to it.
     /// Followers and learners get the position from the leader.
     ///
     /// # Errors
@@ -232,8 +233,8 @@ impl Consensus {
         }
     }
 
-    /// Returns the position that a replica must apply to see everything committed so far. The leader supplies it once a
-    /// quorum has confirmed its leadership.
+    /// Returns the log position up to which a replica must apply entries to see everything committed so far. The leader
+    /// supplies the position once a quorum has confirmed that it is still the leader.
     async fn read_position(&self) -> Result<LogPosition, ReadError> {
         let forward = match self.0.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
             Ok(read) => return Ok(position_from_raft(*read.read_log_id().log_id())),
@@ -276,8 +277,8 @@ impl Consensus {
         queue_permits.low || queue_permits.full
     }
 
-    /// Tells this replica whether the caller is unable to store committed entries, for example because the caller's own
-    /// file system is full.
+    /// Sets whether the application is currently unable to store committed entries, for example because its file system
+    /// is full.
     ///
     /// While `hold` is true, this replica behaves as if its own disk were full ([`Status::disk_full`]). Idempotent and
     /// cheap.

@@ -46,7 +46,7 @@ pub enum ProposeError {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// Not appended, because this node cannot take proposals now. Retry here or on another node.
+    /// The entry was not appended, because this node cannot take proposals now. Retry on this node or another one.
     #[error("cannot take proposals now: {0}")]
     Unavailable(String),
     /// The entry may have been appended and may still be committed. Only retry if the application detects duplicates.
@@ -85,8 +85,8 @@ pub enum ReadError {
 /// The reason the application could not install another replica's snapshot.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InstallError {
-    /// A temporary failure: no node was reachable, or the data received was invalid. The state is unchanged or has
-    /// partly advanced. Installation is retried when the leader next offers a snapshot.
+    /// A temporary failure: no node was reachable, or the data received was invalid. The application may already have
+    /// installed part of the snapshot. Installation is retried when the leader next offers a snapshot.
     #[error("interrupted: {0}")]
     Interrupted(String),
     /// A permanent failure on this node. Consensus stops.
@@ -94,10 +94,10 @@ pub enum InstallError {
     Fatal(#[from] Fatal),
 }
 
-/// Why the log was not compacted. Nothing was changed.
+/// The reason why compacting the Raft log failed. The log is left unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CompactError {
-    /// The application has no snapshot yet to replace the purged entries.
+    /// The application does not yet have a snapshot that could replace the entries to be purged.
     #[error("the application has nothing to snapshot yet")]
     NothingToSnapshot,
     /// The application is busy installing a snapshot or applying entries. Retry later.
@@ -132,8 +132,8 @@ pub enum MembershipError {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// The request is invalid. For example, the member list is empty, is too long or omits this node. Other causes are
-    /// an unknown Raft voter and an address that is too long.
+    /// The membership request is invalid. For example, the member list is empty, too long or omits this node, a Raft
+    /// voter is unknown, or an address is too long.
     #[error("membership refused: {0}")]
     Refused(String),
     /// Another membership change is in progress. Retry later.

@@ -10,8 +10,8 @@ pub use crate::compat::types::{Accepted, Committed, Compacted};
 /// Maximum payload size of an entry, in bytes: 1 MiB for the caller's batch, plus its framing.
 pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 
-/// Maximum size of a message between replicas, in bytes. A sender fills a message with entries only up to a quarter of
-/// this size.
+/// Maximum size of a message between replicas, in bytes. Senders limit the entries in one message to a quarter of this
+/// size.
 pub const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Maximum size of a snapshot's metadata, in bytes.
@@ -33,7 +33,7 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// Identifies a cluster; messages and files of another cluster are refused.
+/// Identifies a cluster. A replica refuses messages and files that belong to another cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClusterId(pub [u8; 32]);
 
@@ -164,7 +164,7 @@ pub struct Status {
     /// acknowledgement yet.
     pub quorum_ack_age_ms: Option<u64>,
     /// Whether the cluster is in joint consensus: a change of voting members is unfinished, so both the old and the new
-    /// set must agree. The leader completes it before any further membership change, or when
+    /// set must agree. The leader completes that change before any further membership change, or when
     /// [`Consensus::settle_membership`](crate::Consensus::settle_membership) is called.
     pub joint: bool,
     /// The position of the snapshot that replaces the purged part of the log.

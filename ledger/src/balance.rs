@@ -17,17 +17,17 @@ pub use crate::compat::balance::*;
 pub enum Moment {
     /// An interim report, made while polls are open.
     Running,
-    /// The final report, in which the station's figures must match the ledger's.
+    /// The report made at closing, in which the station's counters must match those in the ledger.
     Close,
 }
 
-/// A reconciliation check on the counters that a unit reports. Each variant says what `reported` and `due` hold in a
-/// [`Discrepancy`] if the check fails.
+/// A reconciliation check on the counters that a unit reports. A failed check produces a [`Discrepancy`], whose
+/// `reported` and `due` fields are described on each variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BalanceCheck {
-    /// Checks the number of ballots issued. `reported` is the number of ballots printed minus those spoiled. `due` is
-    /// the number of identified voters who received a ballot.
+    /// Checks the number of ballots issued. The reported figure is the number of ballots printed minus those spoiled.
+    /// The expected figure is the number of identified voters who received a ballot.
     Ballots,
     /// Checks that the unit kept one paper identification slip for each identified voter. `reported` is the number of
     /// slips, and `due` is the number of voters. A slip may be missing if the voter received no ballot.
@@ -145,9 +145,9 @@ impl State {
         explained.collect()
     }
 
-    /// Returns the cases in which this unit identified a voter who was already admitted at another unit. Voters who
-    /// were identified twice at this unit are excluded. That is the unit's own error, so it does not excuse a
-    /// discrepancy.
+    /// Returns the collisions in which this unit identified a voter who was already admitted at another unit.
+    /// Identifying a voter twice at this unit does not count, because the unit's own error cannot excuse a discrepancy
+    /// in its counters.
     fn admitted_elsewhere(&self, id: UnitId) -> impl Iterator<Item = &Collision> {
         let elsewhere = move |one: &&Collision| one.unit == id && one.first_unit.is_some_and(|first| first != id);
         self.collisions().iter().filter(elsewhere)
@@ -208,8 +208,8 @@ pub struct Collision {
     /// The unit that made the second identification.
     #[n(1)]
     pub unit: UnitId,
-    /// Whether the second identification was for remote voting, that is, for a ballot from outside the unit's own
-    /// constituency.
+    /// Whether the voter's second identification was for remote voting (with the ballot of a constituency other than
+    /// the unit's own).
     #[n(2)]
     pub remote: bool,
     /// The leaf index of the first identification, which admitted the voter.

@@ -157,8 +157,8 @@ impl SignedBatch {
         &self.batch
     }
 
-    /// Moves the submissions out of the batch so that they can be checked separately. This avoids a copy, which would
-    /// take as long as hashing them.
+    /// Moves the submissions out of the batch so that they can be checked separately. Copying them instead would take
+    /// as long as hashing them.
     #[must_use]
     pub fn take_items(&mut self) -> Vec<Item> {
         std::mem::take(&mut self.batch.items)

@@ -37,7 +37,8 @@ pub const INQUIRY_BYTES_MAX: usize = 4_096;
 /// Maximum difference between an inquiry's timestamp and the receiving node's clock, in milliseconds.
 pub const INQUIRY_VALIDITY_MS: u64 = 60_000;
 
-/// The registry's attestation that a voter is present at a device, which authorises that device to ask about them.
+/// The registry's attestation that a voter is present at a device, which authorises that device to make inquiries about
+/// the voter.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VoterPresence {
@@ -47,7 +48,8 @@ pub struct VoterPresence {
     /// How the voter was identified, using the same codes as an identification record.
     #[n(1)]
     pub method: u8,
-    /// The registry's attestation. An inquiry does not consume it.
+    /// The registry's attestation. Sending it in an inquiry does not use it up, so it can still be used for an
+    /// identification.
     #[n(2)]
     pub attestation: Attestation,
 }
@@ -134,7 +136,7 @@ impl Inquiry {
         SignedMessage::seal_with(signer, Domain::Inquiry, codec::encode(self))
     }
 
-    /// Decodes an inquiry and checks that its sender may ask, using the keys in `state` and this node's clock.
+    /// Decodes an inquiry and checks that its sender is authorised, using the keys in `state` and this node's clock.
     ///
     /// # Errors
     /// Returns [`InquiryError`] if the inquiry is malformed, misaddressed, stale or unauthorised.
@@ -212,7 +214,8 @@ pub struct Answer {
     pub inquiry: Digest,
     /// The time of the answer by the node's clock, in milliseconds (UTC).
     pub at_ms: u64,
-    /// The ledger size at the time of the answer. It includes everything committed before the inquiry was made.
+    /// The ledger size when the node answered. The size covers every record that was committed before the inquiry was
+    /// made.
     pub size: TreeSize,
     /// Whether the voter is on the roll of the home station named in the inquiry.
     pub listed: bool,

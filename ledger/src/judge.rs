@@ -77,7 +77,7 @@ impl State {
     }
 
     /// Saves the current tree size and roots if the next leaf, dated `time_ms`, starts a new checkpoint interval. A
-    /// stage seal may later refer to them.
+    /// stage seal may later refer to the saved tree head.
     ///
     /// Only leaf times are used, so that replaying the entries gives the same verdicts for seals. A replay cannot see
     /// checkpoints that were made while the node was idle, or batches that produced no leaf.
@@ -122,8 +122,8 @@ impl State {
     /// duplicate. Does not change the state.
     ///
     /// # Errors
-    /// Returns a [`Rejection`] if these bytes could never become a leaf, or if the record has a confidential body. Such
-    /// records need no review, because their signer always drafts them.
+    /// Returns a [`Rejection`] if these bytes could never become a leaf, or if the record has a confidential body. A
+    /// record with a confidential body needs no review, because it is always drafted by its own signer.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }
@@ -160,8 +160,8 @@ impl State {
         self.append(entry.time_ms, authentic, Some(&entry.verdict), Some(bytes))
     }
 
-    /// Appends an entry whose record is hidden (a stub) or unreadable. Its bytes must still be hashed into the Merkle
-    /// trees.
+    /// Appends an entry that cannot be judged, because it is a stub or its record is unreadable. The entry's bytes must
+    /// still be hashed into the Merkle trees.
     pub fn replay_unread(&mut self, entry: Option<&Entry>, bytes: &[u8]) {
         if let Some(entry) = entry {
             self.advance_time(entry.time_ms);

@@ -47,9 +47,9 @@ pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> 
     SignedMessage::seal_with(signer, Domain::Reservation, message)
 }
 
-/// Returns whether `bytes` is a valid request to reserve `numbers` sequence numbers, starting with `record`. Its
-/// timestamp must be within a minute of `now_ms`, and it must be signed with a currently valid key of one of the
-/// record's signers.
+/// Returns whether `bytes` is a valid request to reserve `numbers` sequence numbers, the first of which is for
+/// `record`. The request must be dated within a minute of `now_ms`, and signed by one of the record's signers with a
+/// currently valid key.
 #[must_use]
 pub fn verify(bytes: &[u8], record: &Record, numbers: u32, state: &State, now_ms: u64) -> bool {
     let Ok(signed) = codec::decode::<SignedMessage>(bytes, INQUIRY_BYTES_MAX) else { return false };

@@ -71,7 +71,7 @@ pub enum ShareRequestError {
     /// The request is addressed to another election or node.
     #[error("the request for shares is addressed to another election or another node")]
     Misaddressed,
-    /// The timestamp is too far from the node's clock.
+    /// The request's timestamp differs too much from the time on the node's clock.
     #[error("the time of the request differs from the node's clock by more than a minute; check this computer's clock")]
     Stale,
     /// The signing key does not belong to a current holder, or the signature is invalid.

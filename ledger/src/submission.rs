@@ -174,8 +174,8 @@ impl Authentic {
         self
     }
 
-    /// Returns whether this record is an identification whose attestation was signed with an unknown key. That is not
-    /// yet an error, because the key may be registered before the record is judged.
+    /// Returns whether this record is an identification whose attestation was signed with an unknown key. An unknown
+    /// key is not yet an error, because it may be registered before the record is judged.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(&self.content, Content::Identification(_, Secret::Known(_, AttestationCheck::UnknownKey(_))))
@@ -183,8 +183,8 @@ impl Authentic {
 }
 
 impl State {
-    /// Like [`review`](Self::review), but never verifies a cell proof: one that is not verified yet counts as valid.
-    /// Nodes call this first, so that they only spend time on proofs that could be accepted.
+    /// Like [`review`](Self::review), but assumes that an unverified cell proof is valid. Nodes call this before
+    /// verifying a proof, so that they waste no time on a record that would be rejected anyway.
     #[must_use]
     pub fn review_without_proof(&self, time_ms: u64, authentic: &Authentic) -> Option<Verdict> {
         match authentic.content {
@@ -197,7 +197,7 @@ impl State {
 /// Whether a record's confidential body must be present.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Confidential {
-    /// For nodes: a record is rejected if its confidential body is missing.
+    /// A record is rejected if its confidential body is missing. Nodes use this mode.
     Required,
     /// The confidential body may be missing, as it can be in an audit. An identification then gets
     /// [`Secret::Withheld`], and a cell proof is authenticated without its body.

@@ -110,7 +110,7 @@ pub struct ConstituencyResult {
 
 impl ConstituencyResult {
     /// Returns the valid votes of the hand count, on which percentages are based. Disqualified candidates get zero, and
-    /// the final count (invalid ballots) is omitted.
+    /// the count of invalid ballots is omitted.
     #[must_use]
     pub fn valid(&self) -> Vec<u64> {
         self.valid_of(&self.hand)
@@ -130,8 +130,8 @@ impl ConstituencyResult {
         self.hand.counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// Returns the counts of [`Self::valid`] as shares of the voters who [took part](Self::took_part). These shares
-    /// determine the winner when a seat requires a majority.
+    /// Returns each vote count from [`Self::valid`] as a share of the voters who [took part](Self::took_part). These
+    /// shares determine the winner when a seat requires a majority.
     #[must_use]
     pub fn shares_of_voters(&self) -> Shares {
         shares_of(&self.valid(), self.took_part())
@@ -177,7 +177,7 @@ pub struct Tally {
     pub hand_protocols: Coverage,
     /// Units whose hand protocol is blocked because it breaks a hard control relation of its form.
     pub blocked: Vec<UnitId>,
-    /// Units annulled by an act in force. They are excluded from all sums and from coverage.
+    /// Units annulled by an act in force. They are excluded from all totals, and from the counts of reporting units.
     #[serde(default)]
     pub annulled: Vec<UnitId>,
     /// The units that were ordered to recount and have not filed a hand protocol since then.
@@ -209,7 +209,8 @@ impl Tally {
 
 /// Returns the digest of the results that a Results seal must contain if it is recorded at `time_ms`.
 ///
-/// Since rules version 4 it also covers each constituency's [`Bound`], so that the seal states what was left uncounted.
+/// Since rules version 4, the digest also covers each constituency's [`Bound`], so that the seal states how many
+/// ballots were left uncounted.
 #[must_use]
 pub fn results_digest(state: &State, time_ms: u64) -> Digest {
     if !state.has_rules_4() {
@@ -231,8 +232,8 @@ pub fn tally(state: &State) -> Tally {
     tally_at(state, state.time_ms())
 }
 
-/// Like [`tally`], but applies the legal acts that are in force at `time_ms`. An act may take effect later than it is
-/// recorded.
+/// Like [`tally`], but applies the legal acts that are in force at `time_ms`. The time matters because an act can be
+/// recorded before it takes effect.
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let legal = state.legal_at(time_ms);
@@ -241,8 +242,8 @@ pub fn tally_at(state: &State, time_ms: u64) -> Tally {
 }
 
 /// Like [`tally`], for a caller that has already computed `certain` with [`certain_results_under`] from the same
-/// `state` and `legal`. That is most of the work, because it reads every hidden cell. Rules versions 1 to 3 ignore
-/// `certain`.
+/// `state` and `legal`. Computing `certain` is most of the work of a tally, because it reads every hidden cell. Rules
+/// versions 1 to 3 ignore `certain`.
 #[must_use]
 pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]) -> Tally {
     let definition = state.definition();
@@ -301,8 +302,8 @@ fn convert_certain(
     }
 }
 
-/// Computes one constituency's result under the acts in `legal`. Since rules version 4, the hand count and the seats
-/// are those of the [`CertainResult`].
+/// Computes one constituency's result, applying the legal acts in `legal`. From rules version 4 onwards, the hand count
+/// and the seats are taken from the [`CertainResult`].
 #[must_use]
 pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
     if state.has_rules_4() {
@@ -378,7 +379,7 @@ pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Leg
     due.filter(|id| !counted(id)).collect()
 }
 
-/// Returns the units that publish a constituency's counts instead of hiding them, in ascending order.
+/// Returns the units that publish a constituency's counts instead of hiding them, sorted by unit id.
 fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
     let definition = state.definition();
     let stations = definition.stations().values();

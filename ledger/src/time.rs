@@ -39,8 +39,8 @@ impl ConfirmedTime {
     /// Updates the latest time that cosignatures have confirmed. `last_entry_ms` is the time of a checkpoint's last
     /// entry, and `cosigned_ms` is when that checkpoint was cosigned. Pass checkpoints in order of size.
     ///
-    /// If the two times disagree, the checkpoint confirms nothing. Either the entry's time is wrong or the cosignature
-    /// was late. In the latter case, entries dated before the cosignature may still arrive.
+    /// If the two times differ by more than `TOLERANCE_MS`, the checkpoint confirms no time. Either the entry's time is
+    /// wrong, or the cosignature was late and valid entries with earlier times may still follow.
     pub fn observe(&mut self, last_entry_ms: u64, cosigned_ms: u64) {
         if self.is_well_after(cosigned_ms) {
             // The cosigners' clocks were corrected, so what they confirmed earlier is void.
@@ -54,8 +54,9 @@ impl ConfirmedTime {
     /// Returns whether the entry in `step` was backdated, meaning that it is dated well before the time that the
     /// cosigners have already confirmed.
     ///
-    /// `cosigned_ms` is the cosigning time of the first checkpoint that covers the entry. If that is also well before
-    /// the confirmed time, the cosigners' clocks were corrected too, and the result is `false`.
+    /// `cosigned_ms` is the cosigning time of the first checkpoint that covers the entry. Returns `false` if
+    /// `cosigned_ms` is also well before the confirmed time, because that means the cosigners' own clocks were
+    /// corrected.
     #[must_use]
     pub const fn refutes(self, step: &StepBack, cosigned_ms: u64) -> bool {
         self.is_well_after(step.to_ms) && !self.is_well_after(cosigned_ms)

@@ -13,8 +13,8 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::evidence::Language;
 
-/// Under rules version 4, a station has no scanner if its number is divisible by this value. It counts its ballots only
-/// by hand.
+/// Under rules version 4, a station has no scanner if its number is divisible by this value. Such a station counts its
+/// ballots only by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
 static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {

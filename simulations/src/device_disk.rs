@@ -23,8 +23,8 @@ pub(crate) struct DeviceDisk {
 }
 
 impl DeviceDisk {
-    /// Simulates a power loss by discarding unsynced data. Deleted promise files never reappear, which is also a
-    /// possible outcome on a real disk.
+    /// Simulates a power loss by discarding unsynced data. Deleted promise files always stay deleted, which is one of
+    /// the outcomes that a real disk allows.
     pub(crate) fn power_loss(&self) {
         self.simulated.power_loss();
     }

@@ -60,8 +60,8 @@ pub async fn run(arguments: &Arguments, console: &Console, verdict: &OnceLock<bo
     run_election(&arguments.clone().into(), console, verdict).await
 }
 
-/// Runs an election and returns whether every check passed. `verdict` is set to the same value as soon as it is known,
-/// because with `--serve` this never returns.
+/// Runs an election and returns whether every check passed. The result is also stored in `verdict` as soon as it is
+/// known, because this function never returns with `--serve`.
 ///
 /// # Errors
 /// [`RunError`] if the election could not be run. No process is left behind. Files are kept after an error, or if the

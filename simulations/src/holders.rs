@@ -156,10 +156,10 @@ impl HolderOffice {
         }
     }
 
-    /// Runs this holder's side of the release. It checks its shares, then proposes and approves releases and publishes
-    /// its sums. It returns once every eligible total is open.
+    /// Performs this holder's role in releasing hidden cells: checks its shares, proposes and approves releases, and
+    /// publishes its sums. Returns once every eligible total has been opened.
     ///
-    /// It starts by auditing the ledger at least up to `leaf`. Call this on one of the runtime's blocking threads.
+    /// The holder first audits the ledger at least up to `leaf`. Call this on one of the runtime's blocking threads.
     pub(crate) fn release(
         &mut self,
         leaf: u64,

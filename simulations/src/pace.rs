@@ -13,11 +13,11 @@ use tamga_ledger::sign::{self, Domain};
 /// The duration of the signature benchmark.
 const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
 /// A node's CPU time per identification, in µs, excluding two signature checks. It covers admission, the outbox, Raft,
-/// both Merkle trees and system calls. The value is below the measured 100 µs, so that the simulation never has to wait
-/// for its schedule.
+/// both Merkle trees and system calls. The value is deliberately below the measured 100 µs. Otherwise the simulation
+/// could run ahead of its schedule and have to wait.
 const NODE_US: f64 = 70.0;
-/// The estimated CPU time that the simulation itself spends per identification, in µs. It is deliberately below the
-/// measured 250 µs. Otherwise the simulation could run ahead of its schedule and have to wait.
+/// The estimated CPU time that the simulation itself spends per identification, in µs. The estimate is deliberately
+/// lower than the measured 250 µs, because an overestimate would leave the simulation waiting for its schedule.
 const AUTHOR_US: f64 = 150.0;
 /// The slowdown factor of a debug build, in which little except the cryptography is optimised.
 const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
@@ -32,9 +32,9 @@ const ROUNDS_S: f64 = 3.5;
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// The fraction of the machine's CPU time that the run expects to get.
 const CPU_SHARE: f64 = 0.9;
-/// The base limit on the length of the simulated voting period, in seconds. An extra allowance is added that grows with
-/// the number of voters, up to `VOTING_SCALED_S_MAX` in a full-size election. The limit keeps a brief load spike on the
-/// machine from producing a very slow schedule.
+/// The base limit on the length of the simulated voting period, in seconds. The actual limit is higher by an amount
+/// proportional to the number of voters (`VOTING_SCALED_S_MAX` for a full-size election). Without a limit, a brief load
+/// spike on the machine could produce a very slow schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
 /// The cap on the estimated number of identifications per second. Above this rate, the bottleneck is latency rather

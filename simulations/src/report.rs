@@ -40,7 +40,7 @@ pub(crate) struct PaperAuditFigures {
     pub(crate) decision: Decision,
     /// The number of audited constituencies. Those with an undecided outcome are not audited.
     pub(crate) constituencies: usize,
-    /// The constituencies whose outcome was not confirmed.
+    /// The constituencies whose outcome the paper audit did not confirm.
     pub(crate) unconfirmed: Vec<u32>,
     pub(crate) units_counted: usize,
     pub(crate) discrepancies: usize,
@@ -62,7 +62,7 @@ impl PaperAuditFigures {
     }
 }
 
-/// The cost of proving the hidden cells.
+/// The time and storage that the cell proofs required.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct ProofFigures {
     /// The number of stations that had hidden cells to prove.
@@ -89,7 +89,7 @@ pub(crate) struct HolderFigures {
     pub(crate) release_seconds: Option<f64>,
 }
 
-/// The responses that anonymous readers got.
+/// Statistics on the requests made by simulated anonymous readers.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct ReaderFigures {
     pub(crate) readers: u64,

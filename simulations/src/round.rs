@@ -36,11 +36,11 @@ use tamga_platform::entropy::{Entropy, OsEntropy};
 /// The minimum time between two consecutive turnout announcements. It keeps their times distinct even in the smallest
 /// simulated election.
 const INTERVAL_MS_MIN: u64 = 400;
-/// The factor applied to the expected identification rate when the day's schedule is computed. The margin keeps the
-/// simulation from falling behind schedule.
+/// The fraction of the expected identification rate that the day's schedule assumes. It is below 1 so that the
+/// simulation does not fall behind schedule.
 const SLACK: f64 = 0.93;
-/// The minimum number of organisations under rules version 4. With this many, no single organisation can stop
-/// publication.
+/// The minimum number of organisations under rules version 4. With four, no single organisation can block the
+/// publication of checkpoints.
 const ORGANISATIONS_MIN: u32 = 4;
 /// The number of voters to sample when comparing voter tags between the election's two rounds.
 const TAGS_COMPARED: u64 = 1_000;
@@ -197,7 +197,7 @@ impl RunInputs<'_> {
         Ok((founded, world))
     }
 
-    /// Starts every organisation's node. If the options ask for fewer running nodes, it then stops the extra ones.
+    /// Starts every organisation's node. If the options ask for fewer nodes than that, stops the extra ones afterwards.
     async fn start_nodes(&self, founded: &FoundedElection, folder: &Path) -> Result<RoundNodes, RunError> {
         let running = self.options.day.nodes;
         let phase = self.console.phase("nodes", running.into());

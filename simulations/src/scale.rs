@@ -6,7 +6,7 @@ use serde::Serialize;
 pub const ROLL_2025: u64 = 4_294_243;
 /// The number of people who voted in the 2025 election.
 pub const VOTED_2025: u64 = 1_584_446;
-/// The number of voters in 2025 who voted at a station other than their own.
+/// The number of people who voted at a station other than their own in the 2025 election.
 pub const REMOTE_2025: u64 = 190_030;
 /// The number of polling stations in 2025 that belonged to a constituency.
 pub const ORDINARY_2025: u64 = 2_492;
@@ -17,7 +17,7 @@ pub const ABROAD_2025: u64 = 100;
 /// The number of constituencies, which does not change with the scale.
 pub const CONSTITUENCIES: u32 = 30;
 /// The minimum number of ordinary stations. Every constituency gets one station, and six constituencies get a second
-/// one. This lets even the smallest simulation send a voter to the wrong station.
+/// one. The extra stations let even the smallest simulation send a voter to the wrong station.
 pub const ORDINARY_MIN: u32 = CONSTITUENCIES + 6;
 
 /// The numbers of stations and voters in a simulated election.
@@ -59,7 +59,8 @@ impl Size {
         })
     }
 
-    /// Returns the same numbers of voters, spread over all stations of the 2025 election.
+    /// Returns a copy of this election size that has as many stations as the 2025 election. The numbers of voters are
+    /// unchanged.
     #[must_use]
     pub const fn with_all_stations(self) -> Self {
         Self { ordinary: ORDINARY_2025 as u32, remote: REMOTE_STATIONS_2025 as u32, abroad: ABROAD_2025 as u32, ..self }

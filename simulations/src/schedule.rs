@@ -6,8 +6,9 @@
 
 use crate::scale::{Size, VOTED_2025};
 
-/// The cumulative turnout at each official reporting hour of the 2025 election. The figure for 20:00 was not published.
-/// It is the final turnout minus about three thousand voters abroad, where polls close up to fourteen hours later.
+/// The cumulative turnout at each official reporting hour of the 2025 election. No figure was published for 20:00, so
+/// it is estimated as the final turnout minus about three thousand voters abroad. Polls abroad close as much as
+/// fourteen hours later.
 pub const CURVE: [(&str, u64); 8] = [
     ("10:00", 167_072),
     ("12:00", 518_473),
@@ -19,10 +20,10 @@ pub const CURVE: [(&str, u64); 8] = [
     ("abroad", VOTED_2025),
 ];
 
-/// The number of intervals in the simulated day. Each ends at a turnout announcement, except the last, during which
-/// only stations abroad are open.
+/// The number of intervals in the simulated day. Every interval but the last ends at a turnout announcement. During the
+/// last interval, only stations abroad are open.
 pub const INTERVALS: usize = CURVE.len();
-/// The number of official hours for turnout reports. Every interval of the day except the last ends at such an hour.
+/// The number of times that turnout is announced: once at the end of each interval of the day, except the last.
 pub const HOURS: usize = INTERVALS - 1;
 
 /// Returns the cumulative number of voters who have arrived by the end of each interval of the day, out of a total of

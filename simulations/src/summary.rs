@@ -7,7 +7,8 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 use tamga_ledger::tally::Outcome;
 
-/// Formats the time and space that one election round spent on cell proofs, holders, the audit and anonymous readers.
+/// Formats a table of one election round's costs in time and storage. It covers the cell proofs, the holders, the audit
+/// and the anonymous readers.
 pub(crate) fn format_costs(round: &RoundReport) -> String {
     let mut rows: Vec<(String, String)> = Vec::new();
     let mut add = |label: &str, value: String| rows.push((label.to_owned(), value));

@@ -25,9 +25,9 @@ pub fn turnout(world: &World, measures: &Measures, state: &State) -> String {
 
 /// Formats the turnout for each simulated hour.
 ///
-/// The ledger's own turnout figures use the wall clock. They can lag on a slow machine, because the official hours are
-/// fixed in advance. The table includes a note if the ledger counted more than 5% of the voters later than their
-/// scheduled hour.
+/// The ledger assigns voters to official hours by the wall clock, and those hours are fixed in advance. On a slow
+/// machine, its turnout figures can therefore lag behind the simulation's schedule. The table includes a note if the
+/// lag ever exceeds 5% of the admitted voters.
 fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS], roll: u64) -> String {
     let mut out = String::from("Turnout by hour of the simulated day\n");
     let _ = writeln!(out, "  {:>7}  {:>10}  {:>11}", "hour", "admitted", "of the roll");

@@ -46,7 +46,8 @@ impl Truth {
         sum
     }
 
-    /// Returns whether a total of hidden ballots is empty or large enough to be opened.
+    /// Returns whether a total of hidden cells can be opened. It must cover either no ballots or at least
+    /// `cell_papers_min`.
     fn opens(&self, elsewhere: &[u64]) -> bool {
         let papers: u64 = elsewhere.iter().sum();
         papers == 0 || papers >= self.cell_papers_min
@@ -63,7 +64,7 @@ impl Truth {
         counts
     }
 
-    /// Returns the expected tally under rules version 3. Only the fields that its digest covers are filled in.
+    /// Returns the expected tally under rules version 3. Only the fields that go into the tally's digest are filled in.
     #[must_use]
     pub fn tally(&self) -> Tally {
         let row = |constituency| ConstituencyResult {

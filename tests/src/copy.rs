@@ -56,8 +56,8 @@ impl Copy {
         self.leaves.get(record).copied()
     }
 
-    /// Asserts that the copy contains every acknowledged record. If a promise has a verdict, the entry must match it
-    /// exactly.
+    /// Asserts that this copy of the ledger contains every acknowledged record. If the node's promise for a record
+    /// included a verdict, the record's entry must match the promise exactly.
     ///
     /// # Panics
     /// If a record is missing or differs from its promise.

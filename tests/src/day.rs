@@ -29,8 +29,8 @@ pub struct Day {
     pub hand_protocols: Vec<u64>,
 }
 
-/// Returns each voter with the station that they visit. This is their own station, a station in the other constituency,
-/// or the station for remote voters.
+/// Returns each voter with the station that they visit. That station is either the voter's own, a station in the other
+/// constituency, or the station for remote voters.
 #[must_use]
 pub fn visits() -> Vec<(u32, Voter)> {
     let voter = |home, number| Voter { home, number };

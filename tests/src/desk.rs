@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// A commission's workstation, from which the programs are run.
 #[derive(Debug)]
 pub struct Desk<'a> {
-    /// The cluster.
+    /// The rehearsal election and the running cluster that this workstation uses.
     pub rehearsal: &'a Rehearsal,
     /// The URL of node 1.
     pub url: String,

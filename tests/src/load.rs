@@ -14,7 +14,7 @@ use tamga_ledger::promise::Promise;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// The time that a station waits for any node to answer. It then treats the record as unacknowledged and moves on.
+/// How long a station waits for any node to answer before it treats the record as unacknowledged and moves on.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A record for which its author holds a promise.

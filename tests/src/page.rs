@@ -182,7 +182,7 @@ impl Reader {
         }
     }
 
-    /// Returns the folder in which the first command runs.
+    /// Returns the initial working directory for the commands under test.
     #[must_use]
     pub fn desk(&self) -> PathBuf {
         self.folder.path().join("desk")
@@ -199,7 +199,8 @@ impl Reader {
         std::fs::write(self.state(), format!("{state}export {name}={value}\n")).unwrap();
     }
 
-    /// Copies a file or folder from the repository to the same relative path in the reader's folder.
+    /// Copies a file or folder from the repository to the same relative path in the working directory of the commands
+    /// under test.
     ///
     /// # Panics
     /// If the copy fails.

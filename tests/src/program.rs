@@ -66,7 +66,7 @@ impl ProgramOutput {
         serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// Asserts that the program exited with `code`, and returns the result.
+    /// Asserts that the program exited with `code`, and returns `self` for further checks.
     ///
     /// # Panics
     /// If the exit code differs.

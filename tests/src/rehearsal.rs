@@ -35,7 +35,7 @@ const LOG_LINES: usize = 30;
 /// A rehearsal election on a running cluster.
 #[derive(Debug)]
 pub struct Rehearsal {
-    /// The election and all parties outside the cluster.
+    /// The test election, with all of its participants other than the nodes.
     pub world: Arc<World>,
     /// The nodes.
     pub cluster: Cluster,
@@ -137,8 +137,8 @@ impl Rehearsal {
         self.submit_and_publish(&self.world.opening(station)).await;
     }
 
-    /// Like [`accepted`](Self::accepted), but also waits until node 1 has published the record. The author's next
-    /// record, if drafted from that node's published data, then gets a fresh sequence number.
+    /// Like [`accepted`](Self::accepted), but also waits until node 1 has published the record. This ensures that a
+    /// later draft based on node 1's published data does not reuse the record's sequence number.
     async fn submit_and_publish(&self, record: &Submission) {
         let judged = self.accepted(record).await;
         self.published(1, judged.leaf.get() + 1).await;
@@ -254,8 +254,8 @@ impl Rehearsal {
         draft.merge(&shares).unwrap()
     }
 
-    /// Generates keys for a node that replaces node `old`. It cosigns with its organisation's standby key, which the
-    /// trust policy has listed from the start.
+    /// Generates keys for a node that replaces node `old`. The new node cosigns with its organisation's standby key,
+    /// which the trust policy has listed from the start.
     ///
     /// # Panics
     /// If there is no such organisation.
@@ -469,8 +469,8 @@ impl Rehearsal {
         .await
     }
 
-    /// Waits until these nodes have published everything that they have applied and show the same checkpoint, then
-    /// returns it.
+    /// Waits until the given nodes have published all their applied entries and serve the same checkpoint. Returns that
+    /// checkpoint.
     ///
     /// # Panics
     /// If they do not agree in time.

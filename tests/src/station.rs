@@ -131,7 +131,8 @@ impl World {
         }
     }
 
-    /// Builds a correction of the protocol in `entry`, with the same figures and the reason "a slip of the pen".
+    /// Builds a correction of the protocol in `entry`. It has the same figures, and gives reason code 1 as its
+    /// explanation.
     ///
     /// # Panics
     /// If the entry is not a protocol.

@@ -28,7 +28,8 @@ impl Default for Options<'_> {
     }
 }
 
-/// The results of an analysis, along with its input. It serialises to the JSON described in `docs/guides/analyse.md`.
+/// The results of an analysis, along with its input. This type serialises to the JSON format that
+/// `docs/guides/analyse.md` describes.
 #[derive(Debug, Clone, Serialize)]
 pub struct Analysis {
     pub(crate) quick_count: Option<QuickCount>,
@@ -81,7 +82,7 @@ impl Analysis {
         })
     }
 
-    /// Returns the headline figures.
+    /// Returns a summary of the analysis, with its main figures.
     #[must_use]
     pub fn summary(&self) -> Summary {
         let statuses = self.stations_by_status().into_iter().map(|(status, ids)| (status, ids.len())).collect();

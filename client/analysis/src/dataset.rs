@@ -9,11 +9,11 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{Marks, same, station_key};
 
-/// Separates the names of a station's territories from each other, and from its number, in a station's id.
+/// The separator between the parts of a station's id: the names of its territories and its number.
 pub(crate) const ID_SEPARATOR: &str = " / ";
 
-/// The figures of an election's stations. [`LedgerDataset`](crate::LedgerDataset) and
-/// [`TableDataset`](crate::TableDataset) build one.
+/// The figures of an election's stations. Build a `Dataset` with [`LedgerDataset`](crate::LedgerDataset) or
+/// [`TableDataset`](crate::TableDataset).
 #[derive(Debug, Clone, Serialize)]
 pub struct Dataset {
     pub(crate) title: Title,
@@ -25,7 +25,7 @@ pub struct Dataset {
     pub(crate) desks: Option<DeskActivity>,
 }
 
-/// Where the figures came from, and what that source lacks.
+/// The origin of the analysed figures, such as a ledger or a table, and the limitations of that data.
 #[derive(Debug, Clone, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub(crate) enum Source {
@@ -76,8 +76,8 @@ pub(crate) enum Status {
 /// One station's figures, summed over its units.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Station {
-    /// The station's number. If the data comes from a table, it is prefixed with the territory names needed to make it
-    /// unique.
+    /// The station's number. For data read from a table, the number is prefixed with as many territory names as are
+    /// needed to make it unique.
     pub(crate) id: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) location: Option<String>,
@@ -118,7 +118,8 @@ pub(crate) enum ObserverCopy {
     Usable(SecondCount),
     /// A count on the observer's copy of the protocol is illegible, or two such copies disagree.
     Unusable,
-    /// The counts on the observer's copy were discarded, because the ledger hides the counts of so few ballots.
+    /// The counts on the observer's copy were discarded, because they cover too few ballots for the ledger to publish
+    /// them.
     Hidden,
 }
 
@@ -131,7 +132,7 @@ pub(crate) struct Identifications {
     pub(crate) above_allowance: bool,
 }
 
-/// A reference to a station. In JSON it is the station's id.
+/// A reference to a station. It is serialised to JSON as just the station's id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct StationRef {
@@ -168,7 +169,8 @@ impl Dataset {
         self.constituencies[station.constituency?].charted
     }
 
-    /// Returns the charted candidate's votes and the number of ballots at a station, or `None` if it has no ballots.
+    /// Returns a station's votes for the candidate shown in the charts, and its total number of ballots. Returns `None`
+    /// if the station has no ballots.
     pub(crate) fn charted_votes(&self, station: &Station) -> Option<(u64, u64)> {
         let votes = *station.counts.get(self.charted_candidate(station)?)?;
         let ballots = station.ballots();
@@ -215,8 +217,7 @@ impl SecondCount {
 pub(crate) struct CountDifference {
     /// The zero-based index of the ballot position.
     pub(crate) position: usize,
-    /// The count that differs from the official one. It comes from the scanner or from an observer's copy of the
-    /// protocol.
+    /// The unofficial vote count, taken from the scanner or from an observer's copy of the protocol.
     pub(crate) other: u64,
     pub(crate) official: u64,
 }

@@ -93,7 +93,8 @@ impl DeskActivity {
         by_time.into_iter().map(summarise).collect()
     }
 
-    /// Returns the identifications per time interval at each station's fastest desk, keyed by station number.
+    /// Returns the number of identifications per time interval at each station's fastest desk, keyed by station number.
+    /// The fastest desk is the one with the highest count in any interval.
     fn fastest_desks(&self) -> BTreeMap<u32, &Bins> {
         let mut fastest: BTreeMap<u32, &Bins> = BTreeMap::new();
         for ((unit, _), bins) in &self.0 {

@@ -13,10 +13,10 @@ pub enum AnalysisError {
     /// No row of a table has usable figures.
     #[error("no row has usable figures: tamga protocols check lists the errors")]
     NoFigures,
-    /// An option names a line that the table does not have.
+    /// An analysis option refers to a form line that the table does not have.
     #[error("line {code} is not in the form, or the mapping gives it no column")]
     UnknownLine {
-        /// The line's code.
+        /// The code of the form line that the table does not have.
         code: String,
     },
     /// Two tables disagree about the candidates' columns.

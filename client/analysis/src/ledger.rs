@@ -24,7 +24,7 @@ pub struct LedgerDataset<'a> {
 }
 
 impl<'a> LedgerDataset<'a> {
-    /// Creates a builder. `state` is the ledger's state after its last entry.
+    /// Creates a builder for a ledger's dataset. `state` is the judging state after the ledger's last entry.
     #[must_use]
     pub fn new(state: &'a State) -> Self {
         Self { state, legal: state.legal(), copies: BTreeMap::new(), desks: None }
@@ -141,10 +141,10 @@ impl<'a> LedgerDataset<'a> {
         (sum.total > 0).then_some(sum)
     }
 
-    /// Adds up the observer's copies for a station's units.
+    /// Adds up the observer's copies of the protocols of a station's units.
     ///
-    /// The copy of a unit whose counts are secret is discarded. If it were part of any sum, a reader could subtract the
-    /// published units from that sum and learn its counts.
+    /// Units whose counts are secret are left out. Otherwise a reader could recover the secret counts by subtracting
+    /// the other units' published counts from the sum.
     fn read_copies(&self, units: &[UnitId]) -> Option<ObserverCopy> {
         let mut sum = SecondCount::default();
         let mut is_comparable = true;

@@ -74,7 +74,7 @@ impl ChangeBin {
         self.from.is_none_or(|from| from <= change) && self.to.is_none_or(|to| change <= to)
     }
 
-    /// Returns the range in a form that needs no translation, such as `+3 … +9`.
+    /// Returns a language-independent label for the range, such as `+3 … +9`.
     pub(crate) fn label(&self) -> String {
         let label = match (self.from, self.to) {
             (Some(from), Some(to)) if from > 0 => format!("{from:+} … {to:+}"),

@@ -22,7 +22,8 @@ pub(crate) struct OfflineAnalysis {
     /// The number of stations that identified at least one voter and made all their identifications online.
     pub(crate) always_online: usize,
     pub(crate) shares: Vec<ShareBin>,
-    /// The stations recommended for a visit, in descending order of offline identifications.
+    /// The stations that the report recommends visiting, starting with the one that has the most offline
+    /// identifications.
     pub(crate) named: Vec<OfflineStation>,
 }
 

@@ -76,7 +76,7 @@ impl Sample {
         &self.bytes
     }
 
-    /// Returns the commitment, which is the SHA-256 of the sample's file.
+    /// Returns the SHA-256 digest of the sample's file, which serves as a commitment to the sample.
     #[must_use]
     pub fn commitment(&self) -> Digest {
         Digest(Sha256::digest(&self.bytes).into())

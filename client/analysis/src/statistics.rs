@@ -2,8 +2,8 @@
 
 use std::f64::consts::TAU;
 
-/// The largest acceptable fraction of false positives among the reported stations. If no station is anomalous, it is
-/// also the probability of reporting any station at all.
+/// The largest acceptable fraction of false positives among the reported stations. When no station is really anomalous,
+/// this value is also the probability that the report lists any station.
 const FALSE_DISCOVERY_RATE: f64 = 0.05;
 /// The standard deviation of a normal distribution, as a multiple of its median absolute deviation.
 const DEVIATIONS_PER_MAD: f64 = 1.4826;
@@ -48,8 +48,8 @@ fn upper_tail(z: f64) -> f64 {
 
 /// Returns the items that are too far above the mean to be explained by chance, furthest first.
 ///
-/// Each item is paired with its distance in standard deviations. `tested` is the total number of items examined,
-/// including those that are not passed in. This is the Benjamini–Hochberg procedure.
+/// Uses the Benjamini–Hochberg procedure. `items` pairs each item with its z-score. `tested` is the total number of
+/// items examined, including any that are not in `items`.
 pub(crate) fn beyond_chance<T>(mut items: Vec<(T, f64)>, tested: usize) -> Vec<T> {
     items.retain(|(_, z)| *z >= 1.0);
     items.sort_by(|(_, one), (_, other)| other.total_cmp(one));

@@ -19,10 +19,10 @@ const KNOWN_LINES: &str = include_str!("../../data/known-lines.txt");
 /// its title instead.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TurnoutLines<'a> {
-    /// The form line with the number of voters on the station's roll. If it is neither given nor recognised by its
-    /// title, the first line is used.
+    /// The code of the form line that gives the number of voters on the station's roll. If `None`, the line is
+    /// identified by its title or, failing that, the form's first line is used.
     pub voters: Option<&'a str>,
-    /// The line that counts the voters who came from other stations.
+    /// The protocol line that gives the number of voters who came from other stations.
     pub visitors: Option<&'a str>,
 }
 
@@ -32,8 +32,8 @@ pub struct TableDataset {
     dataset: Dataset,
     layout: Layout,
     candidates: Arc<[Title]>,
-    /// Maps each station to its index. The key is the number that `prefixes` assigns to the station's territories,
-    /// paired with the normalised station number.
+    /// Maps each station to its index in the dataset. The key is a pair: the id that `prefixes` assigns to the
+    /// station's territory names, and the normalised station number.
     stations: HashMap<(usize, String), usize>,
     /// Maps each normalised station id prefix (the names of the station's territories) to a unique number.
     prefixes: HashMap<String, usize>,
@@ -151,7 +151,7 @@ impl TableDataset {
         })
     }
 
-    /// Adds the observer's copies.
+    /// Adds the figures from a table of an observer's copies of protocols.
     ///
     /// # Errors
     /// Same as [`add_official`](Self::add_official).
@@ -203,8 +203,8 @@ impl TableDataset {
         Ok(())
     }
 
-    /// Adds the table's new stations to the dataset. Returns the table's figures, if any, for every station in the
-    /// dataset.
+    /// Adds the table's stations to the dataset, unless they are already in it. Returns one element for each station in
+    /// the dataset, holding the figures that the table gives for that station, if any.
     fn read_stations<'t>(&mut self, table: &'t ProtocolTable) -> Result<Vec<StationRows<'t>>, AnalysisError> {
         let areas = table.areas.iter().map(|names| self.add_area(names, table.is_identifying));
         let areas = areas.collect::<Result<Vec<_>, _>>()?;

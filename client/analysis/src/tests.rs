@@ -35,8 +35,9 @@ impl Random {
 
 /// Simulates an honest day with 40 stations in each district.
 ///
-/// Every fifth district is a stronghold, where turnout and the leader's share are both much higher. The two also rise
-/// together within a district. Hand counts differ a little from machine counts, and some stations go offline.
+/// Every fifth district is a stronghold, where turnout and the leading candidate's share are both much higher. Turnout
+/// and share are also positively correlated within each district. Hand counts differ a little from machine counts, and
+/// some stations go offline.
 fn honest_day(seed: u64, stations: usize) -> Dataset {
     let random = Random(SeededEntropy::new(seed));
     let districts = stations.div_ceil(40);

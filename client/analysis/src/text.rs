@@ -44,7 +44,7 @@ pub(crate) fn percent(fraction: f64, language: Language) -> String {
     points(fraction, language) + "\u{a0}%"
 }
 
-/// Formats a share and its margin, such as `52.8 % ± 3.8`.
+/// Formats an estimated vote share and its margin of error, such as `52.8 % ± 3.8`.
 pub(crate) fn estimate(estimate: &ShareEstimate, language: Language) -> String {
     let margin = estimate.margin.map(|margin| format!("\u{a0}±\u{a0}{}", points(margin, language)));
     percent(estimate.share, language) + &margin.unwrap_or_default()
@@ -125,7 +125,7 @@ fn is_name(label: &str) -> bool {
 
 impl Analysis {
     /// Returns a summary for the terminal: the number of stations with each status, and the number recommended for a
-    /// visit. It also includes the quick count, if that covers a single constituency.
+    /// visit. If the quick count covers a single constituency, the summary includes it too.
     #[must_use]
     pub fn to_text(&self, language: Language) -> String {
         let mut lines = vec![format!("{}: {}", language.say("All stations"), self.dataset.stations.len())];

@@ -22,7 +22,7 @@ const STATIONS_MIN: usize = 30;
 /// the median.
 const EACH_DEVIATIONS_MIN: f64 = 2.0;
 
-/// An analysis of the charted candidate's vote share against turnout, by station.
+/// An analysis of how one candidate's vote share varies with turnout across stations.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct TurnoutAnalysis {
     /// The number of stations for which both the turnout and the vote share are known.
@@ -38,7 +38,8 @@ pub(crate) struct TurnoutAnalysis {
     pub(crate) comparisons: Vec<Comparison>,
 }
 
-/// The stations of one constituency, or of one territory if the election has a single constituency.
+/// Turnout and vote share statistics for one constituency's stations. If the election has a single constituency, each
+/// panel covers one territory instead.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Panel {
     pub(crate) constituency: usize,
@@ -143,8 +144,8 @@ fn group<'a>(
     groups
 }
 
-/// Compares each station with the others in its district, region or constituency. It uses the lowest level at which two
-/// thirds of the stations are in large enough territories.
+/// Compares each station with the others in its district, region or constituency. It uses the lowest of these levels at
+/// which at least two thirds of the stations belong to a territory with enough stations to compare.
 ///
 /// Stations in territories that are too small are skipped. Comparing them at a higher level would make a candidate's
 /// stronghold look anomalous.
@@ -163,7 +164,8 @@ fn compare(dataset: &Dataset, observations: &[Observation]) -> Vec<Comparison> {
     stations.map(|((one, turnout), share)| Comparison { station: one.station, turnout, share }).collect()
 }
 
-/// Measures how far each station's proportion lies from the median of its territory.
+/// Measures how far each station deviates from its territory's median. `measure` selects the ratio to compare, such as
+/// turnout.
 fn deviations(territories: &[Vec<&Observation>], measure: fn(&Observation) -> (u64, u64)) -> Vec<Deviation> {
     let centre = |stations: &Vec<&Observation>| {
         let values: Vec<f64> = stations.iter().map(|one| measure(one)).map(|(a, m)| log_odds(a, m)).collect();

@@ -79,8 +79,8 @@ pub(super) struct EncodedSubmission {
 pub(super) enum AnswerClass {
     /// The answer is verified and can be used.
     Final(SubmitOutcome),
-    /// The node refused, but may be lagging (for example, it does not know a signing key), so another may answer
-    /// differently.
+    /// The node refused the submission, for example because it does not know a signing key. The node may just be
+    /// lagging, so another node may answer differently.
     Lagging(SubmitOutcome),
     /// The signature does not verify. The node may have rotated its key.
     Unsigned { what: String },

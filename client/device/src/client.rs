@@ -26,8 +26,8 @@ use tokio::time::{Instant, timeout};
 pub struct DeviceOptions {
     /// The time after which a call fails with [`DeviceError::Deadline`].
     pub deadline: Duration,
-    /// The timeout for one request to one node. It is added to `wait`, the time that the node may spend waiting for the
-    /// verdict.
+    /// The timeout for one request to one node, not counting the time that the node may spend waiting for the verdict
+    /// (`wait`).
     pub attempt: Duration,
     /// How long a node may wait for the verdict before it answers with a pending promise. The device then asks
     /// the next node.
@@ -69,10 +69,10 @@ pub(super) struct ClientState {
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
     pub(super) entropy: Arc<dyn Entropy>,
-    /// The index of the node that returned the last verdict. Submissions start there.
+    /// The index of the node that returned the last verdict. New submissions go to this node first.
     preferred: AtomicUsize,
-    /// The index of the node that last returned a verdict or answered a read. Reads start there. It is separate from
-    /// `preferred` because a node that is cut off from its peers still answers reads.
+    /// The index of the node that last returned a verdict or answered a read. Reads try that node first. This field is
+    /// separate from `preferred` because a node that is cut off from its peers still answers reads.
     reader: AtomicUsize,
     /// The store for promises, if one was set.
     book: OnceLock<Arc<PromiseBook>>,
@@ -81,8 +81,8 @@ pub(super) struct ClientState {
 impl DeviceClient {
     /// Creates a client for the given nodes, initially preferring the first.
     ///
-    /// `trust` must know each node, from the genesis record or from a later decision that it has followed. The client
-    /// connects on first use. Call this inside a tokio runtime.
+    /// Each node must be listed in `trust`, through either the genesis record or a later governance decision. The
+    /// client connects on first use. Call this inside a tokio runtime.
     ///
     /// # Errors
     /// [`DeviceError::NoNodes`] if `endpoints` is empty, [`DeviceError::UnknownNode`] if a node is not registered, and
@@ -98,9 +98,10 @@ impl DeviceClient {
         Self::of_nodes(trust, &nodes, endpoints, options, dial, entropy)
     }
 
-    /// Like [`new`](Self::new), but looks the endpoints up in a more recent set of nodes.
+    /// Like [`new`](Self::new), but matches the endpoints against `nodes`, which may be more recent than `trust`.
     ///
-    /// That set includes added nodes that were proven by receipts ([`Nodes::learn`]). Removed nodes are not contacted.
+    /// `nodes` includes any node whose addition has been proven by a receipt ([`Nodes::learn`]). Removed nodes are not
+    /// contacted.
     ///
     /// # Errors
     /// Same as [`new`](Self::new).
@@ -124,7 +125,8 @@ impl DeviceClient {
         Ok(Self { inner: Arc::new(ClientState { learned, trust, nodes, options, entropy, preferred, reader, book }) })
     }
 
-    /// Creates a client for another device in this process. It shares the connections but not the store of promises.
+    /// Creates a client for another device in this process. The new client shares this client's connections, but not
+    /// its stored promises.
     #[must_use]
     pub fn for_another_device(&self) -> Self {
         let ClientState { trust, nodes, options, entropy, .. } = &*self.inner;
@@ -284,8 +286,8 @@ impl ClientState {
         newer
     }
 
-    /// Returns the pause before a retry, given the number of earlier failures. It is shortened by up to half at random,
-    /// so that devices that lost their connection together do not all reconnect at once.
+    /// Returns the delay before a retry, given the number of earlier failures. Random jitter shortens the delay by up
+    /// to half, so that devices that were disconnected at the same time do not all reconnect at once.
     pub(super) fn backoff(&self, earlier_failures: u32) -> Duration {
         let pause =
             self.options.backoff_min.saturating_mul(1 << earlier_failures.min(10)).min(self.options.backoff_max);

@@ -56,8 +56,8 @@ pub struct Device {
     /// The nodes' answers for the records in the spool. They are not persisted, so the nodes are asked again after a
     /// restart.
     answers: Mutex<BTreeMap<RecordId, NodeAnswer>>,
-    /// Held while sending, so that records reach the ledger in the order in which they were queued. The value is a
-    /// queue position: every record before it has been answered.
+    /// A lock held while sending, so that records reach the ledger in the order in which they were queued. The value is
+    /// a queue position: every record before it has been answered.
     sending: tokio::sync::Mutex<u64>,
     /// Held while fetching receipts, so that each is fetched once.
     fetching_receipts: tokio::sync::Mutex<()>,
@@ -130,7 +130,7 @@ pub enum DeliveryStage {
     },
 }
 
-/// A record whose receipt has verified.
+/// A record whose receipt has been verified.
 #[derive(Debug, Clone)]
 pub struct DeliveredRecord {
     /// The record's leaf and verdict.
@@ -157,11 +157,11 @@ pub struct UsedNumbers {
 }
 
 impl Device {
-    /// Opens or creates the device's folder, which holds the spool in `records` and the promises in `promises/`. The
-    /// client must not store promises elsewhere ([`DeviceClient::keeping`]).
+    /// Opens or creates the device's folder, which holds the spool in `records` and the promises in `promises/`.
+    /// `client` must not already have a promise store set with [`DeviceClient::keeping`].
     ///
     /// # Errors
-    /// [`DeliveryError::InUse`] if another process has the folder, or [`DeliveryError::Spool`] or
+    /// [`DeliveryError::InUse`] if another process has locked the folder, or [`DeliveryError::Spool`] or
     /// [`DeliveryError::Promises`] if its files cannot be opened.
     pub fn open(
         disk: Arc<dyn Disk>,
@@ -200,8 +200,8 @@ impl Device {
     /// Returns the sequence number and identification counter that the author's next record must continue from, even
     /// after a restart.
     ///
-    /// This only works if all of the author's records went through this folder. A device with an empty folder needs a
-    /// new key.
+    /// The result is only correct if all of the author's records were spooled in this device's folder. A device that
+    /// starts with an empty folder needs a new key.
     ///
     /// # Errors
     /// [`DeliveryError::Spool`] if the spool cannot be read.
@@ -371,8 +371,8 @@ impl Device {
         Ok(answered)
     }
 
-    /// Resubmits a spooled record, for which the ledger gives the same answer as before. Returns `None` if the record
-    /// is not in the spool.
+    /// Resubmits a spooled record. The ledger answers a duplicate as it answered the original. Returns `None` if the
+    /// record is not in the spool.
     ///
     /// # Errors
     /// The same as for [`submit`](Self::submit).
@@ -393,7 +393,7 @@ impl Device {
         Ok(self.client.receipt(record, wait).await?)
     }
 
-    /// Removes a record whose receipt has verified, and returns whether it was in the spool.
+    /// Removes a record from the spool once its receipt has been verified. Returns whether the record was in the spool.
     ///
     /// # Errors
     /// [`DeliveryError::Spool`] if the spool cannot be written.

@@ -20,8 +20,8 @@ use std::task::Poll;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// The target response time for a device's call. It applies when a majority of the nodes is healthy and the device can
-/// reach one of them.
+/// The target response time for a device's call, provided that a majority of the nodes are healthy and the device can
+/// reach a healthy one.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// The allowance for a network round trip, which is added to the time that a node may spend waiting for a verdict.
 const ROUND_TRIP: Duration = Duration::from_millis(300);
@@ -211,7 +211,7 @@ async fn wait_for(due: Option<(Instant, usize)>) -> usize {
 }
 
 impl ClientState {
-    /// Asks each node once, until one returns a result. Each node may take up to `wait` to produce it.
+    /// Tries each node at most once, and returns the first successful result. Allows each node up to `wait` to respond.
     pub(super) async fn read_from_any<'a, T, F: Future<Output = Result<T, String>>>(
         &'a self,
         wait: Duration,

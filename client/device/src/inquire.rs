@@ -21,8 +21,8 @@ pub struct Question {
     pub home_station: u32,
     /// The voter's tag.
     pub tag: Tag,
-    /// The registry's attestation that the voter is present. It is required in a device's inquiry, and is `None` in the
-    /// registry's own.
+    /// The registry's attestation that the voter is present. It is required when a device makes the inquiry, and is
+    /// `None` when the registry does.
     pub standing: Option<VoterPresence>,
 }
 

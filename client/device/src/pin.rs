@@ -42,8 +42,8 @@ pub fn client_config(spki_sha256: Digest, alpn: &[&[u8]]) -> Result<ClientConfig
     Ok(config)
 }
 
-/// Like [`client_config`], but `is_pinned` decides whether the SHA-256 of the server's key is the right one. Use it
-/// when the pin is a commitment to the digest rather than the digest itself.
+/// Like [`client_config`], but calls `is_pinned` to check the SHA-256 digest of the server's key. Use this function
+/// when you have only a commitment to the expected digest, not the digest itself.
 ///
 /// # Errors
 /// The same as for [`client_config`].

@@ -57,8 +57,9 @@ impl DeviceClient {
 
     /// Fetches and verifies the receipts of many records, all under one checkpoint.
     ///
-    /// The result omits records that the answering node does not know, that no checkpoint covers after `wait`, or that
-    /// exceed [`RECEIPTS_MAX`]. Request those again, in a batch or one by one.
+    /// A record is omitted from the result if the answering node does not know it, if no checkpoint covers it within
+    /// `wait`, or if it is beyond the limit of [`RECEIPTS_MAX`] records. Request omitted records again, in a batch or
+    /// one by one.
     ///
     /// # Errors
     /// [`DeviceError::Deadline`] if no node returns any of the receipts.

@@ -70,9 +70,9 @@ impl DeviceClient {
     /// Fetches a holder's encrypted shares. `key` is the holder's signing key, and `now_ms` is the caller's current
     /// time.
     ///
-    /// A ciphertext that one node withholds or alters is fetched from the next. If no node answers at all, the call
-    /// ends and reports the rest as missing. `progress` receives the number of ciphertexts fetched so far. Nodes read
-    /// fastest if `wanted` is in the order of the ledger.
+    /// If one node withholds or alters a ciphertext, it is fetched from the next node. If no node answers at all, the
+    /// call ends and reports the remaining shares as missing. `progress` receives the number of ciphertexts fetched so
+    /// far. Nodes respond fastest if `wanted` is sorted in ledger order.
     pub async fn fetch_shares(
         &self,
         wanted: &[WantedShare],
@@ -135,7 +135,8 @@ impl ShareFetch<'_> {
         has_answer
     }
 
-    /// Keeps the ciphertexts that match their digests, and describes what is wrong with the others.
+    /// Keeps the ciphertexts that match their digests. If any are missing or altered, returns a message that says how
+    /// many.
     fn keep_matching(&mut self, page: &[WantedShare], reply: &[Bytes]) -> Option<String> {
         let mut withheld = 0;
         let mut altered = 0;

@@ -265,7 +265,7 @@ impl Spool {
         location.map(|(_, location)| self.read(record, *location)).transpose()
     }
 
-    /// Returns the author's record with the highest sequence number that this spool has ever stored.
+    /// Of all the author's records that this spool has ever stored, returns the one with the highest sequence number.
     ///
     /// # Errors
     /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.

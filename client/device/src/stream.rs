@@ -103,8 +103,8 @@ enum StreamEnd {
     Failed(String),
     /// The node did not answer in time.
     Silent,
-    /// The client closed the stream because the node kept returning pending promises instead of verdicts. It first
-    /// waited for the answers to all in-flight requests.
+    /// The client closed the stream because the node kept returning pending promises instead of verdicts. Before
+    /// closing it, the client waited for the answers to all in-flight requests.
     Drained,
 }
 
@@ -300,8 +300,9 @@ impl Driver {
         due.into_iter().for_each(|correlation| self.send(correlation, send));
     }
 
-    /// Fails the submissions whose deadline has passed. If other nodes are configured, it also takes slow submissions
-    /// off the stream and sends them individually. A submission is slow once it has used half of its time budget.
+    /// Fails the submissions whose deadline has passed. If more than one node is configured, also takes slow
+    /// submissions off the stream and resends each as a separate request. A submission is slow once it has used half of
+    /// its time budget.
     fn expire(&mut self) {
         let now = Instant::now();
         let options = self.inner.options;

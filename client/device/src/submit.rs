@@ -13,16 +13,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// After a pending promise, the device asks the other nodes for the verdict. This is the timeout for those requests, as
-/// a multiple of `DeviceOptions::wait`. The device keeps the requests open instead of polling, so it gets the verdict
-/// as soon as any healthy node has it.
+/// The timeout for asking the other nodes for a verdict after one node has answered "pending", as a multiple of
+/// `DeviceOptions::wait`. The device keeps these requests open instead of polling, so it gets the verdict as soon as
+/// any healthy node has it.
 const LONG_WAITS: u32 = 4;
 /// How long to wait for a verdict before falling back to a pending promise, as a multiple of `DeviceOptions::wait`.
 /// This comes to 10 s by default.
 const WAITS_FOR_VERDICT: u32 = 5;
 
-/// Which answers the caller accepts as final, so that the client stops retrying a submission. A refusal is always
-/// final.
+/// The answers that the caller accepts as final. The client retries a submission until it gets one of them. A refusal
+/// is always final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accept {
     /// The caller accepts only a verdict.
@@ -147,7 +147,7 @@ impl ClientState {
     }
 }
 
-/// Builds a request that lets the node wait as long as `wait` for the verdict.
+/// Builds a submission request that tells the node to wait up to `wait` for the verdict.
 pub(super) fn request(outgoing: &EncodedSubmission, correlation: u64, wait: Duration) -> SubmitRequest {
     let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
     SubmitRequest { correlation, submission: outgoing.bytes.clone(), wait_ms }

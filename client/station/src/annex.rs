@@ -28,8 +28,8 @@ pub(crate) struct Annex {
     /// The cases filed on this machine, oldest first.
     #[n(1)]
     pub(crate) cases: Vec<FiledCase>,
-    /// The id of the protocol for which the members have given the commission the file of hidden counts (rules versions
-    /// 1 to 3).
+    /// The id of the protocol whose file of hidden counts the members have handed over to the commission. Only used
+    /// under rules versions 1 to 3.
     #[n(2)]
     pub(crate) part_handed_over: Option<RecordId>,
 }
@@ -128,8 +128,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Stores the ledger's verdict if `id` is a record in the station journal's annex, which holds the scanner's counts
-    /// and the filed cases.
+    /// Stores the ledger's verdict on the record `id` if that record is in the station journal's annex. The annex holds
+    /// the scanner's counts and the filed cases.
     pub(crate) fn apply_tracked_verdict(&self, id: &RecordId, judged: &Judgement) -> io::Result<()> {
         match &judged.verdict {
             Verdict::Accepted(_) => self.update_tracked(id, |record| record.leaf = Some(judged.leaf.get())),
@@ -149,8 +149,8 @@ impl Desk {
         })
     }
 
-    /// Returns how many of the annex's records have no verdict and are not queued for delivery. The annex is extra
-    /// state stored next to the station journal.
+    /// Counts the records in the annex (extra state stored next to the station journal) that have no verdict and are
+    /// not queued for delivery.
     pub(crate) fn tracked_not_sent(&self) -> usize {
         let queued = self.device().waiting();
         self.annex().content().records().filter(|record| record.is_pending() && !queued.contains(&record.id)).count()

@@ -19,8 +19,8 @@ pub struct AttestationRequest {
     pub method: u8,
 }
 
-/// A voter known to the registry, with a single-use attestation. It does not implement `Debug`, because it holds the
-/// tag.
+/// A voter known to the registry, with a single-use attestation. This type does not implement `Debug`, because it holds
+/// the voter's tag.
 #[derive(Clone)]
 pub struct AttestationResponse {
     /// The voter's tag and home station.

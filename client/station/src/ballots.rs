@@ -24,8 +24,8 @@ pub(crate) enum ReportBody<'a> {
     Setup(UnitId, Setup),
 }
 
-/// The ballot that the desk most recently told the clerk to hand out. It is assumed to have been handed out once the
-/// next voter arrives. Until then, the clerk can report otherwise.
+/// The ballot that the desk most recently told the clerk to hand out. Once the next voter arrives, the desk assumes
+/// that the ballot was handed out. Until then, the clerk can report that it was not.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AnnouncedBallot {
     pub(crate) voter: RollLeaf,
@@ -36,7 +36,7 @@ pub(crate) struct AnnouncedBallot {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,
-    /// Whether the clerk's most recent instruction to hand out a ballot was for this voter. If so, the clerk can still
+    /// Whether this is the voter to whom the clerk was most recently told to give a ballot. If so, the clerk can still
     /// report that the ballot was not handed out.
     pub(crate) holds_ballot: bool,
 }
@@ -46,7 +46,7 @@ pub(crate) struct AnswerSubject {
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
 impl Day {
-    /// Returns the voters who were admitted on this machine and have not left without a ballot.
+    /// Returns the voters who were admitted on this machine, except those who left without a ballot.
     pub(crate) fn visits_with_ballot(&self) -> impl Iterator<Item = &Visit> {
         let has_ballot = |visit: &&Visit| match visit.progress() {
             VisitState::Given => true,
@@ -85,7 +85,7 @@ impl Desk {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
     }
 
-    /// Records whether `voter` received a ballot. This works even if other voters have been identified since. Returns
+    /// Records whether `voter` received a ballot, even if other voters have been identified in the meantime. Returns
     /// `false` and changes nothing if the unit has closed or the members have reported that the voter left.
     pub(crate) fn record_ballot(
         &self,
@@ -107,8 +107,8 @@ impl Desk {
         Ok(true)
     }
 
-    /// Once `RETRY_WINDOW_MS` has passed, assumes that the most recently admitted voter received their ballot, and
-    /// records that. This does not wait for the next voter.
+    /// Marks the most recently admitted voter's ballot as handed out once `RETRY_WINDOW_MS` has passed, even if no
+    /// other voter has arrived since.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
         self.update_last_visit(late, VisitState::Due, VisitState::Given)
@@ -134,7 +134,7 @@ impl Desk {
     }
 
     /// Records the members' statement that a ballot was in fact handed out, although the desk still lists it as waiting
-    /// to be issued. After a power cut, the program has no other way of knowing this.
+    /// to be issued. After a power cut, only the members know whether the voter received the ballot.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
@@ -149,8 +149,9 @@ impl Desk {
 
     /// Signs and sends the members' statement that an admitted voter left without a ballot.
     ///
-    /// Without this statement, the unit's figures do not add up and its protocol cannot be signed. Sign it just before
-    /// closing: if the voter later returns for the ballot, the figures will not add up either.
+    /// Without this statement, the unit's figures do not add up and its protocol cannot be signed. Members should sign
+    /// the statement just before closing, because the figures would also fail to add up if the voter came back for the
+    /// ballot afterwards.
     ///
     /// # Errors
     /// Same as [`report`](Self::report).

@@ -38,7 +38,8 @@ impl CaseKind {
         }
     }
 
-    /// Returns the value of [`Case::category`]. The ledger has no category for dissent, so it counts as an incident.
+    /// Returns the value of [`Case::category`]. A member's dissenting opinion is filed as an incident, because the
+    /// ledger has no category for dissent.
     const fn category(self) -> u8 {
         match self {
             Self::Complaint => 1,
@@ -65,7 +66,8 @@ pub(crate) struct CaseStatement {
     /// The voter whose admission is disputed.
     #[n(4)]
     pub(crate) voter: Option<RollLeaf>,
-    /// The salt for the case's document. It is chosen when the form is shown, so it also detects a resubmitted form.
+    /// The salt for the case's document. The salt is chosen when the form is shown, so it also serves to detect a
+    /// resubmitted form.
     #[n(5)]
     pub(crate) salt: [u8; 16],
 }

@@ -150,8 +150,8 @@ impl Desk {
         })?)
     }
 
-    /// Asks a node whether this voter was admitted on the failed machine that this one replaced. If so, this machine
-    /// cannot know whether the voter got a ballot. Returns `false` if no node answers.
+    /// Asks a node whether this voter was admitted on the failed machine that this machine replaced. If they were,
+    /// there is no local record of whether they got a ballot. Returns `false` if no node answers.
     pub(crate) async fn was_on_failed_machine(
         &self,
         attested: AttestationResponse,
@@ -204,7 +204,7 @@ fn is_hand_protocol(entry: &Entry, unit: UnitId) -> bool {
 }
 
 impl Day {
-    /// Applies an entry about this station. Applying it again has no effect.
+    /// Updates the station journal with a ledger entry about this station. This is idempotent.
     fn apply_entry(&mut self, record: RecordId, entry: &Entry, leaf: LeafIndex, unit: UnitId) {
         let Payload::Full(signed) = &entry.payload else { return };
         let Ok(parsed) = signed.parse() else { return };

@@ -85,7 +85,8 @@ pub struct Count {
     /// The seal numbers on the packed ballots, as last entered. They are kept when a draft is discarded.
     #[n(9)]
     pub seals: Option<Vec<String>>,
-    /// The protocol's notice and proofs, oldest first. Includes the accepted proofs of the protocols that it corrects.
+    /// The protocol notice and cell proofs, oldest first. If this protocol corrects earlier ones, their accepted cell
+    /// proofs are included too.
     #[n(10)]
     attachments: Option<Vec<Attachment>>,
     /// When the last signature was added, in milliseconds since the Unix epoch.
@@ -104,8 +105,8 @@ struct MemberSignature {
 }
 
 impl Count {
-    /// Returns a field's figure if both members typed the same value or it was settled by a recheck, and otherwise
-    /// `None`.
+    /// Returns a field's agreed figure: either the value that both members typed, or the value that a recheck settled
+    /// on. Returns `None` if there is no agreed figure yet.
     #[must_use]
     pub fn figure(&self, field: Field) -> Option<u32> {
         let [first, second] = self.typed.as_slice() else { return None };
@@ -319,7 +320,7 @@ impl Desk {
         Ok(self.journal().update(choose)?)
     }
 
-    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7
+    /// Starts correcting the protocol that is already in the ledger. `explanation` is a reason code from 1 to 7
     /// (docs/guides/election-day.md).
     ///
     /// # Errors

@@ -44,8 +44,8 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
-/// The timeouts for a station's requests to the nodes. A voter is waiting, so the connection is treated as down once
-/// the deadline has passed.
+/// The timeouts for a station's requests to the nodes. The station treats the connection as down once the deadline has
+/// passed, to avoid keeping a voter waiting.
 pub const PATIENCE: DeviceOptions = DeviceOptions {
     deadline: Duration::from_secs(10),
     attempt: Duration::from_secs(3),
@@ -312,8 +312,9 @@ impl Desk {
         last_node_time.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
     }
 
-    /// Updates the estimate of the nodes' current time from a receipt's checkpoint. It uses the earliest cosignature
-    /// time, so that one node with a fast clock cannot make the station send its counts during the embargo.
+    /// Updates the estimate of the nodes' current time, using the earliest cosignature on the receipt's checkpoint.
+    /// Taking the earliest ensures that one node with a fast clock cannot make the station send its counts during the
+    /// embargo.
     pub(crate) fn observe_node_time(&self, receipt: &VerifiedReceipt) {
         let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
         let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);

@@ -112,8 +112,8 @@ pub struct MemberReport {
     /// The id of the report's record.
     #[n(0)]
     pub record: RecordId,
-    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are `UnitSetup`
-    /// records, such as a report of a failed scanner: see [`MemberReport::setup`].
+    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 stand for
+    /// `UnitSetup` records, such as a report of a failed scanner: see [`MemberReport::setup`].
     #[n(1)]
     pub phase: u8,
     /// When the report was signed, in milliseconds since the Unix epoch.
@@ -312,9 +312,9 @@ impl Day {
         }
     }
 
-    /// Stores how many voters were admitted before this machine took over. The argument is the unit's running total as
-    /// reported by its members, in the form `[own constituency, other constituencies]`. The stored value is that total
-    /// minus the voters admitted on this machine.
+    /// Stores how many voters were admitted before this machine replaced the unit's previous one. The argument is the
+    /// unit's running total as reported by its members, in the form `[own constituency, other constituencies]`. The
+    /// voters admitted on this machine are subtracted from it.
     pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
         let [own_here, other_here] = self.admitted_here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
@@ -391,9 +391,9 @@ impl Day {
         self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
-    /// Returns the number of voters admitted in this unit. Admissions on the unit's other machines are taken from the
-    /// ledger, not from the figure that the members reported. Returns `None` if the ledger's count has not been read
-    /// yet.
+    /// Returns the number of voters admitted in this unit, as `[own constituency, other constituencies]`. Admissions on
+    /// the unit's other machines are taken from the ledger, not from the figure that the members reported. Returns
+    /// `None` if the ledger's count has not been read yet.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))

@@ -40,8 +40,8 @@ impl LineQuantity {
     }
 }
 
-/// Returns what a form line counts, or `None` if its title is not recognised in any language or two translations
-/// disagree.
+/// Returns the quantity that a form line counts, judging by its title. Returns `None` if the title is not recognised in
+/// any language, or if its translations suggest different quantities.
 pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
     let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| normalise_title(title));
     let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));

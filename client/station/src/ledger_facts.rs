@@ -65,8 +65,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Reads new Holders records and saves the last one that precedes the Roll seal. Records after the seal are
-    /// ignored: they only replace signing keys, and cell proofs still refer to the earlier record.
+    /// Reads new Holders records and saves the last one that precedes the Roll seal. Later Holders records are ignored,
+    /// because they only replace signing keys and cell proofs never refer to them.
     async fn read_holders(&self) -> Result<(), DeskError> {
         let from = self.ledger_facts().holders_from;
         let entries = self.read_entries("holders", from).await?;
@@ -111,8 +111,8 @@ impl Desk {
         self.disk().replace(&self.folder().join(HOLDERS_FILE), &[&tag.as_bytes()[..], &content].concat())
     }
 
-    /// Loads the saved holders and the leaf index of their record. Returns `None` if the file is missing or has been
-    /// altered. The station rewrites the file the next time it starts with a connection.
+    /// Loads the saved list of holders and the leaf index of the Holders record. Returns `None` if the file is missing
+    /// or has been altered. In that case, the station rewrites the file the next time it starts while online.
     fn saved_holders(&self) -> Option<(u64, ShareRecipients)> {
         let bytes = self.disk().read(&self.folder().join(HOLDERS_FILE), 2 * RECORD_BYTES_MAX as u64).ok()?;
         let (tag, content) = bytes.split_first_chunk::<32>()?;
@@ -153,7 +153,8 @@ impl Desk {
         self.node_time_ms() < self.closes_ms()
     }
 
-    /// Looks for new acts without waiting for the next regular read. Without a connection, the known acts still apply.
+    /// Checks the ledger for new legal acts without waiting for the next periodic check. If the station is offline, it
+    /// keeps using the acts that it already knows.
     pub(crate) async fn refresh_facts(&self) {
         if self.has_rules_4() && !self.day().is_offline() {
             let _ = timeout(PATIENCE.deadline, self.read_facts()).await;

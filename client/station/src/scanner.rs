@@ -20,11 +20,11 @@ use tamga_platform::entropy::random_bytes;
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct ScannerCount {
-    /// The counts, or `None` until they are entered.
+    /// The scanner's final counts, or `None` if they have not been entered yet.
     #[n(0)]
     pub(crate) counts: Option<CountsByConstituency>,
-    /// The secret from which the batch's blinding factors are derived. It is new for each set of counts, because two
-    /// commitments with the same blinding factor would reveal their difference.
+    /// The secret from which the batch's blinding factors are derived. Each set of counts gets a new seed, because two
+    /// commitments with the same blinding factor would reveal the difference between their counts.
     #[n(1)]
     seed: [u8; 32],
     #[n(2)]
@@ -34,7 +34,7 @@ pub(crate) struct ScannerCount {
 }
 
 impl ScannerCount {
-    /// Whether the members have signed the counts and the ledger has not rejected them. They can then no longer change.
+    /// Whether the counts have been signed by the members and not rejected by the ledger. If so, the counts are final.
     pub(crate) fn is_signed(&self) -> bool {
         self.batch.as_ref().is_some_and(|batch| batch.rejection.is_none())
     }
@@ -122,8 +122,9 @@ impl Desk {
         Ok((batch, shown.map(|opening| opening.body())))
     }
 
-    /// Signs the ballot batch and its opening, and then sends the batch. A signed record is re-signed only if it was
-    /// rejected. `shown` is the count that the members checked. If the count has changed since then, nothing is signed.
+    /// Signs the ballot batch and its opening, and then sends the batch. Records that are already signed are signed
+    /// again only after a rejection. `shown` is the scanner count that the members checked. Nothing is signed if the
+    /// stored count no longer matches `shown`.
     pub(crate) async fn sign_scanner_counts(
         &self,
         members: &[&dyn Signer],

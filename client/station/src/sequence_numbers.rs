@@ -16,9 +16,10 @@
 
 use tamga_ledger::ids::KeyId;
 
-/// The gap between one machine's consecutive sequence numbers.
+/// The step between the sequence numbers that one machine uses. It leaves room for other machines to use the numbers in
+/// between.
 const LANES: u64 = 8;
-/// A machine's minimum sequence number increases once an hour after the polls open, for at most this many hours.
+/// The number of hours after the polls open during which a machine raises its lowest usable sequence number hourly.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;

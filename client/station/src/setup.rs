@@ -17,7 +17,8 @@ use tamga_ledger::tree::LeafIndex;
 const SETUP_OFFSET: u8 = 100;
 
 impl MemberReport {
-    /// If this report is a `UnitSetup` record, returns the unit's number and what it states, such as a failed scanner.
+    /// If this report is a `UnitSetup` record, returns the unit's number and the reported setup (for example, that the
+    /// scanner has failed).
     #[must_use]
     pub fn setup(&self) -> Option<(u32, Setup)> {
         let setup = Setup::from_number(self.phase.checked_sub(SETUP_OFFSET)?)?;
@@ -96,7 +97,7 @@ impl Desk {
         units.filter(|unit| unit.is_mobile() && !day.setups(*unit).any(|setup| setup == Setup::Unused)).collect()
     }
 
-    /// Signs and sends the members' statement that the scanner has failed and sends no more batches.
+    /// Signs and sends the members' statement that the scanner has failed and will produce no more ballot batches.
     ///
     /// # Errors
     /// Same as [`report`](Self::report).

@@ -32,7 +32,7 @@ pub struct Sheet<'a> {
     pub form: &'a Form,
     /// The constituency whose counts the station publishes instead of hiding them, if there is one.
     pub own: Option<&'a Constituency>,
-    /// The other constituencies whose ballots were in the boxes.
+    /// The constituencies, other than `own`, whose ballots were in the ballot boxes.
     pub others: Vec<&'a Constituency>,
 }
 
@@ -126,8 +126,8 @@ impl<'a> Sheet<'a> {
         DividedVotes { shown, hidden }
     }
 
-    /// Builds the body of the protocol record. If the protocol shows no counts, the form lines that would reveal them
-    /// are set to 0.
+    /// Builds the body of the protocol record. If the protocol hides all its vote counts, the form lines that would
+    /// reveal them are set to 0.
     pub(crate) fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let shown = votes.shown;

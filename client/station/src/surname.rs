@@ -39,7 +39,7 @@ pub type SurnameFuture<'a> = Pin<Box<dyn Future<Output = Result<SurnameCheck, Re
 
 /// The first three letters of a surname, or all of a shorter one, in a form that ignores spelling variants.
 ///
-/// Two values must be equal to match. If a shorter guess could match, a surname could be found letter by letter.
+/// Matching requires exact equality. Prefix matching would let an attacker discover a surname one letter at a time.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct SurnameStart(String);
 
@@ -56,8 +56,8 @@ impl SurnameStart {
     }
 }
 
-/// Normalises a letter to its usual substitute on a Russian keyboard or in other documents, so that spelling variants
-/// match.
+/// Maps a Cyrillic letter to the one that is commonly written in its place, such as `ө` to `о`, so that spelling
+/// variants of a surname match.
 const fn fold(letter: char) -> char {
     match letter {
         '\u{451}' => '\u{435}',             // ё → е

@@ -16,7 +16,7 @@ impl Desk {
     /// Resends the identifications that were in flight when the connection dropped, and acts on their verdicts.
     ///
     /// # Errors
-    /// [`DeskError::Device`] if the station is offline. They are retried later.
+    /// [`DeskError::Device`] if the station is offline. The identifications are then retried later.
     pub(crate) async fn resend_unanswered(&self) -> Result<(), DeskError> {
         for record in self.day().unanswered.unwrap_or_default() {
             if let Some(submission) = self.device().submission(&record)? {

@@ -152,7 +152,7 @@ impl OfflineVoterList {
     /// Encrypts the list for one device.
     ///
     /// # Errors
-    /// [`VoterListError::Key`] if the key on the card is unusable.
+    /// [`VoterListError::Key`] if the public key in `device` is unusable.
     pub fn seal(
         &self,
         device: &StationCard,
@@ -251,7 +251,7 @@ pub(crate) struct VoterListBuilder {
 }
 
 impl VoterListBuilder {
-    /// Starts a list with the given secret key.
+    /// Starts building an offline voter list with the given secret key.
     pub(crate) fn new(key: [u8; 32]) -> Self {
         Self { key: Zeroizing::new(key), voters: Vec::new() }
     }
@@ -296,7 +296,8 @@ fn lookup_hash(key: &[u8; 32], number: &PersonalNumber) -> [u8; LOOKUP_HASH_BYTE
     place
 }
 
-/// Masks a voter's tag with `key` and their personal number. Applying it again unmasks the tag.
+/// XORs a voter's tag with a mask derived from `key` and the voter's personal number. Calling this function on the
+/// result restores the tag.
 fn mask_tag(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
     let mut masked = number.keyed_hash(key, b"tag");
     masked.iter_mut().zip(tag).for_each(|(byte, other)| *byte ^= other);

@@ -51,7 +51,7 @@ impl<'a> VoterListFile<'a> {
         verify().ok_or(VoterListError::NotOpened)
     }
 
-    /// Returns the key that signed the file. Anyone can sign, so check it with
+    /// Returns the key that signed the file. Anyone can sign such a file, so the caller must check the key with
     /// [`is_registry_key`](super::is_registry_key).
     #[must_use]
     pub const fn signer(&self) -> Option<PublicKey> {

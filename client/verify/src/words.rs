@@ -146,7 +146,8 @@ fn figures(lines: &[LineValue], counts: &[u64], language: Language) -> String {
     text
 }
 
-/// Returns whether a line from [`record_in_words`] holds the value of a form line or a ballot position.
+/// Returns whether a line of text from [`record_in_words`] gives a figure: either a form line's value or a ballot
+/// position's count.
 pub(crate) fn is_figure(line: &str, language: Language) -> bool {
     let names = [language.say("line"), language.say("position")];
     let figure = line.strip_prefix("  ").unwrap_or_default();

@@ -142,7 +142,8 @@ fn member(id: u64) -> Member {
 }
 
 /// The expected state after one step of a crash test. `asked` and `told` are points in time, measured in disk
-/// operations. The state may survive a crash from `asked` onwards, and must survive one from `told` onwards.
+/// operations. After a crash at or after `asked`, the state may be on disk. After a crash at or after `told`, it must
+/// be.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,
@@ -285,7 +286,7 @@ fn every_crash_of_a_replica_whose_members_change_and_whose_log_is_purged_keeps_b
 /// A scenario in which a replica follows node 2, installs its snapshots and receives the entries after them.
 struct Follower {
     disk: SimDisk,
-    /// For each acknowledged step, the number of disk operations so far and the applied index.
+    /// One pair for each acknowledgement from the replica: the number of disk operations so far, and the applied index.
     told: Vec<(usize, u64)>,
 }
 

@@ -18,11 +18,11 @@ use crate::types::{Member, NodeId, Role, Status};
 
 /// How often a leader that is low on disk space looks for a successor.
 const LOW_DISK_HANDOVER_INTERVAL: Duration = Duration::from_secs(5);
-/// How often a leader that is marked unfit to lead looks for a successor. The interval is shorter than for low disk
-/// space, because an unfit leader may be unable to propose anything.
+/// How often a leader that is marked unfit to lead looks for a successor. This is shorter than
+/// `LOW_DISK_HANDOVER_INTERVAL`, because an unfit leader may be unable to propose any entries.
 const UNFIT_HANDOVER_INTERVAL: Duration = Duration::from_secs(1);
-/// The maximum number of log entries by which a replica may lag and still be chosen as the next leader. It receives the
-/// missing entries before it takes over.
+/// The maximum number of log entries by which a replica may lag and still be chosen as the next leader. The chosen
+/// replica receives the missing entries before it takes over.
 const SUCCESSOR_LAG_MAX: u64 = 1_000;
 
 impl Consensus {
@@ -36,16 +36,17 @@ impl Consensus {
 
     /// Marks this replica as unfit to lead, or as fit again. Idempotent and cheap.
     ///
-    /// An unfit replica transfers leadership, and only campaigns when no other replica does. This also works while its
-    /// disk hangs. Its status then shows a follower without a known leader until the disk recovers.
+    /// An unfit replica transfers leadership, and only campaigns when no other replica does. It can give up leadership
+    /// even while its disk is hung. In that case, it reports itself as a follower with no known leader until the disk
+    /// recovers.
     pub fn keep_from_leading(&self, unfit: bool) {
         self.0.unfit.send_if_modified(|before| std::mem::replace(before, unfit) != unfit);
     }
 
     /// Refuses entries, heartbeats and vote requests from `leader` for `period`, as if it were unreachable.
     ///
-    /// If a majority does this, the leader loses its quorum and another replica is elected. If only this replica does,
-    /// it merely falls behind.
+    /// If a majority of the replicas refuse them, the leader loses its quorum and another replica is elected. If this
+    /// replica is the only one to refuse them, it merely falls behind.
     pub fn shun(&self, leader: NodeId, period: Duration) {
         self.0.blocked_peers.set(leader, tokio::time::Instant::now() + period);
     }
@@ -116,8 +117,8 @@ impl Consensus {
         answers.into_iter().filter(|(able, _)| *able).map(|(_, member)| member.clone()).collect()
     }
 
-    /// Picks a successor for a leader that should step down. If the leader's disk is full, it will refuse entries as a
-    /// follower. In that case, a successor is only picked if the other replicas can form a quorum on their own.
+    /// Picks a successor for a leader that should step down. A leader whose disk is full will refuse entries once it
+    /// becomes a follower, so it only gets a successor if the other replicas can form a quorum without it.
     async fn choose_replacement(&self, status: &Status) -> Option<Member> {
         let voters = status.members.iter().filter(|member_status| member_status.voter).count();
         let able = self.eligible_successors(status, None).await;
@@ -125,7 +126,8 @@ impl Consensus {
         able.first().filter(|_| able.len() >= enough).cloned()
     }
 
-    /// Starts the task that keeps this replica from leading while it is unfit or short of disk space.
+    /// Starts the task that keeps this replica from being leader while it is marked as unfit to lead or is short of
+    /// disk space.
     pub(super) fn spawn_leadership_guard(&self) {
         let consensus = self.clone();
         let status = self.watch_status();

@@ -68,7 +68,8 @@ impl Consensus {
         Ok(given)
     }
 
-    /// Returns `true` if `given` is the current membership, `false` if there is none yet, and an error if it differs.
+    /// Returns `true` if `given` matches the cluster's current membership, and `false` if the cluster has no membership
+    /// yet. Fails if the two differ.
     fn is_current_membership(&self, given: &BTreeMap<u64, BasicNode>) -> Result<bool, MembershipError> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -89,8 +90,8 @@ impl Consensus {
     /// [`MemberStatus::matched`](crate::MemberStatus::matched)).
     ///
     /// # Errors
-    /// Returns [`MembershipError`] if this node is not the leader, the change cannot be committed, or the member is
-    /// invalid. An existing id with a different address is refused.
+    /// Returns [`MembershipError`] if this node is not the leader, the change cannot be committed, or `member` is
+    /// invalid. The call also fails if the id already belongs to a member with a different address.
     pub async fn add_learner(&self, member: Member) -> Result<LogPosition, MembershipError> {
         check_address(&member)?;
         let status = self.finish_pending_change().await?;
@@ -122,7 +123,8 @@ impl Consensus {
     /// Demotes a voter to a learner, which still receives the log. Does nothing if it is already a learner.
     ///
     /// # Errors
-    /// Returns [`MembershipError::HandingOver`] if `node` is this leader. The last voter and non-members are refused.
+    /// Returns [`MembershipError::HandingOver`] if `node` is this replica and it is the leader. Also fails if `node` is
+    /// the last voter or is not a member.
     pub async fn demote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
         let status = self.finish_pending_change().await?;
         if !member_status(&status, node)?.voter {

@@ -132,8 +132,9 @@ async fn open_wal(config: &Config, deps: &ConsensusDeps) -> Result<Wal, StartErr
     Ok(Wal::open(deps, settings).await?)
 }
 
-/// Spawns a task that waits for the first failure of the log, the application or openraft, publishes it and stops
-/// openraft. Otherwise a replica with a failed log would keep leading or voting until openraft's next write.
+/// Spawns a task that waits for the log, the application or openraft to fail. The task then reports the first failure
+/// on the returned channel and stops openraft. Otherwise a replica with a failed log would keep leading or voting until
+/// openraft's next write.
 fn guard(raft: &Raft, failures: [watch::Receiver<Option<Fatal>>; 2]) -> watch::Receiver<Option<Fatal>> {
     let (tell, fatal) = watch::channel(None);
     let raft = raft.clone();

@@ -26,7 +26,8 @@ const TURN: Duration = Duration::from_millis(600);
 const ATTEMPTS: u32 = 4;
 
 impl Consensus {
-    /// Starts the task that checks whether the leader is still running whenever one of its replication streams closes.
+    /// Starts a task that watches the leader's replication streams. Whenever a stream closes, the task checks whether
+    /// the leader is still running.
     pub(super) fn spawn_succession_watch(&self) {
         tokio::spawn(self.clone().replace_lost_leaders(self.0.streams.subscribe()));
     }
@@ -48,8 +49,8 @@ impl Consensus {
         }
     }
 
-    /// Checks whether the leader's process has exited. That is assumed if its replication streams have closed and it
-    /// refuses connections. If so, returns this replica's status and the former leader.
+    /// Returns this replica's status and the former leader if the leader's process has exited. The process is presumed
+    /// to have exited when its replication streams have closed and it refuses connections.
     async fn lost_leader(&self, streams: &mut watch::Receiver<usize>) -> Option<(Status, Member)> {
         for pause in PROBE_DELAYS_MS {
             tokio::time::sleep(Duration::from_millis(pause)).await;
@@ -63,8 +64,8 @@ impl Consensus {
         None
     }
 
-    /// Replaces a leader that is presumed dead. It ends that leader's lease on this replica, then starts an election
-    /// when this replica's turn comes. `lost` is the Raft status at the time the failure was detected.
+    /// Replaces a leader that is presumed dead. First ends the leader's lease on this replica, then starts an election
+    /// once it is this replica's turn to stand. `lost` is the Raft status at the time the failure was detected.
     pub(super) async fn replace(&self, lost: &Status, leader: &Member) -> Result<(), Fatal> {
         self.end_lease(leader.id).await?;
         let others = lost.members.iter().filter(|known| known.voter && known.member.id != leader.id);

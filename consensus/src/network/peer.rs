@@ -309,8 +309,8 @@ struct AppendCall<S> {
 type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
 
 impl Peer {
-    /// Sends append requests until the peer returns a reply to pass to openraft. The timeout only applies while a
-    /// request is awaiting a reply, because the stream is normally idle between proposals.
+    /// Sends append requests until the peer returns a reply that must be passed on to openraft. The timeout only
+    /// applies while a request is awaiting a reply, because the stream is normally idle between proposals.
     async fn next_reply<S>(&self, call: Option<AppendCall<S>>) -> Option<NextReply<S>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,

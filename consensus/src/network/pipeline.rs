@@ -43,13 +43,14 @@ fn lacks_committed_entries(request: &Request) -> bool {
 
 /// Forwards openraft's requests to one gRPC call and tracks those that have no reply yet.
 ///
-/// openraft records a request as sent when it is taken from `requests`. Only the task that receives the replies takes
-/// requests, so none can be recorded between [`acknowledge`](Self::acknowledge) and openraft's use of that reply.
+/// openraft marks a request as sent when it is taken from `requests`. Requests are only taken by the task that receives
+/// the replies. No request can therefore be marked as sent after [`acknowledge`](Self::acknowledge) handles a reply but
+/// before openraft processes that reply.
 pub(super) struct Pipeline<S> {
     requests: S,
     envelope: proto::Envelope,
-    /// The channel into the gRPC call, or `None` once the stream has ended. Ending early loses nothing: openraft
-    /// resends unacknowledged entries.
+    /// The channel into the gRPC call, or `None` once the stream has ended. It is safe for the stream to end early,
+    /// because openraft resends unacknowledged entries.
     outbox: Option<mpsc::UnboundedSender<proto::AppendRequest>>,
     /// The log id of the last entry that each unanswered append request covers, oldest request first.
     unanswered: VecDeque<Option<LogId>>,

@@ -57,7 +57,8 @@ pub(crate) struct Gate {
     pub(crate) node: NodeId,
     pub(crate) require_peer_identity: bool,
     pub(crate) local: Local,
-    /// Set while this replica is not yet allowed to take part in the cluster. It answers no peer until then.
+    /// Set until this replica is allowed to take part in the cluster. While the flag is set, the replica does not
+    /// answer its peers.
     pub(crate) apart: Arc<AtomicBool>,
     pub(crate) blocked_peers: BlockedPeers,
     /// Checks the payloads that a leader proposes.
@@ -91,8 +92,9 @@ impl BlockedPeers {
 
 /// Tracks when entries or heartbeats last arrived from each replica.
 ///
-/// openraft's leader lease prevents needless elections. After `end_lease` ends it, openraft does not renew it until the
-/// next vote. To cover that gap, this replica refuses vote requests for as long as it keeps hearing from its leader.
+/// openraft's leader lease prevents needless elections. Once `end_lease` has been called, openraft does not renew the
+/// lease until the next vote. In the meantime, this replica refuses vote requests for as long as it keeps hearing from
+/// its leader.
 #[derive(Debug, Clone)]
 pub(crate) struct LastHeard {
     silence_max: Duration,

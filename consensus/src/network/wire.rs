@@ -16,7 +16,8 @@ use crate::raft::{
 use crate::types::{LogPosition, MEMBERS_MAX, NodeId, PAYLOAD_BYTES_MAX, SNAPSHOT_BYTES_MAX};
 use crate::wal;
 
-/// The maximum number of entries that a replica accepts in one message. Senders use at most a quarter of this limit.
+/// The maximum number of entries that a replica accepts in one message. Senders put at most a quarter as many in a
+/// message.
 const ENTRIES_MAX: usize = 16 * 1024;
 
 /// Wire codes for the outcome of an append or a leadership transfer.

@@ -65,9 +65,8 @@ impl MetadataFiles {
 
     /// Returns the newest stored snapshot that is not ahead of the application.
     ///
-    /// If it comes from the file that stores the leader's last offered snapshot, it is also saved as the current
-    /// snapshot. Without that copy, the leader's next offer would overwrite it, and the cluster membership in it would
-    /// be lost.
+    /// If that snapshot is the last one that the leader offered, it is also saved as the current snapshot. Otherwise
+    /// the leader's next offer would overwrite the only copy, and the cluster membership that it records would be lost.
     pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;

@@ -79,8 +79,8 @@ pub(crate) struct StateMachine {
     /// The last applied log position that openraft has been told about.
     known: Option<LogPosition>,
     /// The lowest log position allowed for a snapshot. The log cannot supply the entries up to this position, so a
-    /// snapshot must cover them. At startup it is set to the last purged position, or to the application's position if
-    /// that is past the end of the log.
+    /// snapshot must cover them. At startup, this field is set to the last purged position, unless the application has
+    /// applied entries beyond the end of the log. In that case it is set to the application's position.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,

@@ -133,8 +133,9 @@ pub(crate) fn next_good(seed: u32, segment: &[u8], from: usize, to: usize) -> Op
     (from.next_multiple_of(ALIGN)..to).step_by(ALIGN).find(|offset| good(*offset).is_some())
 }
 
-/// Returns the number and body length of the frame at the start of `bytes`, if its header is valid. `offset` is the
-/// position of `bytes` in the segment. Repair uses this when the rest of the frame may be corrupt.
+/// Returns the frame number and body length of the frame at the start of `bytes`, if its header is valid. `offset` is
+/// the position of `bytes` in the segment. The log repair calls this function when the rest of the frame may be
+/// corrupt.
 pub(crate) fn header_at(seed: u32, bytes: &[u8], offset: usize) -> Option<(u64, usize)> {
     let fields = bytes.get(..FRAME_HEADER_BYTES)?;
     let header = Header::parse(seed, fields, offset)?;

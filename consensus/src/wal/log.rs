@@ -220,7 +220,7 @@ impl Wal {
         self.send(QueuedStep { step, op: Op::Append { entries, done }, permits })
     }
 
-    /// Makes a vote durable.
+    /// Durably stores this replica's Raft vote.
     pub(crate) async fn save_vote(&self, vote: RaftVote) -> Result<(), Fatal> {
         if planted::is("vote-not-durable") {
             self.shared.view().vote = Some(vote);
@@ -237,8 +237,8 @@ impl Wal {
         self.step(Op::Committed(committed), |view| view.committed = committed)
     }
 
-    /// Drops the entries after `after`, without waiting for durability. That is safe: if a crash loses the truncation,
-    /// it also loses all later operations, and the dropped entries were never committed.
+    /// Drops the entries after `after`, without waiting for durability. Waiting is unnecessary because these entries
+    /// were never committed, and a crash that undoes the truncation also undoes every later operation.
     pub(crate) fn truncate(&self, after: Option<u64>) -> Result<(), Fatal> {
         if planted::is("truncation-lost") {
             self.shared.view().truncate(after);

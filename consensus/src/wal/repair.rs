@@ -148,8 +148,8 @@ impl LogReport {
         self.0.purged
     }
 
-    /// Checks that the log continues from `position` and that every later entry is present and intact. With `None`, the
-    /// log must be complete from its very first entry.
+    /// Checks that the log continues from `position` and that every later entry is present and intact. If `position` is
+    /// `None`, the log must be complete from its very first entry.
     ///
     /// # Errors
     /// Returns a description of what is missing.

@@ -187,7 +187,7 @@ impl Spare {
 /// Preallocates a file of `capacity` bytes for a future segment. Zeros are written explicitly, because `set_len` alone
 /// creates a sparse file. With the space really allocated, syncing a frame changes no file metadata.
 ///
-/// `unique` keeps the file name distinct from that of an earlier call that was abandoned but is still running.
+/// `unique` prevents a file name clash with an earlier call that was abandoned but is still running.
 pub(crate) fn prepare(disk: &dyn Disk, folder: &Path, capacity: u64, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, SPARE, unique);
     let file: Arc<dyn DiskFile> = disk.open(&path, Open::ReadWrite).map_err(io("creating", &path))?.into();

@@ -82,7 +82,7 @@ struct MissingFiles {
     reserve: bool,
 }
 
-/// The purpose of a preallocated file: the next segment, or the reserve that is kept for a full disk.
+/// The purpose of a preallocated file: the next segment, or a reserve to be used if the disk fills up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Use {
     Spare,
@@ -156,8 +156,8 @@ impl SegmentPool {
         Ok(())
     }
 
-    /// Prepares the reserve file or the next segment's file if one is missing and disk space allows. Returns whether it
-    /// created a file.
+    /// Creates one missing file in the pool, if disk space allows: the reserve file first, otherwise the file for the
+    /// next segment. Returns whether a file was created.
     async fn fill(&mut self) -> Result<bool, WalError> {
         let (missing, keep) = match (&self.reserve, &self.spare) {
             (None, _) => (Use::Reserve, self.full_bytes()),

@@ -312,8 +312,8 @@ impl WalWriter {
 }
 
 impl Batch {
-    /// Adds a queued operation to the batch. If the operation sets the commit position, returns that position instead,
-    /// for the caller to handle separately.
+    /// Adds a queued operation to the batch. An update of the commit position is not added: the new position is
+    /// returned for the caller to handle.
     fn take(&mut self, queued: QueuedStep) -> Option<Option<LogPosition>> {
         self.last_step = queued.step;
         self.permits = self.permits.saturating_add(queued.permits);

@@ -287,8 +287,9 @@ impl OrganisationCard {
         })
     }
 
-    /// Returns the card's fingerprint, for people to read aloud: 128 bits of the SHA-256 hash of its signed text, in
-    /// groups of four hex digits. Forging a card with the same fingerprint requires a second preimage.
+    /// Returns the card's fingerprint, for people to read aloud. It is the first 128 bits of the SHA-256 hash of the
+    /// card's signed text, in groups of four hex digits. Forging a card with the same fingerprint would take a
+    /// second-preimage attack.
     #[must_use]
     pub fn fingerprint(&self) -> String {
         grouped(&hex::encode(&Sha256::digest(self.text())[..16]))

@@ -60,7 +60,7 @@ impl fmt::Debug for KeyFile {
 pub enum Key {
     /// A key in memory, which is zeroed on drop.
     Memory(Box<SigningKey>),
-    /// A key held by a device.
+    /// A key held in a hardware device.
     Device(Arc<dyn Signer>),
 }
 

@@ -32,7 +32,7 @@ const PARALLELIZATION: u16 = 5;
 const SCRYPT_BYTES_MAX: u64 = 256 << 20;
 /// The largest value of scrypt's `p` parameter (the number of passes over its memory) that a file may specify.
 const SCRYPT_PASSES_MAX: u16 = 16;
-/// The maximum iteration count for PBKDF2, the older derivation that OpenSSL may have used.
+/// The maximum iteration count for PBKDF2, an older key derivation function that files written by OpenSSL may use.
 const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
 /// The PEM label of an unencrypted key.
 const CLEAR: &str = "PRIVATE KEY";
@@ -85,8 +85,8 @@ pub(crate) fn encrypt_pin(
     encrypt_secret(DATA, pin.as_str().as_bytes(), passphrase, entropy)
 }
 
-/// Decrypts a hardware device's PIN. A wrong passphrase yields invalid DER and is detected here, so it never uses up
-/// one of the device's PIN attempts.
+/// Decrypts a hardware device's PIN. A wrong passphrase produces invalid DER, so it is detected before a wrong PIN can
+/// reach the device and use up one of its limited attempts.
 pub(crate) fn decrypt_pin(pem: &str, passphrase: &Passphrase) -> Result<Passphrase, EncryptError> {
     let document = decrypt_document(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;

@@ -240,8 +240,8 @@ fn read_public_key(session: &Session, public: ObjectHandle) -> Result<PublicKey,
 mod tests {
     use super::*;
 
-    /// If a device rejects the first encoding of the curve, the second is tried. Tests each error code that the device
-    /// may return.
+    /// If a PKCS #11 device rejects the first encoding of the elliptic curve's identifier, the second encoding is
+    /// tried. The test covers each error code with which a device may reject it.
     #[test]
     fn a_device_that_wants_the_curve_as_an_identifier_gets_it() {
         let refusals = [RvError::CurveNotSupported, RvError::AttributeValueInvalid, RvError::DomainParamsInvalid];

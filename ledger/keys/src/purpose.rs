@@ -18,7 +18,7 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// All purposes.
+    /// Every purpose that a key can have.
     pub const ALL: [Self; 6] = [Self::Cosigner, Self::Log, Self::Promise, Self::Batch, Self::Record, Self::Standby];
 
     /// Returns the purpose's name, which appears in the key file and in its file name.

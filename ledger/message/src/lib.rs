@@ -32,7 +32,7 @@ pub use tamga_message_derive::ToMessage;
 pub enum Message {
     /// A message with a stable code.
     Coded {
-        /// The code, such as `roll.unknown_station`.
+        /// The stable error code, such as `roll.unknown_station`.
         code: &'static str,
         /// The English text, with a `{name}` placeholder for each argument.
         template: &'static str,
@@ -68,7 +68,7 @@ impl fmt::Display for Message {
     }
 }
 
-/// An error that can be translated. Derive it next to `thiserror::Error`.
+/// An error that can be translated. Derive this trait alongside `thiserror::Error`.
 pub trait ToMessage {
     /// Returns the error's code and arguments.
     fn to_message(&self) -> Message;

@@ -50,7 +50,7 @@ impl Inequality {
         self.votes.iter().copied().fold(0, i128::max)
     }
 
-    /// Returns the largest amount by which one ballot can decrease the inequality's sum.
+    /// Returns the largest amount by which one ballot can decrease the inequality's weighted sum of vote counts.
     pub(crate) fn loss_max(&self) -> i128 {
         -self.votes.iter().copied().fold(0, i128::min)
     }
@@ -93,7 +93,7 @@ pub(crate) struct Contest<'a> {
     pub(crate) same_sex_max: u32,
     pub(crate) struck: &'a [u32],
     pub(crate) without_seat: &'a [u32],
-    /// The order that breaks ties, or `None` if they are decided by lot.
+    /// The order of candidates that is used to break ties, or `None` if ties are decided by lot.
     pub(crate) tie_order: Option<&'a [u32]>,
     /// The total against which a majority is measured, if the winner needs a majority.
     pub(crate) majority: Option<&'a Base>,
@@ -265,8 +265,8 @@ impl<'a> Contest<'a> {
             + least(inequality.annulled, self.annulled)
     }
 
-    /// Returns whether `winner` keeps the seat in a tie with `loser`. If ties are decided by lot, this is true only if
-    /// the reported counts are already tied, because only then has a lot been drawn.
+    /// Returns whether `winner` would keep the seat if tied with `loser`. If ties are decided by lot, returns true only
+    /// if the reported counts are already tied, because no lot has been drawn otherwise.
     fn wins_tie(&self, winner: u32, loser: u32) -> bool {
         match self.tie_order {
             Some(order) => order.iter().find(|position| [winner, loser].contains(position)) == Some(&winner),

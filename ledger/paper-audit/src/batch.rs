@@ -16,19 +16,21 @@ pub(crate) struct Batch<'a> {
     /// An upper bound on the true number of ballots in the batch. It is at least the number of voters whom the unit
     /// admitted, so that a unit cannot avoid being drawn by omitting ballots from its protocol.
     pub(crate) ballots_max: u64,
-    /// The value that the protocol reports on the form line against which a majority is measured.
+    /// The protocol's figure on the form line that serves as the base for a majority.
     pub(crate) line: u64,
-    /// An upper bound on the true value of `line`.
+    /// An upper bound on the true value of the form line against which a majority is measured.
     pub(crate) line_max: u64,
 }
 
 /// The result of an audit board's count of a batch.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Observation<'a> {
-    /// The audit board's results. `line` is its figure for the form line that is used to calculate a majority. `counts`
-    /// has its vote counts, and is empty if the batch is a hidden cell that matched its commitment.
+    /// The audit board counted the batch. `line` is the board's figure for the form line that serves as the base for a
+    /// majority. `counts` holds the board's vote counts, and is empty if the batch is a hidden cell that matched its
+    /// commitment.
     Counted { counts: &'a [u64], line: u64 },
-    /// The ballots are missing, their seals are broken, or they do not match the hidden cell.
+    /// The ballots are missing, their seals are broken, or the board's count does not match the hidden cell's
+    /// commitment.
     Unverifiable,
 }
 
@@ -74,7 +76,7 @@ impl<'a> Batch<'a> {
         self.counts.map_or_else(hidden, |counts| inequality.weigh(counts)) + inequality.line * i128::from(self.line)
     }
 
-    /// Returns the maximum amount by which the batch's protocol can overstate the inequality's sum.
+    /// Returns the most by which this batch's protocol could overstate the weighted sum of counts in `inequality`.
     pub(crate) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
         self.reported(inequality) + inequality.loss_max() * i128::from(self.ballots_max)
             - inequality.line.min(0) * i128::from(self.line_max)

@@ -17,7 +17,7 @@ pub struct Estimate {
     pub smallest_margin: Option<i64>,
     /// The number of units that have ballots for this constituency.
     pub units: u32,
-    /// The number of draws, or `None` if it is necessary or simpler to count everything.
+    /// The number of random draws, or `None` if a full hand count is required or would be simpler than sampling.
     pub draws: Option<u32>,
     /// The expected number of distinct units that have to be counted.
     pub expected_units: u32,

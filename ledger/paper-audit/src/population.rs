@@ -14,7 +14,7 @@ const TOTAL_WEIGHT_MAX: u128 = 1_000_000 * ONE;
 #[derive(Debug, Clone)]
 pub(crate) struct Population<'a> {
     pub(crate) assertions: Vec<Assertion>,
-    /// The batches in ascending order of their units.
+    /// The paper audit's batches of ballots, sorted by unit id.
     pub(crate) batches: Vec<Batch<'a>>,
     /// The running total of the batches' weights. Empty if no sample can confirm the outcome.
     cumulative: Vec<u128>,
@@ -47,8 +47,8 @@ impl<'a> Population<'a> {
         self.batches.iter().map(add).collect()
     }
 
-    /// Expresses the overstatement as a fraction of each assertion's margin, and returns the largest fraction, rounded
-    /// up.
+    /// Divides each assertion's `overstatement` by its margin, and returns the largest ratio as a fixed-point number,
+    /// rounded up.
     fn largest_share(&self, overstatement: impl Fn(&Inequality) -> i128) -> u128 {
         let share = |assertion: &Assertion| {
             let overstatement = overstatement(&assertion.inequality).max(0).unsigned_abs();
@@ -73,8 +73,8 @@ impl<'a> Population<'a> {
         self.cumulative.partition_point(|up_to| *up_to <= ticket)
     }
 
-    /// Returns the error found by counting the batch at `index`. It uses the same scale as the batch's weight, and is
-    /// capped at that weight.
+    /// Returns the error that the audit board's count revealed in the batch at `index`. The error is on the same scale
+    /// as the batch's weight, and is capped at that weight.
     pub(crate) fn error(&self, index: usize, observation: Observation<'_>) -> u128 {
         let batch = &self.batches[index];
         self.largest_share(|inequality| batch.overstatement(inequality, observation)).min(self.weight(index))

@@ -8,7 +8,8 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Outcome;
 
-/// The state of an audit, which determines the next step. The most favourable decision sorts first.
+/// The state of a paper audit, which determines what must be done next. The variants are ordered from most to least
+/// favourable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Decision {
@@ -106,7 +107,7 @@ impl AuditStatus {
         distinct_units(sampled.filter(|sampled| sampled.count.is_some()))
     }
 
-    /// Returns the highest risk of any constituency, in parts per million.
+    /// Returns the paper audit's highest measured risk across all constituencies, in parts per million.
     #[must_use]
     pub fn risk_ppm(&self) -> u32 {
         self.constituencies.iter().map(|audit| audit.risk_ppm).max().unwrap_or(MILLION)
@@ -129,7 +130,7 @@ pub struct ConstituencyAudit {
     pub plan: RecordId,
     /// The plan's entry number. The audit compares the ballots with the protocols that were in force at that entry.
     pub plan_leaf: u64,
-    /// The announced time of the dice roll, in milliseconds.
+    /// The announced time at which dice are rolled to draw the paper audit's sample, in milliseconds.
     pub roll_ms: u64,
     /// The dice digits that seed the paper audit's random sample, or `None` if they have not been recorded yet.
     pub seed: Option<String>,
@@ -141,8 +142,9 @@ pub struct ConstituencyAudit {
     pub named: Vec<u32>,
     /// The plan's risk limit: the maximum probability of confirming a wrong outcome, in parts per million.
     pub risk_limit_ppm: u32,
-    /// The measured risk so far, in parts per million. Draws are applied in order, so it stays at one million until the
-    /// first drawn unit is counted. It is 0 if the uncounted units can no longer change the outcome.
+    /// The risk measured so far, in parts per million. Units enter the calculation in the order they were drawn, so the
+    /// risk stays at 100% until the first drawn unit has been counted. The risk is 0 once the uncounted units can no
+    /// longer change the outcome.
     pub risk_ppm: u32,
     /// The claims on which the outcome depends, smallest margin first.
     pub assertions: Vec<AssertionStatus>,
@@ -169,7 +171,7 @@ impl ConstituencyAudit {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AssertionStatus {
-    /// The statement that the ballots have to confirm.
+    /// The claim about the outcome that the paper audit tests against the ballots.
     #[serde(flatten)]
     pub claim: Claim,
     /// The smallest total overstatement in the reported figures that would make the audited claim false. Uncounted
@@ -181,7 +183,7 @@ pub struct AssertionStatus {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SampledUnit {
-    /// The unit.
+    /// The id of the unit that was drawn or counted.
     pub unit: UnitId,
     /// The number of times that the unit was drawn.
     pub draws: u32,
@@ -197,7 +199,7 @@ pub struct SampledUnit {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnitCount {
-    /// The entry number of the count's record.
+    /// The leaf index of the record that reports the audit board's count.
     pub leaf: u64,
     /// The organisations that signed the count.
     pub board: Vec<String>,
@@ -212,7 +214,8 @@ pub struct UnitCount {
     pub taint_ppm: u32,
 }
 
-/// Formats a risk as a percentage without the sign, such as `4.7` or `100`. It is rounded up to two decimal places.
+/// Formats a risk as a percentage without the `%` sign, such as `4.7` or `100`. Rounds upwards, keeping at most two
+/// decimal places.
 #[must_use]
 pub fn format_risk(ppm: u32) -> String {
     let hundredths = ppm.div_ceil(100);

@@ -8,7 +8,7 @@ use crate::batch::Observation;
 use crate::population::Population;
 use crate::{MILLION, ONE};
 
-/// The maximum number of draws in a paper audit's sample. Beyond that, it is simpler to count everything.
+/// The maximum number of draws in a paper audit's sample. If more are needed, a full hand count is simpler.
 const DRAWS_MAX: u32 = 10_000;
 /// The measured risk above which the audit stops sampling, because the errors found suggest that the outcome is wrong.
 const RISK_MAX: u128 = 1_000 * ONE;
@@ -18,7 +18,7 @@ const RISK_MAX: u128 = 1_000 * ONE;
 pub(crate) struct Risk {
     value: u128,
     total_weight: u128,
-    /// The smallest total error that would make the outcome wrong.
+    /// The smallest total counting error that would make the reported outcome wrong.
     threshold: u128,
 }
 
@@ -64,16 +64,16 @@ pub(crate) fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
 pub(crate) struct Sample {
     /// For each draw, the index of the batch that was drawn.
     pub(crate) draws: Vec<usize>,
-    /// The measured risk, in parts per million. It uses the draws in order, and stops at the first drawn batch that has
-    /// not been counted yet.
+    /// The measured risk, in parts per million. The calculation takes the draws in order, and stops at the first drawn
+    /// batch that has not been counted yet.
     pub(crate) risk_ppm: u32,
     /// Whether the sample is large enough to meet the risk limit, assuming that its uncounted batches have no errors.
     pub(crate) is_sufficient: bool,
 }
 
 impl Sample {
-    /// Draws batches until the risk limit is reached, assuming that uncounted batches are correct. As a result, the
-    /// sample can grow but never shrink as audit counts come in.
+    /// Draws batches until the risk falls to the risk limit. Batches that have not been counted yet are assumed to have
+    /// no errors, so the sample can grow but never shrink as audit counts come in.
     pub(crate) fn new(
         population: &Population<'_>,
         tickets: impl Iterator<Item = u128>,

@@ -69,7 +69,7 @@ pub fn majority_line(definition: &Definition) -> Option<&str> {
     }
 }
 
-/// One constituency's audit under one plan.
+/// The data needed to evaluate one constituency's paper audit under one audit plan.
 struct Evaluation<'a> {
     audit: &'a PaperAudit,
     contest: &'a FrozenContest,

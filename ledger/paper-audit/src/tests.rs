@@ -45,7 +45,7 @@ fn contest<'a>(candidates: &'a [Candidate], counts: &'a [u64], named: &'a [u32])
     }
 }
 
-/// Groups of identical stations: how many there are, and the counts of each.
+/// Groups of identical stations. Each tuple holds the number of stations in the group and one station's vote counts.
 type Stations<'a> = [(usize, &'a [u64])];
 
 fn totals(stations: &Stations<'_>) -> Vec<u64> {

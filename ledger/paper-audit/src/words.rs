@@ -4,7 +4,7 @@ use crate::assertion::Claim;
 use crate::report::{Decision, Finding};
 use tamga_words::{Language, say};
 
-/// Returns a decision's short name.
+/// Returns a short name for a paper audit's current status.
 #[must_use]
 pub const fn decision(language: Language, decision: Decision) -> &'static str {
     match decision {
@@ -18,7 +18,7 @@ pub const fn decision(language: Language, decision: Decision) -> &'static str {
     }
 }
 
-/// Returns a sentence that explains a decision.
+/// Returns a sentence that explains a paper audit's current status.
 #[must_use]
 pub const fn explanation(language: Language, decision: Decision) -> &'static str {
     match decision {
@@ -35,7 +35,7 @@ pub const fn explanation(language: Language, decision: Decision) -> &'static str
     }
 }
 
-/// Describes what a board found in a unit. `None` stands for a unit that has not been counted.
+/// Describes the result of an audit board's count of a unit's ballots. Pass `None` if they have not been counted.
 #[must_use]
 pub const fn finding(language: Language, finding: Option<Finding>) -> &'static str {
     match finding {

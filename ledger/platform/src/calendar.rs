@@ -10,7 +10,8 @@ pub const BISHKEK_OFFSET_MS: u64 = BISHKEK_OFFSET_MINUTES as u64 * 60_000;
 
 /// A timestamp in Bishkek time, from which the date and the time of day can be formatted.
 ///
-/// After the year 9999, the date is a plain number of milliseconds, as in [`iso_utc`], and the time of day is empty.
+/// For a timestamp after the year 9999, the date is formatted as a plain number of milliseconds, as in [`iso_utc`], and
+/// the time of day as an empty string.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BishkekTime {
     /// The local time, in the format of [`iso_utc`]. The string is never returned as is, because its trailing `Z` would

@@ -2,8 +2,8 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Raises the limit on open files as far as the system allows, and returns the new limit. Programs usually start with a
-/// soft limit of 1,024, but may request many more.
+/// Raises the limit on open files as far as the system allows, and returns the new limit. A process usually starts with
+/// a soft limit of 1,024 files, but is allowed to raise it much higher.
 #[must_use]
 pub fn raise_open_files() -> u64 {
     let limit = getrlimit(Resource::Nofile);

@@ -8,7 +8,8 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 
 /// A reserved port. While this value exists, the system does not assign the port to programs that bind to port 0. A
-/// server can still bind to it explicitly with `SO_REUSEADDR`, as nodes do. Until then, connections are refused.
+/// server can still bind to it explicitly with `SO_REUSEADDR`, as nodes do. Connections to the port are refused until a
+/// server listens on it.
 #[derive(Debug)]
 pub struct ReservedPort {
     address: SocketAddr,

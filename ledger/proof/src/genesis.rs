@@ -26,8 +26,8 @@ pub struct Election {
     /// The name of the election.
     #[n(1)]
     pub title: Title,
-    /// The prefix of the log's name in checkpoints (the origin). A slash and 16 hexadecimal digits of the election id
-    /// follow it. The prefix starts with `rehearsal.` if and only if this is a rehearsal.
+    /// The prefix of the ledger's origin (its name in checkpoints). The full origin is this prefix, a slash, and 16
+    /// hexadecimal digits of the election id. The prefix starts with `rehearsal.` if and only if this is a rehearsal.
     #[n(2)]
     pub origin_prefix: String,
     /// The legal act that calls the election.

@@ -12,8 +12,8 @@ use minicbor::{Decode, Encode};
 /// A governance decision. Its scope is the whole election, and it must be signed with the record keys of enough
 /// organisations to satisfy the trust policy's quorum.
 ///
-/// The first number in the body identifies the variant. Number 17 (rules activation) is reserved for a future version,
-/// 19 was introduced in rules version 2, and 20 in version 4.
+/// The first number in the body identifies the variant. Variant 17 is reserved for activating new rules in a future
+/// version. Variant 19 was introduced in rules version 2, and variant 20 in rules version 4.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Governance {
     /// Adds a node. The node's own organisation must also sign, so that nobody can add a node in another's name.
@@ -31,7 +31,7 @@ pub enum Governance {
         #[n(2)]
         keys: NodeKeys,
     },
-    /// Promotes or demotes a node.
+    /// Changes a node's Raft role, for example from learner to voter.
     #[n(2)]
     #[cbor(array)]
     NodeSetRole {
@@ -81,8 +81,8 @@ pub enum Governance {
         #[n(2)]
         standby_cosigner_key: PublicKey,
         /// Proof that the organisation holds the record key. It is that key's signature over
-        /// `tamga_ledger::kinds::KeyGrant::possession_message`. The signed message states the organisation role and the
-        /// whole election as its scope.
+        /// `tamga_ledger::kinds::KeyGrant::possession_message`. In that message, the key's role is "organisation" and
+        /// its scope is the whole election.
         #[n(3)]
         possession: Signature,
         /// The [`RotationReason`], as a number.
@@ -105,7 +105,7 @@ pub enum Governance {
     /// that checkpoint, or disagree about them.
     ///
     /// This record's leaf index must equal the checkpoint's size, so a recovery can neither roll back published entries
-    /// nor skip any. Nodes that the record does not list are removed permanently. Such a node either has lost its disk
+    /// nor skip any. A node that the record does not list is removed permanently, because it has either lost its disk
     /// or might keep extending the abandoned history on its own.
     #[n(18)]
     #[cbor(array)]

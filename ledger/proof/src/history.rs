@@ -116,9 +116,9 @@ impl History {
     /// Builds a governance history. `receipts` must hold one receipt for each decision listed by [`Nodes::leaves`], in
     /// ascending leaf order.
     ///
-    /// That list includes only the last role change of each node. If this change restores the node's original role,
-    /// replaying it has no effect. A step with no effect would make the history invalid (FORMAT.md §8), so it is
-    /// omitted.
+    /// For each node, `Nodes::leaves` lists only the last role change. If that change restores the node's original
+    /// role, it is left out of the history: replaying it would have no effect, and a step with no effect makes a
+    /// history invalid (FORMAT.md §8).
     #[must_use]
     pub fn of_decisions(mut receipts: Vec<Receipt>, trust: &Trust) -> Self {
         let mut registry = Nodes::of_genesis(trust.election());
@@ -190,8 +190,8 @@ impl Trust {
         Ok(self.with_nodes(&registry)?)
     }
 
-    /// Applies one receipt of a governance history. Returns `None` if it is not for an accepted decision or changes
-    /// nothing.
+    /// Applies one step of the governance history, given as a decision's receipt. Returns `None` if the entry is not an
+    /// accepted decision, or if the decision changes nothing.
     ///
     /// # Errors
     /// A [`HistoryError`] if the step's checkpoint or proof is invalid.

@@ -59,7 +59,7 @@ pub struct NodeEntry {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RetiredKeys {
-    /// The node's full set of keys before the rotation. Some of them may still be in use afterwards.
+    /// The node's full set of keys before the rotation. Any keys that the rotation did not change remain in use.
     #[n(0)]
     pub keys: NodeKeys,
     /// The leaf index of the record that replaced these keys.
@@ -227,7 +227,7 @@ impl Nodes {
         self.organisations.iter().map(|(name, organisation)| (name.as_str(), organisation))
     }
 
-    /// Returns the changes of trust policy, oldest first. They are numbered from 1.
+    /// Returns the changes of trust policy, oldest first. The first change has number 1.
     #[must_use]
     pub fn epochs(&self) -> &[PolicyEpoch] {
         &self.epochs

@@ -60,7 +60,7 @@ pub struct Promise {
     pub node: u32,
     /// The time by which a published checkpoint will cover the record, in Unix milliseconds.
     pub deadline_ms: u64,
-    /// The record's position and verdict, if this node has already applied it.
+    /// The record's position in the ledger and its verdict, if this node has already applied the record.
     pub judged: Option<Judgement>,
 }
 

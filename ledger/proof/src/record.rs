@@ -17,8 +17,8 @@ use minicbor::{Decode, Encode};
 /// The header version that this code reads and writes.
 pub const RECORD_FORMAT: u64 = 1;
 /// The maximum size of a record, in bytes. It is chosen so that a whole entry fits in the 65,535 bytes that a C2SP
-/// entry bundle allows. The record takes 57,344 bytes, 32 signatures take 32 × 66, the framing takes 9, and 900 are
-/// allowed for the time, verdict and flags.
+/// entry bundle allows per entry. The budget is 57,344 bytes for the record, 32 × 66 for up to 32 signatures, 9 for
+/// framing, and 900 for the time, verdict and flags.
 pub const RECORD_BYTES_MAX: usize = 56 * 1024;
 /// Maximum number of signers of one record.
 pub const SIGNERS_MAX: usize = 32;

@@ -180,7 +180,7 @@ pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signatu
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationKey {
     point: Option<VerifyingKey>,
-    /// Whether the point is known to have prime order, as every honestly generated key does.
+    /// Whether the key's curve point is known to have prime order, as every honestly generated key does.
     has_prime_order: bool,
 }
 
@@ -191,7 +191,8 @@ impl VerificationKey {
         Self { point: acceptable_point(key), has_prime_order: false }
     }
 
-    /// Prepares the key for faster verification of many signatures. This costs about as much as one verification.
+    /// Prepares the key for faster verification of many signatures. The preparation takes about as long as verifying
+    /// one signature.
     #[must_use]
     pub fn for_many(self) -> Self {
         Self { has_prime_order: self.point.is_some_and(|point| point.to_edwards().is_torsion_free()), ..self }
@@ -203,7 +204,8 @@ impl VerificationKey {
         self.point.as_ref()
     }
 
-    /// Returns whether the point is known to have prime order. Only [`for_many`](Self::for_many) tests this.
+    /// Returns whether the key's curve point is known to have prime order. The order is only checked for keys created
+    /// with [`for_many`](Self::for_many).
     #[must_use]
     pub const fn has_prime_order(&self) -> bool {
         self.has_prime_order

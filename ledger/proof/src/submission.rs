@@ -44,7 +44,7 @@ impl Submission {
     /// Decodes a submission from canonical bytes.
     ///
     /// # Errors
-    /// Returns the same errors as [`codec::decode`], with the limit of [`bytes_max`](Self::bytes_max).
+    /// Returns the same errors as [`codec::decode`]. The size limit is [`bytes_max`](Self::bytes_max).
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         if bytes.len() > SUBMISSION_BYTES_MAX
             && let Ok(large) = codec::decode::<Self>(bytes, LARGE_SUBMISSION_BYTES_MAX)
@@ -69,8 +69,8 @@ pub fn confidential_digest(body: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 confidential body v1").update(body).finalize().as_bytes())
 }
 
-/// Computes the BLAKE3 hash of submitted bytes (context `tamga 2025 submission v1`). A node's refusal uses it to
-/// identify the submission, which may be too malformed to have a record id.
+/// Computes the BLAKE3 hash of submitted bytes (context `tamga 2025 submission v1`). A node's refusal identifies the
+/// submission by this hash, because the submission may be too malformed to have a record id.
 #[must_use]
 pub fn submission_digest(bytes: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 submission v1").update(bytes).finalize().as_bytes())

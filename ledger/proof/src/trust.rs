@@ -192,9 +192,9 @@ impl Trust {
         self.policies.iter().map(|(_, policy)| policy)
     }
 
-    /// Returns all trust policies that a checkpoint must satisfy. `size` is its size, and `before` is the size of the
-    /// previous published checkpoint. The result includes every policy that was in force between those two sizes,
-    /// inclusive.
+    /// Returns all trust policies that a checkpoint must satisfy. `size` is the checkpoint's size, and `before` is the
+    /// size of the previous published checkpoint. The result includes every policy that was in force between those two
+    /// sizes, inclusive.
     pub fn policies_due(&self, before: TreeSize, size: TreeSize) -> impl Iterator<Item = &Policy> {
         let last = self.epoch_at(size);
         let first = self.epoch_at(before).min(last);

@@ -236,7 +236,7 @@ pub struct Flag {
     /// The [`FlagCode`], as a number.
     #[n(0)]
     pub code: u16,
-    /// A value whose meaning depends on the code, or 0 if the code defines none.
+    /// An extra value whose meaning depends on the flag's `code`. It is 0 for flags that have no such detail.
     #[n(1)]
     pub detail: u64,
 }

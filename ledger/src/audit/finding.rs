@@ -19,7 +19,7 @@ pub enum Class {
     Evidence,
 }
 
-/// The checks that an audit performs. Their numbers are never reused.
+/// The checks that an audit performs. Each check has a number, which is never reused for another check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u16)]
@@ -102,8 +102,8 @@ impl Check {
         )
     }
 
-    /// Returns whether a failure of this check concerns only the files of the audited copy, so that another copy of the
-    /// same ledger may pass.
+    /// Returns whether a failure of this check concerns only the files of the audited copy. In that case, another copy
+    /// of the same ledger may pass the check.
     #[must_use]
     pub const fn is_of_copy(self) -> bool {
         let of_files = matches!(self, Self::TileDiffers | Self::LeafDiffers | Self::RootDiffers | Self::OtherElection);
@@ -167,7 +167,7 @@ impl Finding {
     }
 }
 
-/// A claim that an audit of the ledger cannot prove. Each report lists those that apply.
+/// A claim that an audit of the ledger cannot prove. Each audit report lists the claims that it leaves unproven.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NotProven {

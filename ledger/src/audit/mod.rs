@@ -47,7 +47,8 @@ pub const FINDINGS_MAX: usize = 1_000;
 /// entry but keep fewer cores busy.
 const GROUP_MIN: usize = 128;
 const GROUP_MAX: usize = 1_024;
-/// The maximum number of cell proofs that are verified as one batch on one core. Each takes up to 5 MiB of memory.
+/// The maximum number of cell proofs that are verified as one batch on one core. Each proof needs up to 5 MiB of
+/// memory.
 const PROOF_BATCH_MAX: usize = 8;
 
 /// An audit in progress.
@@ -85,7 +86,8 @@ struct BodyCount {
 pub struct Chunk {
     /// The encoded entries, in leaf order.
     pub entries: Vec<Vec<u8>>,
-    /// The confidential body of each entry, empty if it has none or it is withheld. May be shorter than `entries`.
+    /// Each entry's confidential body. A body is empty if the entry has none or the body is withheld. This list may be
+    /// shorter than `entries`.
     pub confidential: Vec<Vec<u8>>,
     /// The entries' leaf hashes, read from the audited copy's intact Merkle tree tiles. The list may be shorter than
     /// `entries`.
@@ -149,9 +151,8 @@ struct CheckedEntry {
 }
 
 impl CheckedEntry {
-    /// Returns the record if it is a cell proof that should be verified ahead of judging. That is the case if the
-    /// entry's stated verdict depends on the proof. This is only an optimisation: a proof that is skipped here is still
-    /// verified during judging if needed.
+    /// Returns the record if it is a cell proof and the entry's stated verdict depends on the proof's validity. Such
+    /// proofs are verified in advance as an optimisation. Any other proof is verified during judging, if needed.
     fn proof_to_verify(&self) -> Option<&Authentic> {
         let authentic = self.authentic.as_ref()?.as_ref().ok()?;
         let stated = &self.entry.as_ref().ok()?.verdict;
@@ -196,8 +197,8 @@ impl Auditor {
         self.confirmed_time
     }
 
-    /// Restores the latest ledger time that cosigners had confirmed when the previous audit run ended. Without it, this
-    /// run could miss a backdated entry near its start.
+    /// Sets the latest ledger time that cosigners had confirmed by the end of the previous audit run. Without this
+    /// value, the audit could miss a backdated entry among the first ones that it reads.
     #[must_use]
     pub const fn with_confirmed_time(mut self, time: ConfirmedTime) -> Self {
         self.confirmed_time = time;
@@ -252,8 +253,8 @@ impl Auditor {
         &self.trust
     }
 
-    /// Replaces the auditor's `Trust` with one for the same election that includes the organisations' later decisions.
-    /// It is used for all checkpoints added from now on.
+    /// Sets the keys and trust policy used to verify checkpoints added from now on. `trust` must be for the same
+    /// election, updated with the organisations' later decisions.
     pub fn renew_trust(&mut self, trust: Trust) {
         self.trust = trust;
     }
@@ -267,8 +268,8 @@ impl Auditor {
     /// Verifies an untrusted checkpoint and adds it to the audit. If verification fails, the checkpoint is not used and
     /// a finding is reported.
     ///
-    /// Call this before adding the entries that the checkpoint covers. Otherwise its roots are only checked if its size
-    /// equals the number of entries added so far.
+    /// Call this before adding the entries that the checkpoint covers. If you call it afterwards, the checkpoint's
+    /// roots are only checked when exactly that many entries have been added.
     pub fn checkpoint(&mut self, note: &[u8]) -> Option<VerifiedCheckpoint> {
         self.record_verification(self.trust.verify_checkpoint(note))
     }
@@ -280,8 +281,8 @@ impl Auditor {
         self.record_verification(self.trust.verify_due(before, note))
     }
 
-    /// Verifies archived checkpoints in parallel and adds them to the audit. They must be in ascending order of size.
-    /// Each invalid checkpoint produces a finding that states its size.
+    /// Verifies archived checkpoints in parallel and adds them to the audit. `notes` must be in ascending order of tree
+    /// size. Each invalid checkpoint produces a finding that names the checkpoint's tree size.
     ///
     /// As in [`add_archived`](Self::add_archived), the first checkpoint after a change of trust policy must satisfy
     /// both the old and the new policy. Checkpoints that were already added to the audit are taken into account when
@@ -664,7 +665,8 @@ impl Auditor {
     }
 }
 
-/// Returns whether a checkpoint file is truncated, so that the damage is not blamed on its signers.
+/// Returns whether a checkpoint file is truncated. The audit checks this to avoid blaming the signers for a damaged
+/// file.
 ///
 /// A complete file has at least four lines of text, an empty line and one signature. A file that has only lost some
 /// signatures is indistinguishable from a checkpoint that never had them.

@@ -79,8 +79,8 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
 }
 
 /// Returns whether an identification's verdict depends on the voter having been admitted before. An auditor can only
-/// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, it would wrongly
-/// report an honest ledger as incorrect.
+/// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, the auditor
+/// would wrongly report an honest ledger as incorrect.
 pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
     matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
         || verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16)

@@ -34,8 +34,8 @@ pub enum OpeningError {
 /// A commitment to a cell's counts: a ristretto255 element in its canonical encoding.
 ///
 /// Invariant: the bytes decode to a valid element. The decoded point is cached when it is known, which speeds up
-/// addition. The cache makes this type 200 bytes long, so store only the encoding. Equality compares the bytes, since
-/// every element has exactly one encoding.
+/// addition. The cache makes this type 200 bytes long, so long-lived data should keep only the 32-byte encoding.
+/// Equality compares the bytes, since every element has exactly one encoding.
 #[derive(Clone, Copy)]
 pub struct Commitment {
     encoded: [u8; 32],
@@ -109,8 +109,8 @@ pub fn commit(counts: &Counts, blinding: &Blinding) -> Commitment {
     Commitment::from_point(nonzero.fold(h() * blinding.scalar(), |sum, (count, g)| sum + Scalar::from(*count) * g))
 }
 
-/// Adds commitments. The result opens to the sum of the counts, with the sum of the blinding factors. An empty slice
-/// gives the identity, which opens with zeros.
+/// Adds commitments. The result is a commitment to the summed counts, and its blinding factor is the sum of the
+/// blinding factors. An empty slice gives the identity point, whose counts and blinding factor are all zero.
 #[must_use]
 pub fn sum(commitments: &[Commitment]) -> Commitment {
     Commitment::from_point(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))

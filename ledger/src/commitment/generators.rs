@@ -21,8 +21,8 @@ static G: LazyLock<Vec<RistrettoPoint>> = LazyLock::new(|| {
         .collect()
 });
 
-/// A precomputed table for the blinding generator H. Every commitment needs one multiplication by H, and most cells
-/// need nothing else.
+/// A precomputed table for the blinding generator H. Every commitment needs one scalar multiplication of H, and for
+/// most cells that is the only multiplication.
 static H: LazyLock<RistrettoBasepointTable> = LazyLock::new(|| RistrettoBasepointTable::create(&hash_to_group(b"H")));
 
 pub(crate) fn hash_to_group(label: &[u8]) -> RistrettoPoint {

@@ -8,8 +8,8 @@ use crate::tree::{
 };
 use minicbor::{Decode, Encode};
 
-/// Maximum size of a court bundle, in bytes. It is twice what a constituency of 100,000 voters needs, including
-/// confidential bodies.
+/// Maximum size of a court bundle, in bytes. The limit is twice the size of a bundle for a constituency of 100,000
+/// voters, including confidential bodies.
 pub const COURT_BYTES_MAX: usize = 256 << 20;
 /// Maximum number of checkpoints in a court bundle.
 pub const LINKS_MAX: usize = 256;

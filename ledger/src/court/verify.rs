@@ -31,7 +31,7 @@ pub struct VerifiedCourt {
     pub definition: Definition,
 }
 
-/// An entry whose position and signatures have been verified.
+/// A court bundle's entry whose signatures and position in the ledger have been verified.
 #[derive(Debug, Clone)]
 pub struct VerifiedItem {
     /// The entry's leaf index.
@@ -109,8 +109,8 @@ pub enum CourtError {
     /// An entry is wrongly marked as concerning, or not concerning, the bundle's subject.
     #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
     OtherSubject(u64),
-    /// An entry is unrelated to the bundle's subject and may not be included as supporting context. Either its record
-    /// kind is not allowed there, or it comes with its confidential body.
+    /// An entry is unrelated to the bundle's subject and does not qualify as a supporting entry. Supporting entries
+    /// must be of certain record kinds, and must not include a confidential body.
     #[error(
         "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
     )]
@@ -255,7 +255,7 @@ impl CourtBundle {
 }
 
 /// Returns whether a record may be included in a court bundle as context. Identifications, ballots and protocols from
-/// outside the bundle's subject may not, because a court order only covers the subject.
+/// outside the bundle's subject are excluded, because a court order only covers the subject.
 fn is_context(record: &Record) -> bool {
     Kind::from_number(record.kind).is_some_and(is_background)
 }

@@ -18,8 +18,8 @@ pub(super) struct BloomFilter {
 }
 
 impl BloomFilter {
-    /// Writes a Bloom filter that contains `keys`. It extends the filter `before`, or starts with `words` empty 64-bit
-    /// words if `before` is `None`.
+    /// Writes a Bloom filter that contains `keys`. The keys are added to a copy of the filter `before`. If `before` is
+    /// `None`, they are added to an empty filter whose size is `words` 64-bit words.
     pub(super) fn write(
         context: WriteContext<'_>,
         before: Option<&Self>,

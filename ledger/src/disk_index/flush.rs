@@ -15,11 +15,11 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// Multiplying the flush threshold (a number of entries) by this factor gives the maximum number of voters whose rolls
-/// may stay in memory. The same product is the size of the Bloom filter, in 64-bit words.
+/// Scales two limits with the flush threshold. For each entry in the threshold, the in-memory rolls may hold this many
+/// voters, and the Bloom filter gets this many 64-bit words.
 const PER_ENTRY: usize = 4;
 
-/// A copy of the state's data that is not yet in the on-disk index.
+/// A snapshot of the judging state's data that has not been written to the on-disk index yet.
 #[derive(Debug)]
 pub struct PendingFlush {
     before: Option<Arc<DiskIndex>>,

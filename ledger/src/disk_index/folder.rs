@@ -43,8 +43,8 @@ impl StateFolder {
         self.path.join(HEAD)
     }
 
-    /// Returns the first failed read from the on-disk index, if any. Anything that the state has computed since then
-    /// may be wrong.
+    /// Returns the first error from reading the on-disk index, if any. Anything computed from the judging state after
+    /// that error may be wrong.
     #[must_use]
     pub fn failure(&self) -> Option<&str> {
         self.failure.get().map(String::as_str)

@@ -62,8 +62,8 @@ use runs::SortedRuns;
 use std::sync::Arc;
 use table::IndexTable;
 
-/// One generation of the on-disk index, holding a state's data up to a certain ledger size. It is immutable: each flush
-/// creates a new one.
+/// One generation of the on-disk index, holding the judging state's data up to a certain ledger size. A generation is
+/// immutable, so each flush creates a new one.
 pub(crate) struct DiskIndex {
     /// The generation number. It increases with each flush, and appears in the names of the files that the flush wrote.
     pub(crate) number: u32,

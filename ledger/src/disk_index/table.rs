@@ -15,7 +15,7 @@ const PAGE: usize = 4_096;
 const PAGE_PAYLOAD: usize = PAGE - 4;
 /// The number of bytes written to a table's file at a time.
 const WRITE_BYTES: usize = 64 * PAGE;
-/// The number of interpolation steps in a search. The search then falls back to bisection, in case the keys are not
+/// The number of interpolation steps that a search tries before it falls back to bisection, in case the keys are not
 /// uniformly distributed.
 const GUESSES: usize = 4;
 
@@ -37,8 +37,8 @@ pub(super) struct TableLabel {
 pub(super) struct WriteContext<'a> {
     pub(super) folder: &'a Arc<StateFolder>,
     pub(super) number: u32,
-    /// The ledger's Merkle root. It salts the checksums, to distinguish these tables from another ledger's files with
-    /// the same names.
+    /// The ledger's Merkle root. It is used to salt the checksums, so that another ledger's files cannot be mistaken
+    /// for these tables even if they have the same names.
     pub(super) root: [u8; 32],
 }
 
@@ -153,7 +153,8 @@ fn key_prefix(bytes: &[u8]) -> u64 {
     u64::from_be_bytes(first)
 }
 
-/// An iterator over a table's rows. It ends early at an unreadable page, after recording the failure in the folder.
+/// An iterator over a table's rows. If a page is unreadable, it reports the failure to its `StateFolder` and
+/// ends early.
 #[derive(Debug)]
 pub(super) struct Rows<'a, const WIDTH: usize> {
     table: &'a IndexTable<WIDTH>,

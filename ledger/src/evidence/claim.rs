@@ -12,8 +12,8 @@ use minicbor::{Decode, Encode};
 
 /// Maximum size of an evidence file, in bytes.
 pub const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of receipts in an evidence file. The verifier starts from the genesis record, so the limit allows a
-/// receipt for every later governance decision. Tamga 0.1.0 reads at most 64 receipts.
+/// Maximum number of receipts in an evidence file. The verifier starts from the genesis record and needs a receipt for
+/// every later governance decision, so the limit allows for all of them. Tamga 0.1.0 reads at most 64 receipts.
 pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
 /// Maximum total size of the entries embedded in an evidence file, in bytes. If the ledger is larger, the verifier must
 /// supply their own copy of it.
@@ -36,8 +36,8 @@ pub enum Claim {
         first: String,
         /// The signed note of the second checkpoint, which is at least as large as the one in `first`.
         second: String,
-        /// If the two checkpoints have different sizes, a proof that the larger tree does not start with the smaller
-        /// one.
+        /// A proof that the smaller tree is not a prefix of the larger one. It is only needed if the two checkpoints
+        /// have different sizes.
         link: Option<Link>,
     },
     /// Kind 2: two different signed batches for the same epoch, term and batch number.
@@ -53,8 +53,8 @@ pub enum Claim {
         batch: Vec<u8>,
         /// The zero-based index of the offending submission in the batch.
         item: u64,
-        /// The public keys that should have signed the offending submission. No proof of registration is needed,
-        /// because a key id is the hash of the key.
+        /// The public keys that should have signed the offending submission. The evidence need not prove that they are
+        /// registered, because the submission names each signer by key id, which is the hash of the key.
         keys: Vec<PublicKey>,
     },
     /// Kind 4: a promise, and a checkpoint from after its deadline that does not include the record.
@@ -110,7 +110,7 @@ pub enum WhichTree {
 pub struct Link {
     /// Which of the two Merkle trees, SHA-256 or BLAKE3, the proof uses.
     pub tree: WhichTree,
-    /// The root of the larger checkpoint's tree when it is truncated to the smaller checkpoint's size.
+    /// The root that the larger of the two conflicting trees had at the smaller tree's size.
     pub root: Hash,
     /// The Merkle consistency proof between `root` and the larger checkpoint's root (RFC 9162 §2.1.4.1).
     pub path: Vec<Hash>,
@@ -121,8 +121,8 @@ pub struct Link {
 pub enum Entries {
     /// The ledger's entries are embedded in the evidence file. Their total size is at most [`INLINE_BYTES_MAX`].
     Here(Vec<Vec<u8>>),
-    /// The entries are not in the evidence file. The verifier supplies their own copy of the ledger, which is checked
-    /// against the checkpoint.
+    /// The ledger's entries are not in the evidence file. Whoever verifies the file supplies their own copy of the
+    /// ledger, which is checked against the checkpoint.
     Copy,
 }
 

@@ -71,7 +71,7 @@ pub struct KeyHolder {
 pub(super) struct KeyHolders(BTreeMap<PublicKey, KeyHolder>);
 
 impl KeyHolders {
-    /// Collects the owners of all keys from `trust` and from `receipts`. The receipts are verified here.
+    /// Collects the owners of all keys from `trust` and from `receipts`. Also verifies the receipts.
     pub(super) fn new(trust: &Trust, receipts: &[Vec<u8>]) -> Result<Self, EvidenceError> {
         let mut known = Self(BTreeMap::new());
         for policy in trust.policies() {
@@ -102,8 +102,8 @@ impl KeyHolders {
         Ok(known)
     }
 
-    /// Records the owner of a key, replacing any owner recorded earlier. Callers add the more specific owners last. For
-    /// example, a key that the trust policy lists as a witness is later attributed to its node.
+    /// Records the owner of a key, replacing any owner recorded earlier, so callers must add more specific owners last.
+    /// For example, a key is first attributed to a witness in the trust policy, and later to the node that uses it.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
         self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }

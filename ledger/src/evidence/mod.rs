@@ -192,8 +192,8 @@ pub enum EvidenceError {
     /// The checkpoints have different sizes, and there is no proof that links them.
     #[error("two checkpoints of different sizes without a consistency proof between them prove nothing")]
     NoLink,
-    /// The consistency proof that should show the contradiction is invalid. An invalid proof is not evidence, because
-    /// anyone can make one up.
+    /// The consistency proof that was supplied to show that two checkpoints contradict each other is invalid. An
+    /// invalid proof is not evidence, because anyone can make one up.
     #[error("the consistency proof fails, and a failing proof proves nothing: {0}")]
     Proof(ProofError),
     /// The two signed statements in the evidence do not contradict each other.
@@ -205,7 +205,7 @@ pub enum EvidenceError {
     /// The batch has no submission at the index that the claim names.
     #[error("the batch has no item {0}")]
     NoItem(u64),
-    /// The batch item that the claim calls inauthentic is in fact authentic.
+    /// The evidence claims that a submission in a batch fails authentication, but that submission is authentic.
     #[error("the item is authentic: its proposer did what it should")]
     Authentic,
     /// The evidence file does not contain enough to decide whether the disputed batch item is authentic.

@@ -63,7 +63,7 @@ pub enum StatementContent {
     Absent { record: RecordId, size: u64 },
     /// The entry that the published ledger holds at leaf index `leaf`.
     Entry { leaf: u64, record: RecordId, verdict: String, time_ms: u64 },
-    /// A record and its author's sequence number.
+    /// A record, with the sequence number that its author gave it.
     Record { record: RecordId, kind: u16, sequence: u64 },
     /// A signed message, with its purpose and length.
     Message { purpose: String, bytes: u64 },
@@ -73,7 +73,8 @@ pub enum StatementContent {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "follows", rename_all = "kebab-case")]
 pub enum Consequence {
-    /// Each of these keys has signed something that no honest signer would, regardless of what the other keys did.
+    /// Each of these keys is proven to have misbehaved, regardless of what the other keys did. No honest signer would
+    /// have signed what it signed.
     Convicts {
         /// The keys that are proven to have misbehaved. The list is empty if the signed statements could also have come
         /// from an honest signer.
@@ -82,13 +83,13 @@ pub enum Consequence {
         /// using different keys.
         organisations: Vec<String>,
     },
-    /// The listed keys signed something that contradicts the published ledger. Either their owners are dishonest, or a
-    /// whole quorum of organisations is.
+    /// The listed keys signed something that contradicts the published ledger. Either the keys' owners or a whole
+    /// quorum of organisations must be dishonest.
     AgainstPublished {
         /// The keys that signed the statement that contradicts the published ledger.
         keys: Vec<KeyHolder>,
-        /// The organisations that signed the contradictory statement with one key and the published ledger with
-        /// another.
+        /// The organisations that signed the published ledger with one key, and a statement that contradicts it with
+        /// another key.
         organisations: Vec<String>,
     },
     /// At least one of two conflicting statements is false, but the evidence does not show which.
@@ -152,7 +153,8 @@ impl VerifiedEvidence {
         self.kind
     }
 
-    /// Returns the signed statements with their signers, and the facts computed from them.
+    /// Returns what the evidence establishes: the signed statements with their signers, and the facts derived from
+    /// those statements.
     #[must_use]
     pub fn statements(&self) -> &[Statement] {
         &self.statements
@@ -181,8 +183,8 @@ impl VerifiedEvidence {
         &self.replaced
     }
 
-    /// Returns whether the evidence file contains confidential bodies about voters (class V) or with shares (class S).
-    /// If so, show it only to people who may see them.
+    /// Returns whether the evidence file contains confidential bodies, either voter data (class V) or holders' shares
+    /// (class S). If it does, show the file only to people who are authorised to see that data.
     #[must_use]
     pub const fn is_confidential(&self) -> bool {
         self.confidential

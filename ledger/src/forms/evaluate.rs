@@ -51,8 +51,8 @@ pub struct Sides {
 /// Computes both sides of a relation. Returns `None` if `value` does not know one of the operands, in which case the
 /// relation cannot be tested.
 ///
-/// The sums cannot overflow: with 32-bit coefficients and 64-bit values that would take 2³² terms, and a record has
-/// room for only a few thousand. They saturate anyway.
+/// The sums cannot overflow. With 32-bit coefficients and 64-bit values, an overflow would need 2³² terms, and a record
+/// has room for only a few thousand. Saturating arithmetic is used as a precaution.
 pub fn sides<'a>(relation: &'a Relation, mut value: impl FnMut(Operand<'a>) -> Option<u64>) -> Option<Sides> {
     let mut sum = |terms: &'a [Term]| {
         terms.iter().try_fold(0_u128, |sum, term| {

@@ -40,8 +40,8 @@ pub struct ProvenCell {
     /// The commitment to the cell's counts. It is the same commitment as in the unit's protocol.
     #[n(2)]
     pub commitment: Commitment,
-    /// The concatenated commitments to the cell's individual counts, except the last count. The verifier derives the
-    /// last commitment from `ballots`.
+    /// The concatenated commitments to each of the cell's counts except the last. The verifier derives the missing
+    /// commitment from the fact that the counts add up to `ballots`.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub value_commitments: Vec<u8>,
     /// The concatenated commitments to the coefficients of the secret-sharing polynomials, one for each degree from 1
@@ -50,7 +50,7 @@ pub struct ProvenCell {
     pub share_commitments: Vec<u8>,
 }
 
-/// Hidden cells of one unit, with the proof that their counts are non-negative and add up to their ballots.
+/// Hidden cells of one unit, with a proof that each cell's counts are non-negative and add up to its number of ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ProvenCells {
@@ -94,8 +94,8 @@ impl ProvenCell {
         ensure(sharing_len == usize::from(threshold) * ELEMENT_BYTES, Malformed("share_commitments"))
     }
 
-    /// Returns a commitment to the count at every ballot position. The last is derived from the others, so the counts
-    /// add up to `ballots`.
+    /// Returns one commitment for each ballot position's count. The last commitment is derived from the others, which
+    /// guarantees that the counts add up to `ballots`.
     fn decode_values(&self) -> Result<Vec<RistrettoPoint>, HiddenError> {
         let mut values = decode_points(&self.value_commitments).ok_or(Malformed("value_commitments"))?;
         values.push(b() * &Scalar::from(self.ballots) - values.iter().sum::<RistrettoPoint>());

@@ -97,8 +97,9 @@ impl Complaint {
         self.verify_against(holders, unit, record, holder, &proof.ephemeral_key, digest, &cells)
     }
 
-    /// Like [`verify`](Self::verify), but needs only what a node's state keeps about a valid cell proof: its ephemeral
-    /// key, the digest of this holder's ciphertext, and each cell's number of positions and commitments.
+    /// Like [`verify`](Self::verify), but needs only the data that a node's state keeps about a valid cell proof: the
+    /// proof's ephemeral key, the digest of this holder's ciphertext, and, for each cell, its commitments and its
+    /// number of ballot positions.
     ///
     /// # Errors
     /// Returns the same errors as [`verify`](Self::verify).

@@ -142,8 +142,8 @@ impl ProvenCells {
 }
 
 impl HolderSecret {
-    /// Decrypts this holder's shares of a record, and checks them against the record's commitments. Returns one share
-    /// for each cell, in order. This does not verify the record's proofs.
+    /// Decrypts this holder's shares from a cell proof record, and checks them against the record's commitments.
+    /// Returns one share for each cell, in order. This does not verify the record's proofs.
     ///
     /// # Errors
     /// [`HiddenError::BadShare`] if the station sent a bad share, which is grounds for a complaint.

@@ -25,8 +25,8 @@ pub fn prove_with_bad_share(
     Prover::new(holders, unit, &fit_one_record(cells)?, seed, Some(victim)).finish()
 }
 
-/// Forges a cell proof record that copies another record's ephemeral key without knowing its secret. Everything else is
-/// correct, so only the proof of knowledge of that secret fails.
+/// Forges a cell proof record by copying the ephemeral public key from another record. The forger does not know the
+/// matching secret key, so the proof of knowledge fails. The rest of the record is valid.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless the cells fill exactly one record.
@@ -47,8 +47,9 @@ fn fit_one_record(cells: &[CellOpening]) -> Result<Vec<&CellOpening>, HiddenErro
     Ok(record)
 }
 
-/// Runs the prover on cells given as `(constituency, ballots, counts)`, without any of its checks. The shares are
-/// valid. A negative count fails the range proof, and counts that do not add up to the ballots fail the link proof.
+/// Runs the prover on cells given as `(constituency, ballots, counts)`, skipping the prover's input checks. The
+/// resulting shares are valid. A negative count fails the range proof, and counts that do not add up to the ballots
+/// fail the link proof.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless every cell has 1 to 64 counts.
@@ -67,7 +68,7 @@ pub fn prove_counts(
     Prover::new(holders, unit, &openings.iter().collect::<Vec<_>>(), seed, None).finish()
 }
 
-/// Forges a share complaint. Its key and proof are correct, but the share that it complains about may be valid.
+/// Forges a share complaint with a correct key and proof, even if the share in question is valid.
 ///
 /// # Errors
 /// [`HiddenError::NotAHolder`], or [`HiddenError::Malformed`] if the record's ephemeral key is invalid.

@@ -98,8 +98,9 @@ pub(super) fn draw_challenge(transcript: &mut Transcript, label: &'static [u8]) 
 
 /// Derives a prover's random number generator from a secret and a transcript. The generator's state is zeroed on drop.
 ///
-/// The transcript must already contain everything that the prover's challenges depend on. That makes it safe to reuse a
-/// secret: the result is either the same proof or unrelated nonces. A nonce is never used with two challenges.
+/// The transcript must already contain everything that the prover's challenges depend on. Reusing a secret is then
+/// safe: the same transcript gives the same proof, and a different transcript gives unrelated nonces. No nonce is ever
+/// used with two different challenges.
 pub(super) fn derive_rng(transcript: &Transcript, secret: &[u8]) -> impl CryptoRng + use<> {
     // Merlin insists on an external generator. All the entropy is in `secret`, so a constant one will do.
     transcript.build_rng().rekey_with_witness_bytes(b"secret", secret).finalize(&mut ChaCha20Rng::from_seed([0; 32]))

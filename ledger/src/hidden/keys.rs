@@ -74,8 +74,8 @@ impl HolderSet {
         transcript
     }
 
-    /// Verifies the result of [`HolderSecret::run_key_test`]. It shows that the holder still had its secret after the
-    /// Holders record was written.
+    /// Verifies the result of [`HolderSecret::run_key_test`]. A valid result proves that the holder still had its
+    /// secret key after the Holders record was written.
     ///
     /// # Errors
     /// [`HiddenError::NotAHolder`] or [`HiddenError::KeyProof`].

@@ -74,8 +74,8 @@ pub(super) fn prove(
     encode_scalars(&proof)
 }
 
-/// Verifies that each cell's commitment is to the same counts as the cell's commitments in `values`, which has one
-/// commitment per count. The caller must already have checked the record's field lengths.
+/// Verifies that each cell's single commitment and its per-count commitments in `values` commit to the same counts. The
+/// caller must already have checked the record's field lengths.
 pub(super) fn verify(
     statement: &Transcript,
     cells: &[ProvenCell],

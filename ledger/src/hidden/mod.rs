@@ -58,8 +58,8 @@ pub enum HiddenError {
     /// a proof made for another election, unit or set of holders.
     #[error("the proof does not match these cells, this unit or these holders")]
     LinkProof,
-    /// A holder's proof that it knows its secret key is invalid. This covers proofs of possession, key tests and share
-    /// complaints.
+    /// A holder's proof that it knows its secret key is invalid. This error is used for proofs of possession, key tests
+    /// and share complaints.
     #[error("the proof of the holder's encryption key is invalid")]
     KeyProof,
     /// The given key or holder number does not belong to any holder.

@@ -63,8 +63,8 @@ impl fmt::Debug for ProvenRecord {
     }
 }
 
-/// Proves a protocol's hidden cells and encrypts their shares. The cells are split over several records if they do not
-/// fit in one.
+/// Builds the cell proofs for a protocol's hidden cells, and encrypts the holders' shares. The cells are split over
+/// several records if they do not fit in one.
 ///
 /// Cells without ballots need no proof and are skipped. Every proof and share is verified before it is returned, so
 /// that a fault on this machine cannot lead to a share complaint.
@@ -238,7 +238,8 @@ impl HolderSecret {
     /// holder's share of it. Returns a proof for [`HolderSet::verify_key_test`].
     ///
     /// # Errors
-    /// [`HiddenError::NotAHolder`] if this is not the key of any holder. Any other error is a fault in this machine.
+    /// [`HiddenError::NotAHolder`] if this is not the key of any holder. Any other error means that this computer is
+    /// faulty.
     pub fn run_key_test(&self, holders: &HolderSet, seed: &[u8; 32]) -> Result<KeyProof, HiddenError> {
         let holder = self.number_in(holders)?;
         // Units are numbered from 1, so the test record is valid for no real unit.

@@ -38,8 +38,9 @@ const fn bit_length(ballots: u32) -> usize {
     if ballots < 16 { 4 } else { 16 }
 }
 
-/// Returns the generator tables for proving `values` counts of `bits` bits each. Tables take 20 KiB for each bit, so
-/// they are built on first use. A smaller table is a prefix of a larger one, so the choice does not affect proofs.
+/// Returns the generator tables for proving `values` counts of `bits` bits each. The tables take 20 KiB per bit, so
+/// they are built on first use. A smaller table is a prefix of a larger one, so proofs do not depend on which size is
+/// used.
 fn parameters(bits: usize, values: usize) -> Result<&'static RangeParameters<RistrettoPoint>, HiddenError> {
     static TABLES: [[OnceLock<Option<RangeParameters<RistrettoPoint>>>; 2]; 2] =
         [const { [const { OnceLock::new() }; 2] }; 2];
@@ -80,12 +81,13 @@ fn fork_transcript(statement: &Transcript, index: usize) -> Transcript {
     transcript
 }
 
-/// A commitment to one count, with its encoding.
+/// A commitment to one count, as both a curve point and its compressed encoding.
 type EncodedPoint = (RistrettoPoint, CompressedRistretto);
 
 /// Builds the statement for one range proof. `parameters` must have room for all the commitments.
 ///
-/// This avoids `RangeStatement::init`, which would compress every commitment although the record has its encoding.
+/// `RangeStatement::init` is not used because it would compress every commitment again. The record already holds the
+/// compressed encodings.
 fn pad_statement(
     parameters: &RangeParameters<RistrettoPoint>,
     commitments: &[EncodedPoint],
@@ -151,7 +153,8 @@ fn prove_chunk(
 pub(super) struct RangeClaim<'a> {
     pub(super) statement: Transcript,
     pub(super) cells: &'a [ProvenCell],
-    /// Each cell's per-count commitments: the decoded `value_commitments`, followed by the derived last one.
+    /// Each cell's per-count commitments: the decoded `value_commitments`, followed by the commitment to the last
+    /// count, which is derived instead of stored.
     pub(super) values: Vec<Vec<RistrettoPoint>>,
     pub(super) proofs: &'a [ByteVec],
 }

@@ -33,7 +33,8 @@ pub struct Share {
 }
 
 /// The concatenated commitments that shares are checked against: the commitment `C` to the counts, then `A₁` to `Aₜ₋₁`
-/// for the sharing polynomials' coefficients. They belong to one cell or to a sum of cells.
+/// for the sharing polynomials' coefficients. The commitments are either for a single cell or summed over several
+/// cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct ShareCommitments(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
@@ -63,8 +64,8 @@ impl Share {
         Ok(())
     }
 
-    /// Encodes the share for publication. Call this only on the sum of the shares in a released set of cells. Other
-    /// holders can combine any revealed share with their own to recover the counts behind it.
+    /// Encodes the share for publication. Call this only on the sum of the shares in a released set of cells. Once a
+    /// share is revealed, other holders can combine it with their own shares to recover the underlying counts.
     #[must_use]
     pub fn reveal(&self) -> SummedShare {
         let mut bytes = Vec::with_capacity((self.counts.len() + 1) * ELEMENT_BYTES);
@@ -201,7 +202,8 @@ impl ShareCommitments {
     }
 }
 
-/// Checks that a holder's number is valid. 0 is not, because the sharing polynomials' value at 0 is the secret itself.
+/// Checks that a holder's number is in range. The number 0 is invalid, because evaluating a sharing polynomial at 0
+/// gives the secret itself.
 fn check_holder(holder: u8) -> Result<(), HiddenError> {
     ensure((1..=HOLDERS_MAX).contains(&usize::from(holder)), HiddenError::NotAHolder)
 }

@@ -20,15 +20,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum length of a legal act's reference number, in bytes.
 pub const ACT_NUMBER_BYTES_MAX: usize = 64;
 
-/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. It is needed because
-/// every node stores all acts and cases in its state.
+/// Maximum number of legal acts per election, and also the maximum number of cases, such as complaints. A limit is
+/// needed because every node stores all acts and cases in its state.
 pub const ACTS_MAX: usize = 16_384;
 
 /// A legal act.
 ///
-/// Its scope is its subject: a constituency, a station, a unit, or the election for acts about other acts. The
-/// commission signs it. If the commission fails to record a court's decision, organisations that satisfy the trust
-/// policy's quorum can sign it instead.
+/// The record's scope is the constituency, station or unit that the act concerns. An act about another act has
+/// election-wide scope. The commission signs the record. If the commission fails to record a court's decision, a quorum
+/// of organisations can sign instead.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct LegalAct {
@@ -239,8 +239,8 @@ pub struct Legal {
     pub annulled_units: BTreeMap<UnitId, Vec<u64>>,
     /// Disqualified candidates, whose votes do not count, by constituency.
     pub struck: BTreeMap<u32, BTreeSet<u32>>,
-    /// The withdrawn candidates of each constituency. Each maps to the leaf index of the first act that recorded the
-    /// withdrawal. Their votes count, but they cannot win a seat.
+    /// The withdrawn candidates, by constituency. Each candidate maps to the leaf index of the first act that recorded
+    /// their withdrawal. Votes for a withdrawn candidate still count, but the candidate cannot win a seat.
     pub withdrawn: BTreeMap<u32, BTreeMap<u32, u64>>,
     /// The results of drawing lots between tied candidates, by constituency, in the order they were recorded.
     pub lots: BTreeMap<u32, Vec<Vec<u32>>>,
@@ -250,8 +250,8 @@ pub struct Legal {
     pub extended_until_ms: BTreeMap<UnitId, u64>,
     /// The latest declaration of winners in each constituency: the act's leaf and the winners' ballot positions.
     pub declared: BTreeMap<u32, (u64, Vec<u32>)>,
-    /// The vacant seats that passed to another candidate, by constituency, as (previous holder, successor) in the order
-    /// they were recorded.
+    /// For each constituency, the vacated seats that passed to another candidate, in ledger order. Each pair holds the
+    /// ballot positions of the departing candidate and the successor.
     pub successions: BTreeMap<u32, Vec<(u32, u32)>>,
     /// Whether any legal act in force can still be appealed.
     pub appealable: bool,
@@ -542,8 +542,8 @@ fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, tim
     flags
 }
 
-/// Returns whether the candidate `named` is entitled to the vacated seat, under the seat rule or by the drawing of lots
-/// after a tie.
+/// Returns whether the candidate `named` is entitled to the vacated seat, either under the rule for allocating seats or
+/// by winning a tie-break by lot.
 fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, named: u32, time_ms: u64) -> bool {
     let number = constituency.number;
     let legal = state.legal_at(time_ms);
@@ -571,7 +571,8 @@ fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, nam
 }
 
 /// Checks a short identifier, such as an act number, a serial number or a storage site's name. Free text is not
-/// allowed. Letters are matched by code point range, because Unicode tables change between versions.
+/// allowed. Letters are matched against fixed code point ranges, so that the result does not depend on the Unicode
+/// version.
 pub(super) fn is_name(number: &str, bytes_max: usize) -> bool {
     let fits = |letter: char| {
         letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)

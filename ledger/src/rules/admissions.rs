@@ -16,8 +16,8 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The target size of an admission table record, in bytes. No more rows are added to a draft once it reaches this size.
-/// It is low enough that the last row still fits, even in an election with 512 constituencies.
+/// The target size of an admission table record, in bytes. Rows are added to a draft until it reaches this size. The
+/// target leaves enough room below the record size limit for the last row, even in an election with 512 constituencies.
 const ROWS_BYTES_TARGET: usize = 48_000;
 
 /// A part of the admission table. Scope: the election; signed by one node or one organisation.
@@ -58,8 +58,8 @@ impl State {
         self.has_rules_4() && self.seals.contains_key(&Stage::Voting)
     }
 
-    /// Returns how many voters of `constituency` the unit admitted, according to public figures. These are incomplete
-    /// until the whole admission table has been recorded.
+    /// Returns how many voters of `constituency` the unit admitted, according to public figures. The public figures are
+    /// incomplete until the whole admission table has been recorded.
     pub(super) fn published_voters(&self, unit: UnitId, constituency: u32) -> u64 {
         let Some(recorded) = self.units.get(&unit) else { return 0 };
         if !self.needs_admission_table() {
@@ -160,8 +160,8 @@ pub(super) fn decide(
 
 /// Returns whether a row of the admission table matches the unit's identifications.
 ///
-/// The row must add up to the unit's public visitor count, and include every visitor whose constituency is known. If
-/// all confidential bodies are available, this check is exact. If none are, it only covers the sum.
+/// The row must add up to the unit's public visitor count, and include every visitor whose constituency is known. The
+/// check is exact if all confidential bodies are available. Without any, only the row's total is checked.
 fn matches_identifications(state: &State, row: &AdmissionRow) -> bool {
     let visitors = state.units.get(&row.unit).map_or(0, |unit| unit.identified_remote);
     let mut pairs = row.visitors.iter().zip(state.known_visitors(row.unit));

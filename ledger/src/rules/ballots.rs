@@ -143,7 +143,7 @@ pub struct RemoteOpening {
     #[n(2)]
     pub without: Vec<UnitId>,
     /// How many ballots each of the constituency's own units contributed to the total. A unit contributes only if its
-    /// hand protocol hides its counts. This applies only to the hand count, and only from rules version 3.
+    /// hand protocol hides its counts. The map is only filled in for hand counts, under rules version 3 or later.
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
@@ -273,8 +273,8 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// For each unit located in this constituency, returns the number of ballots in the unit's hidden cell for that
-    /// same constituency. These ballots are included in the constituency's nationwide total for the hand count.
+    /// For each unit located in `constituency`, returns the number of ballots in the unit's hidden cell for its own
+    /// constituency. These ballots are included in the constituency's nationwide total for the hand count.
     fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -315,8 +315,8 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
 }
 
 /// Checks that a ballot batch is signed by the scanner. Since rules version 4, if the scanner has no key, a quorum of
-/// members may instead sign a copy of its report. They may not sign for a scanner that has a key, because the scanner
-/// is an independent check on them.
+/// members may instead sign a copy of the scanner's report. Members may not sign for a scanner that has a key, because
+/// its count is meant to be independent of theirs.
 fn check_batch_signers(state: &State, record: &Record, unit: UnitId) -> Result<(), Refusal> {
     if state.check_single(record, HolderClass::Scanner).is_ok() {
         return Ok(());

@@ -69,7 +69,7 @@ impl State {
     }
 
     /// Returns the number of ballots for `constituency` in the unit's hand protocol, or `None` if the unit has no hand
-    /// protocol. Hidden cells and blocked protocols are included.
+    /// protocol. The ballots are counted even if the cell is hidden or the protocol is blocked.
     #[must_use]
     pub fn hand_ballots(&self, unit: UnitId, constituency: u32) -> Option<u64> {
         self.hand_protocol(unit).map(|protocol| self.ballots_in(protocol, unit, constituency))
@@ -207,8 +207,7 @@ impl State {
     }
 
     /// Returns how many voters on a station's roll were not admitted by any of that station's units. The count includes
-    /// voters who voted at another station. They cannot be subtracted, because a visitor's home station is
-    /// confidential.
+    /// those who voted at another station: a visitor's home station is confidential, so they cannot be subtracted.
     fn voters_not_seen_at(&self, station: u32) -> u64 {
         let roll = self.rolls.get(&station).map_or(0, |roll| u64::from(roll.total));
         let units = self.units.range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });

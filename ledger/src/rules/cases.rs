@@ -182,8 +182,8 @@ fn may_decide(state: &State, record: &Record, opened: &RecordId) -> bool {
     if was_appealed { state.check_commission(record) } else { state.check_commission_or_territory(record) }.is_ok()
 }
 
-/// Returns the legal deadline for a case that is filed or appealed at `time_ms`. It overrides the deadline stated in
-/// the record, so that neither the filer nor the commission can move it.
+/// Returns the legal deadline for a case that is filed or appealed at `time_ms`. The legal deadline overrides the one
+/// stated in the record, so that neither the filer nor the commission can change it.
 fn legal_deadline_ms(state: &State, case: &Case, time_ms: u64) -> Option<u64> {
     state.decision_deadline_ms(time_ms).filter(|_| case.category == COMPLAINT)
 }

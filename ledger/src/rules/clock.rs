@@ -10,8 +10,8 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 impl State {
     /// Returns the time that is checked against the voting hours for an entry dated `time_ms`.
     ///
-    /// Normally this is `time_ms`. If the ledger's time has jumped backwards and no quorum has confirmed the jump, it
-    /// is the highest time seen so far. Before rules version 4, it is always `time_ms`.
+    /// The result is normally `time_ms`. If the ledger's time has jumped backwards and no quorum has confirmed the
+    /// jump, the result is the latest time seen so far. Rules versions 1 to 3 always use `time_ms`.
     #[must_use]
     pub fn highest_time_ms(&self, time_ms: u64) -> u64 {
         if !self.has_rules_4() {
@@ -27,7 +27,7 @@ impl State {
     }
 
     /// Sets the ledger's time to `time_ms`, the time of the next leaf, regardless of that leaf's verdict. If the time
-    /// jumps backwards, the highest time so far is remembered.
+    /// jumps backwards, the state remembers the latest time that the ledger had reached.
     pub(crate) fn move_clock(&mut self, time_ms: u64) {
         if self.step_back_flag(time_ms).is_some() {
             let highest_ms = self.highest_time_ms(time_ms);
@@ -38,7 +38,7 @@ impl State {
 }
 
 /// Judges a record in which a quorum confirms that the ledger's time was set back at `leaf` to correct a wrong clock.
-/// `leaf` must be the most recent such jump.
+/// `leaf` must be the most recent entry at which the time went backwards.
 pub(super) fn decide_correction(state: &State, leaf: u64) -> Decision {
     let is_latest = move |state: &State| state.steps_back().last().is_some_and(|step| step.leaf == leaf);
     if !is_latest(state) {

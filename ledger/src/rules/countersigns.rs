@@ -76,13 +76,14 @@ pub struct RecordedCountersign {
     /// force when the countersignature was recorded.
     #[n(1)]
     pub protocol: Option<u64>,
-    /// The role of the report's author, such as observer or member.
+    /// The role of the countersignature's author, such as observer or member.
     #[n(2)]
     pub class: HolderClass,
     /// The author's observation about the protocol.
     #[n(3)]
     pub finding: CountersignFinding,
-    /// Whether the author's paper copy was compared with a protocol in the ledger.
+    /// Whether the figures that the countersigner reported from a paper copy were compared with a protocol in the
+    /// ledger.
     #[n(4)]
     pub compared: bool,
     /// The number of figures on the author's paper copy that differed from the protocol in the ledger.
@@ -144,7 +145,8 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     })
 }
 
-/// Checks that a report of a protocol's paper copy does not reveal counts that the protocol itself would have to hide.
+/// Checks that a countersignature with the figures from a paper copy of a protocol does not reveal counts that the
+/// protocol itself would have to hide.
 fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Denial> {
     let home = state.definition.shown_constituency(station);
     let shows = |form: &&Form| discloses(form, &copy.lines, &copy.counts);

@@ -113,8 +113,8 @@ pub struct Station {
     /// The station's location.
     #[n(3)]
     pub title: String,
-    /// The opening time, in milliseconds (UTC). It is used for display and for flags: a unit only opens or closes when
-    /// a record says so.
+    /// The opening time, in milliseconds (UTC). It is used for display and for raising flags. A unit only opens or
+    /// closes through a record, never by the clock.
     #[n(4)]
     pub opens_ms: u64,
     /// The closing time, in milliseconds (UTC).
@@ -172,8 +172,8 @@ pub struct Relation {
     /// The terms on the right-hand side of the control relation.
     #[n(2)]
     pub right: Vec<Term>,
-    /// 1 for a hard relation: if it fails, a device refuses to sign and the ledger excludes the protocol from the
-    /// summary. 0 for a soft relation, which is only flagged.
+    /// 1 for a hard relation, 0 for a soft one. If a protocol breaks a hard relation, a device refuses to sign it and
+    /// the ledger excludes it from the totals. Breaking a soft relation only causes a flag.
     #[n(3)]
     pub hard: u8,
 }

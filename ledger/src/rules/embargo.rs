@@ -18,8 +18,8 @@ use minicbor::{Decode, Encode};
 /// The maximum number of protocol notices per unit. There is a limit because the ledger state keeps them all.
 pub const NOTICES_MAX: usize = 16;
 
-/// Announces a signed protocol that cannot be submitted until the embargo ends, so that the QR code on its paper copy
-/// can say when it will appear. Scope: the unit; signed by the member quorum.
+/// Announces a signed protocol that cannot be submitted until the embargo ends, so that the QR code on the paper copy
+/// can lead to a page that says when the protocol will be published. Scope: the unit; signed by the member quorum.
 ///
 /// The protocol's nonce must be random. Otherwise its counts could be guessed from the id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -35,7 +35,8 @@ body!(ProtocolNotice, ProtocolNotice);
 impl State {
     /// Returns the time from which counts about `scope` may be published, under the acts in force at `time_ms`.
     ///
-    /// Counts about a constituency or the election, such as totals of hidden cells, always wait for the last station.
+    /// Counts for a constituency or the whole election, such as totals of hidden cells, are always embargoed until the
+    /// last station has closed.
     #[must_use]
     pub fn embargo_end_ms(&self, scope: Scope, time_ms: u64) -> u64 {
         let Some(election) = &self.election else { return u64::MAX };
@@ -62,7 +63,7 @@ impl State {
         units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)))
     }
 
-    /// Returns the closing time of the last station to close, including any extension of voting hours.
+    /// Returns the latest closing time of any station, including any extension of voting hours.
     pub(super) fn last_closing_hour_ms(&self, time_ms: u64) -> u64 {
         self.definition.last_closing_ms().max(self.extended_until_ms(None, time_ms))
     }

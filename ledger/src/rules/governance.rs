@@ -130,7 +130,8 @@ fn check_rotation(state: &State, organisation: &str, old: &NodeKeys, new: &NodeK
     if other_pin && state.nodes.holds_spki(&new.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
 }
 
-/// Checks that a node's signing keys are acceptable, distinct and unused, except for those in `kept`.
+/// Checks that a node's signing keys are acceptable, distinct and not already in use. Keys in `kept` may already be in
+/// use.
 fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[PublicKey]) -> Result<(), Denial> {
     let name = KeyName::new(&keys.cosigner_name).map_err(|_| Denial::field("cosigner_name"))?;
     let signing = signing_keys(keys);

@@ -56,7 +56,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// The state of a ballot that an admitted voter did not receive.
+    /// What happened to the ballot of an admitted voter who did not receive it.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {
@@ -138,10 +138,10 @@ impl Attestation {
     }
 }
 
-/// The nonces of used attestations, kept until they expire so that none is used twice.
+/// The nonces of attestations that have been used. Each is kept until its attestation expires, to prevent reuse.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct UsedAttestations {
-    /// The nonces in order of arrival, each with its expiry time.
+    /// The nonces of used attestations in order of arrival, each with its expiry time.
     recent: VecDeque<(u64, Nonce)>,
     /// The unexpired nonces. The set is only used for lookups, so its iteration order, which differs between nodes,
     /// affects nothing.
@@ -198,8 +198,8 @@ impl<'b, C> Decode<'b, C> for UsedAttestations {
 pub enum Secret {
     /// The confidential body is available, along with the result of verifying the attestation in it.
     Known(Box<IdentificationSecret>, AttestationCheck),
-    /// The confidential body is unavailable. This is the case for an auditor before the Voting seal, or after the body
-    /// has been erased.
+    /// The confidential body is unavailable. Either it has been erased, or an auditor is reading the ledger before the
+    /// Voting seal.
     Withheld,
 }
 
@@ -316,7 +316,8 @@ pub(crate) fn public_flags(
     Ok(flags)
 }
 
-/// Judges an online identification. The device is asking for permission, so breaking any rule causes a rejection.
+/// Judges an online identification. The device waits for the verdict before it admits the voter, so any rule violation
+/// causes a rejection.
 fn decide_online(
     state: &State,
     public: &Identification,
@@ -346,7 +347,8 @@ fn decide_online(
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
-/// Judges an offline identification. The voter has already been let in, so breaking most rules only adds a flag.
+/// Judges an offline identification. The voter has already been admitted, so most rule violations cause a flag rather
+/// than a rejection.
 fn decide_offline(
     state: &State,
     secret: &IdentificationSecret,
@@ -468,8 +470,8 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     Some(Box::new(move |state, leaf| identify.apply(state, leaf, time_ms)))
 }
 
-/// Applies the state changes that an identification makes even if it is rejected. It counts rejected attempts, and
-/// advances the device's counter so that the device's next record does not show a gap.
+/// Applies the state changes that even a rejected identification causes. Counts second attempts and attempts at the
+/// wrong station, and advances the device's counter so that its next record does not appear to skip a number.
 pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: &Record, verdict: &Verdict) {
     if let Some(device) = record.author_key().and_then(|id| state.keys.get_mut(&id)) {
         device.device_counter = device.device_counter.max(public.device_counter);
@@ -497,7 +499,7 @@ pub(crate) struct IdentificationEffect {
     /// The voter to mark as admitted, as (home station, position on that station's roll). `None` if the voter was
     /// already admitted, or if their identity is unknown.
     pub(crate) mark: Option<(u32, usize)>,
-    /// For a voter who was already admitted, the leaf of the first admission.
+    /// If the voter was already admitted, the leaf index of their first admission.
     pub(crate) collision: Option<u64>,
     /// The attestation's nonce, and the time until which it must be remembered.
     pub(crate) attestation: Option<(Nonce, u64)>,

@@ -39,13 +39,13 @@ pub struct KeyRegistration {
 
 body!(KeyRegistration, Key);
 
-/// The maximum number of keys in one registration.
+/// The maximum number of keys in one key registration record.
 pub const GRANTS_MAX: usize = 64;
 
 /// A record that revokes keys. A revoked key cannot sign any later record, but its earlier signatures stay valid.
 ///
-/// The commission, which registered the keys, may sign the revocation. So may a quorum of organisations. Only a quorum
-/// can revoke a share holder's key.
+/// The revocation may be signed either by the commission, which registered the keys, or by a quorum of organisations. A
+/// share holder's key can only be revoked by a quorum.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
@@ -213,7 +213,8 @@ impl KeyEntry {
 
 /// A sliding window that tracks which of an author's latest 256 sequence numbers have been used.
 ///
-/// A device may have up to 256 records in flight. Older numbers are rejected rather than remembered.
+/// A device may have up to 256 records in flight. A sequence number that is older than the window is always rejected,
+/// so it need not be remembered.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SequenceWindow {
@@ -382,8 +383,9 @@ impl State {
     /// Returns whether an author may add an item to a size-limited list. The author already has `own` items in the
     /// list, and `left` slots are free.
     ///
-    /// Since rules version 3, this quota keeps one author from crowding out the others. An election-wide key represents
-    /// many people, so it may fill half of the list. A key for a station or a unit is limited to `few` items.
+    /// The quota applies from rules version 3 onwards, and keeps one author from crowding out the others. An
+    /// election-wide key represents many people, so it may fill half of the list. A key for a station or a unit is
+    /// limited to `few` items.
     pub(super) fn has_quota(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
         let for_all = self.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
         let most = if for_all { left } else { few };

@@ -331,14 +331,14 @@ impl KindProperties {
     }
 }
 
-/// Returns whether a court bundle may include records of this kind as context, even if they are not about its subject.
-/// Identifications, ballots and protocols may not be included, because the court order only covers the subject.
+/// Returns whether a court bundle may include records of this kind as context, even if they are not about the bundle's
+/// subject. Identifications, ballots and protocols are never included as context, because the court order only covers
+/// the subject.
 pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }
 
-/// Returns whether a record of this kind that is scoped to a constituency also applies to each of that constituency's
-/// stations.
+/// Returns whether records of this kind, when scoped to a constituency, also apply to every station in it.
 pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }

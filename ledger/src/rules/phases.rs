@@ -122,7 +122,8 @@ pub struct MemberRole {
 /// A record that closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission
 /// or, since rules version 4, by a quorum of organisations if the commission has missed its deadline.
 ///
-/// Without this, a single unit that lost its connection would block the Voting seal for the whole country.
+/// Without this kind of record, a single unit that lost its connection would block the Voting seal for the whole
+/// country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitClosure {
@@ -153,7 +154,8 @@ tamga_proof::numbered! {
     }
 }
 
-/// Notes that the commission closed a unit. It is kept in the state until voting resumes at the unit.
+/// A marker for a unit that the commission has closed. The judging state keeps the marker until voting resumes at the
+/// unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClosedByCommission {
@@ -227,15 +229,16 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     accept(flags, move |state, _| effect.apply(state))
 }
 
-/// Checks the number of voters that a unit reports for its voter list. The number may include or exclude voters added
-/// after the Roll seal, since they can be on either the printed list or the additional list.
+/// Returns whether the voter count that a unit reports matches its station's roll. The count may include or exclude the
+/// voters added after the Roll seal, because those voters can be on either the printed list or the additional list.
 fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
     let (total, additional) = state.rolls.get(&station).map_or((0, 0), |roll| (roll.total, roll.additional));
     reported == total || reported == total - additional
 }
 
 /// Returns whether a unit that was closed by mistake may reopen (since rules version 2). It may reopen until its
-/// closing time, but not once counts have been published, because later voters could see them.
+/// closing time, but not after any counts have been published, because people who have yet to vote could then see the
+/// counts.
 fn may_reopen(state: &State, id: UnitId, unit: &UnitState, time_ms: u64) -> bool {
     let counts_known = unit.own_opening.is_some()
         || unit.protocols.iter().flatten().any(|protocol| !protocol.counts.is_empty())
@@ -345,8 +348,9 @@ pub(super) fn decide_closure(
     })
 }
 
-/// Returns whether a unit can be closed without its members. From version 4 of the rules, this includes a unit that has
-/// closed but withholds its last ballot batch, which would otherwise block the Voting seal.
+/// Returns whether a unit can be closed without its members' signatures. Under rules version 4 and later, this also
+/// holds for a unit that has already closed but withholds its last ballot batch. Such a unit would otherwise block the
+/// Voting seal.
 fn can_be_closed(state: &State, id: UnitId, unit: &UnitState) -> bool {
     match unit.status {
         UnitStatus::NotOpened => false,

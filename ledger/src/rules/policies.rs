@@ -23,7 +23,7 @@ pub enum EpochObjection {
     /// Trust policies are numbered consecutively (by epoch), and this one's number is out of sequence.
     #[error("the next policy epoch is number {due}, not {number}")]
     Order {
-        /// The expected epoch number.
+        /// The policy epoch number that the next trust policy must have.
         due: u32,
         /// The policy epoch number that the record states.
         number: u32,
@@ -31,8 +31,8 @@ pub enum EpochObjection {
     /// The policy text is invalid.
     #[error(transparent)]
     Text(#[from] PolicyError),
-    /// The policy text contains `log` lines, which declare log keys. They must be omitted, because they are derived
-    /// from the node registry.
+    /// The policy text contains `log` lines, which declare log keys. These lines are not allowed, because log keys are
+    /// taken from the ledger's list of nodes.
     #[error("log lines follow from the registry of nodes and do not stand in a policy epoch")]
     LogLines,
     /// The policy names an organisation that is not in the genesis record.
@@ -69,8 +69,8 @@ impl EpochObjection {
     }
 }
 
-/// Checks that `text` is acceptable as the next trust policy, numbered `number`, without checking signatures. The rules
-/// call this, and people who are asked to sign the policy can run the same check.
+/// Checks that `text` is acceptable as the next trust policy, numbered `number`, without checking signatures. The
+/// ledger's rules use this check, and signers can also run it before they sign the policy.
 ///
 /// # Errors
 /// Returns an [`EpochObjection`] if the policy would be rejected. If two quorums overlap too little, the error lists

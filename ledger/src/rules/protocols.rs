@@ -72,8 +72,8 @@ body!(Protocol, Protocol);
 impl Protocol {
     /// Returns the digest with which the unit's final report commits to this protocol during the embargo.
     ///
-    /// It is the BLAKE3 hash of the body (context `tamga 2025 closing digest v1`). The salt in the body makes it
-    /// unguessable.
+    /// The digest is the BLAKE3 hash of the protocol's body (context `tamga 2025 closing digest v1`). The body includes
+    /// a salt, so its contents cannot be guessed from the digest.
     #[must_use]
     pub fn closing_digest(&self) -> Digest {
         Digest(
@@ -107,7 +107,7 @@ tamga_proof::numbered! {
 
 impl ProtocolBasis {
     /// Returns whether this protocol belongs to the machine count or the hand count. Recounts and transcribed protocols
-    /// belong to the hand count, which is the legal one.
+    /// belong to the hand count, which is the legally binding count.
     #[must_use]
     pub const fn side(self) -> Basis {
         match self {
@@ -147,8 +147,8 @@ pub struct ProtocolInForce {
     /// The source of the protocol's figures.
     #[n(3)]
     pub basis: ProtocolBasis,
-    /// The protocol's rank: 1 for an ordinary protocol, 2 for an ordered recount and 3 for a court-ordered recount. It
-    /// can only be replaced by a protocol of the same or a higher rank.
+    /// The protocol's rank: 1 for an ordinary protocol, 2 for an ordered recount and 3 for a court-ordered recount. A
+    /// protocol can only be replaced by one of equal or higher rank.
     #[n(4)]
     pub rank: u8,
     /// The code of the reason given for a correction or irregularity, or 0 if none was given.
@@ -189,7 +189,7 @@ const SEALS_MAX: usize = 64;
 pub const CELL_BALLOTS_MAX: u32 = 65_535;
 
 /// The maximum number of hand protocols that a unit's members may file (since rules version 4). Each recount order
-/// allows one more.
+/// raises the limit by one.
 pub const HAND_PROTOCOLS_MAX: usize = 8;
 
 /// The rank of an ordinary protocol. Protocols from ordered recounts rank higher, and a protocol cannot replace one
@@ -280,8 +280,9 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
 }
 
-/// Checks who signed a protocol. Normally a quorum of the unit's members must sign. A protocol that was transcribed
-/// from paper may be signed by the commission instead. Since rules version 4, it needs two organisations.
+/// Checks who signed a protocol. Normally a quorum of the unit's members must sign. Before rules version 4, the
+/// commission may sign a transcribed protocol instead. Since version 4, a transcribed protocol must be signed by two
+/// organisations.
 fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
     match stated {
         ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
@@ -290,8 +291,8 @@ fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Resul
     }
 }
 
-/// Checks that a protocol's body is well-formed and that its figures may be published. Returns the results form that it
-/// uses.
+/// Checks that a protocol's body is well-formed and that its figures may be published. Returns the form on which the
+/// protocol was filled in.
 fn check_body<'a>(
     state: &'a State,
     body: &Protocol,
@@ -317,8 +318,8 @@ fn check_body<'a>(
     Ok(form)
 }
 
-/// Checks a protocol against the limits of rules version 4. The limits ensure that every hidden cell can be proven.
-/// They also cap the number of protocols per unit, and therefore the number of cell proofs.
+/// Checks a protocol against the limits of rules version 4. The limits ensure that a cell proof can be made for every
+/// hidden cell. They also cap the number of protocols per unit, and therefore the number of cell proofs.
 fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: UnitId) -> Result<(), Denial> {
     if stated == ProtocolBasis::Machine {
         return Ok(state.check_working_scanner(unit)?);
@@ -383,8 +384,8 @@ fn put_in_force(state: &mut State, unit: UnitId, protocol: ProtocolInForce) {
 /// Returns whether this protocol arrives too late, because some of its ballots belong in a total that has already been
 /// opened.
 ///
-/// This can happen if the unit never reported that polls were open, because totals do not wait for such a unit.
-/// Reopening the total to add one unit would reveal that unit's votes.
+/// This can happen if the unit never reported that its polls were open, because a total can be opened without such a
+/// unit's protocol. Reopening the total to add one unit would reveal that unit's votes.
 fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
     let opened = |constituency| !state.remote_openings(Basis::Hand, constituency).is_empty();
     !state.is_due(unit, Basis::Hand) && body.cells.iter().any(|cell| cell.papers > 0 && opened(cell.constituency))
@@ -410,8 +411,8 @@ pub(super) fn moves_own_ballots(state: &State, unit: UnitId, home: u32, body: &P
     counted == 0 && state.may_show(hidden)
 }
 
-/// Returns a protocol's rank. An ordered recount outranks the original count, and a court-ordered recount outranks
-/// both.
+/// Returns a protocol's rank among its unit's protocols. A recount that a legal act ordered outranks the original
+/// count, and one that a court ordered ranks highest.
 fn rank(state: &State, stated: ProtocolBasis, unit: UnitId, time_ms: u64) -> u8 {
     // From version 4 of the rules, the paper protocol of a recount can be transcribed like any other.
     let may_be_recount =
@@ -423,8 +424,8 @@ fn orders_recount(state: &State, act: &RecordedAct, unit: UnitId) -> bool {
     act.act.effect == ActEffect::Recount && state.units_of(act.scope).contains(&unit)
 }
 
-/// Returns the rank that a recount protocol of this unit would have, based on the recount orders in force. A court's
-/// order gives the highest rank.
+/// Returns the rank (precedence over other protocols) that a recount protocol of this unit would have, based on the
+/// recount orders in force. A court's order gives the highest rank.
 fn ordered_rank(state: &State, unit: UnitId, time_ms: u64) -> u8 {
     let orders = in_force(&state.acts, time_ms).into_iter().filter(|act| orders_recount(state, act, unit));
     let own = orders.map(|act| act.act.issuer);
@@ -445,8 +446,8 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
 }
 
 /// Checks that a new protocol may replace the protocol `in_force`, and returns the leaf index of the replaced protocol,
-/// if any. The new protocol must name the old one's id. Its rank must be at least the old one's rank or `rank_max`,
-/// whichever is lower.
+/// if any. The new protocol must name the old one's id. Its `rank` (higher for ordered recounts) must be at least the
+/// lower of `rank_max` and the old protocol's rank.
 fn check_supersedes(
     record: &Record,
     in_force: Option<&ProtocolInForce>,
@@ -511,7 +512,8 @@ impl Disclosure {
         }
     }
 
-    /// Returns the value of `operand` in a protocol with these lines, or `None` if it is hidden.
+    /// Returns the value of `operand` in a protocol with these lines. Returns `None` if the operand is a vote count
+    /// that the protocol hides.
     #[must_use]
     pub fn figure(&self, operand: Operand<'_>, lines: &[LineValue]) -> Option<u64> {
         if let Operand::Line(code) = operand {

@@ -10,8 +10,8 @@ use minicbor::{Decode, Encode};
 /// A record that counts the submissions that one node turned away during a period, without giving their contents.
 /// Scope: the election; signed by the node's current promise key.
 ///
-/// If the summary omits a refusal that the same key signed during that period, anyone who holds that refusal can prove
-/// the summary false.
+/// If this record omits a refusal that the same key signed during the period, anyone who holds the signed refusal can
+/// prove that the record is false.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalSummary {
@@ -35,8 +35,8 @@ body!(RefusalSummary, RefusalSummary);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalCount {
-    /// The key id of the author whose submissions were refused. It is empty if authorship was not proven, or if the
-    /// summary had too many rows to list this author separately.
+    /// The key id of the author whose submissions were refused. The field is empty if authorship was not proven, or if
+    /// the refusal summary had too many rows to list this author separately.
     #[n(0)]
     pub author: Maybe<KeyId>,
     /// The refusal's code: lower-case letters, digits, hyphens.
@@ -47,15 +47,16 @@ pub struct RefusalCount {
     pub count: u64,
 }
 
-/// Maximum number of rows in a refusal summary. 800 rows of at most 61 bytes (1 + 17 + 34 + 9) take 48,800 bytes, which
-/// fits in a record.
+/// Maximum number of rows in a refusal summary. A row takes at most 61 bytes (1 + 17 + 34 + 9), so 800 rows take at
+/// most 48,800 bytes and fit in one record.
 pub const REFUSAL_ROWS_MAX: usize = 800;
 
 /// Maximum length of a refusal code, in bytes.
 pub const REFUSAL_CODE_BYTES_MAX: usize = 32;
 
 impl RefusalSummary {
-    /// Returns whether the period and the rows are well-formed. Apart from the signature, the rules check nothing else.
+    /// Returns whether this summary's time period and rows are well-formed. The rules check only this and the
+    /// signature.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         let code = |code: &str| {

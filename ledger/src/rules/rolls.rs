@@ -91,7 +91,7 @@ pub struct RollAmendment {
     /// The version of the voter list that is amended.
     #[n(0)]
     pub list_version: u32,
-    /// An [`AmendmentBasis`], as a number.
+    /// Why the roll is amended: an [`AmendmentBasis`], as a number.
     #[n(1)]
     pub basis: u8,
     /// BLAKE3 digest of the document that orders the amendment.
@@ -117,7 +117,8 @@ body!(RollAmendment, RollAmendment);
 pub const ROLL_AMENDMENT_LEAVES_MAX: usize = 256;
 
 impl RollAmendment {
-    /// Returns the removed and the added leaves, or `None` if either byte length is not a multiple of the leaf size.
+    /// Returns the removed and the added roll leaves, or `None` if the byte length of either list is not a multiple of
+    /// the size of a roll leaf.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<(Vec<RollLeaf>, Vec<RollLeaf>)> {
         Some((split_leaves(&self.removed)?, split_leaves(&self.added)?))
@@ -136,7 +137,7 @@ pub struct StationRoll {
     pub(crate) received: u32,
     #[n(3)]
     pub(crate) total: u32,
-    /// The number of amendments to this roll so far. Each one shifts the voters' positions on it.
+    /// The number of amendments to this roll so far. Each amendment shifts voters' positions on the roll.
     #[n(4)]
     pub(crate) amendments: u32,
     /// The number of voters added after the Roll seal.
@@ -165,8 +166,8 @@ impl StationRoll {
         self.amendments
     }
 
-    /// Returns the number of voters who were added after the Roll seal (the additional list). They are included in the
-    /// roll's total.
+    /// Returns the number of voters who were added after the Roll seal (the additional list). These voters are included
+    /// in the roll's total.
     #[must_use]
     pub fn additional(&self) -> u32 {
         self.additional

@@ -22,13 +22,14 @@ tamga_proof::numbered! {
         Voting = 2,
         /// Results are final.
         Results = 3,
-        /// The ledger is closed. Since rules version 2, records about nodes and keys may still follow.
+        /// The ledger is closed. Under rules version 2 and later, records about nodes and keys can still be added
+        /// afterwards.
         Archive = 4,
     }
 }
 
 impl Stage {
-    /// Returns the record kinds that this seal permanently closes under rules version 1.
+    /// Returns the record kinds that are no longer accepted once this stage is sealed, under rules version 1.
     #[must_use]
     pub const fn closes(self) -> &'static [Kind] {
         match self {
@@ -71,8 +72,8 @@ pub struct Seal {
 
 body!(Seal, Seal);
 
-/// Body version 2 of the Voting seal, introduced in rules version 2. It lists the units that never opened, so that a
-/// unit which might still open is not overlooked.
+/// Version 2 of the Voting seal's body, introduced in rules version 2. It lists the units that never opened, so that
+/// the signers cannot overlook a unit that might still open.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VotingSeal {
@@ -111,8 +112,8 @@ impl VotingSeal {
     }
 }
 
-/// The maximum number of voters who may be on several rolls. If there are more, the Roll seal is rejected, because that
-/// suggests a wrong input file rather than errors in the population register.
+/// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,
+/// because so many duplicates suggest a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
 /// Judges a Voting seal with body version 2. That version lists the units that never opened.
@@ -188,8 +189,8 @@ fn decide_stage(
 
 /// Checks that the size and roots in a stage seal match a checkpoint.
 ///
-/// The ledger's current size and roots are also accepted if they are about to become a checkpoint. This is needed
-/// because the seal's author receives them before the seal is appended.
+/// The ledger's current size and roots are also accepted if they are about to become a checkpoint, because the seal's
+/// author learns these values before the seal is appended.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {
@@ -203,8 +204,8 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
 /// Checks that every roll is complete, as the Roll seal requires. Returns the voters who are on several rolls. After
 /// the seal, no further voter can be put on a second roll.
 ///
-/// Under rules version 1, a single such voter causes the seal to be rejected. Since version 2, each of them may be
-/// admitted once, on any of their rolls.
+/// Under rules version 1, the seal is rejected if any voter is on several rolls. Since version 2, such a voter may be
+/// admitted once, on any of those rolls.
 fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if !state.rolls.values().all(StationRoll::is_complete) {
         return Err(Refusal::SealPremature);

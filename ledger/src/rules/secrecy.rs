@@ -63,9 +63,9 @@ impl State {
         }
     }
 
-    /// Checks whether the next entry could be a stub with the rejection code `stated`, under rules version 4. Returns
-    /// an explanation if not. A stub omits the record's scope, so only the kind, signers, sequence number and time can
-    /// be checked.
+    /// Explains why rules version 4 could not produce this stub, with rejection code `stated`, as the next entry.
+    /// Returns `None` if the stub is plausible. A stub omits the record's scope, so only the kind, signers, sequence
+    /// number and time can be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
         let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
             return Some(format!("a record of kind {} is never a stub", stub.kind));
@@ -121,8 +121,8 @@ impl State {
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
-    /// Returns whether the form line with this code may reveal how ballots were marked. Returns `true` for an unknown
-    /// code, because it could be a typo for the code of a revealing line.
+    /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code also returns
+    /// `true`, because it could be a misspelled reference to a line that does reveal this.
     pub(super) fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)

@@ -92,7 +92,7 @@ impl State {
         &self.releases
     }
 
-    /// The newest statement of each key on each topic.
+    /// Returns the latest `Statement` record that each key has signed on each topic.
     #[must_use]
     pub const fn statements(&self) -> &BTreeMap<(KeyId, u8), RecordedStatement> {
         &self.statements

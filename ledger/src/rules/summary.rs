@@ -29,8 +29,9 @@ pub const SUMMARIES_MAX: usize = 4_096;
 
 /// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.
 ///
-/// With a constituency scope (ОИК, ТИК), it sums the hand protocols of that constituency's units. With the election
-/// scope (ЦИК), it sums tables and protocols. Since rules version 4, both can also sum [`TerritorialTable`]s.
+/// A table with constituency scope (ОИК, ТИК) sums the hand protocols of that constituency's units. A table with
+/// election scope (ЦИК) sums protocols and other tables. Since rules version 4, either kind can also sum
+/// [`TerritorialTable`]s.
 ///
 /// Results are always computed from protocols, never from tables. A table is recorded so that its arithmetic can be
 /// checked.
@@ -68,7 +69,7 @@ body!(SummaryTable, SummaryTable);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TableInForce {
-    /// The leaf index of the record.
+    /// The leaf index of the summary table's record.
     #[n(0)]
     pub leaf: u64,
     /// The table's scope, which is a constituency or the whole election.

@@ -62,8 +62,8 @@ impl State {
         self.details(unit).is_some_and(|details| details.is_unused)
     }
 
-    /// Checks that the unit has a machine count. The partial count of a failed scanner must stay hidden, because its
-    /// difference from the hand count would reveal the ballots of the last voters.
+    /// Checks that the unit has a working scanner. The partial count of a failed scanner must stay hidden, because
+    /// subtracting it from the hand count would reveal how the last voters voted.
     pub(super) fn check_working_scanner(&self, unit: UnitId) -> Result<(), Refusal> {
         if self.has_working_scanner(unit) { Ok(()) } else { Err(Refusal::NoScanner) }
     }

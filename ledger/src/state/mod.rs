@@ -162,9 +162,9 @@ pub struct State {
     pub(crate) replacements: Option<crate::rules::keys::Replacements>,
 }
 
-/// The maximum clock skew between honest nodes. If a batch is dated before the previous entry by at most this much, the
-/// ledger time stays unchanged. A larger lag means that the earlier clock was wrong, and the ledger time is set back
-/// (since rules version 2).
+/// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most
+/// this much, the ledger time stays unchanged. A larger gap means that the previous entry's timestamp was wrong, so the
+/// ledger time is set back (since rules version 2).
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
 /// The number of recent pending checkpoints that are remembered, so that a stage seal can refer to one of them.
@@ -213,13 +213,13 @@ impl State {
         Self::default()
     }
 
-    /// Returns the election's id, or [`ElectionId::ZERO`] before leaf 0.
+    /// Returns the election's id, or [`ElectionId::ZERO`] if the genesis record has not been applied yet.
     #[must_use]
     pub fn election_id(&self) -> ElectionId {
         self.election_id.unwrap_or(ElectionId::ZERO)
     }
 
-    /// Returns the body of the genesis record, or `None` before leaf 0.
+    /// Returns the body of the genesis record, or `None` if that record has not been applied yet.
     #[must_use]
     pub fn election(&self) -> Option<&Arc<Election>> {
         self.election.as_ref()
@@ -315,8 +315,8 @@ impl State {
 
     /// Keeps record ids in `file` from now on, which reduces memory use from 26 to 10 bytes per entry.
     ///
-    /// The file is overwritten, must not be used by anything else, and has no use afterwards. A failed write only costs
-    /// memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
+    /// The file is overwritten, must not be used by anything else, and can be discarded afterwards. If a write fails,
+    /// the ids stay in memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
         self.ids.spill_to(file);
     }
@@ -459,8 +459,8 @@ impl State {
         here.merge(self.disk_index.iter().flat_map(|disk_index| disk_index.admissions())).dedup()
     }
 
-    /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. With it, anyone who knows a
-    /// voter's tag can be given a proof that the voter was, or was not, admitted.
+    /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. Anyone who knows a voter's
+    /// tag can use a proof against this root to check whether the voter was admitted.
     #[must_use]
     pub fn admitted_root(&self) -> Digest {
         let mut tree = Frontier::<Blake3Tree>::new();
@@ -473,8 +473,8 @@ impl State {
 }
 
 impl State {
-    /// Returns the version of the rules for this ledger, which the genesis record fixes permanently. Returns 1 before
-    /// leaf 0.
+    /// Returns the version of the rules for this ledger, which the genesis record fixes permanently. Returns 1 if the
+    /// genesis record has not been applied yet.
     #[must_use]
     pub fn rules(&self) -> u32 {
         self.election.as_ref().map_or(1, |election| election.rules_version)

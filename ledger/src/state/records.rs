@@ -25,12 +25,13 @@ const NONE: ShortId = [0; 16];
 const BLOCK: usize = 1 << 16;
 const TABLES: usize = 256;
 
-/// Record ids by leaf, and leaves by record id.
+/// A two-way map between leaf indices and record ids.
 ///
 /// Invariant: `tables` holds exactly the leaves whose id is not [`NONE`] and is not repeated by a later leaf.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RecordIndex {
-    /// The first leaf in this index. Earlier leaves are in the on-disk index. `blocks` and `tables` count from here.
+    /// The first leaf in this in-memory index. Earlier leaves are in the on-disk index. Positions in `blocks` and
+    /// `tables` are relative to this leaf.
     first: u32,
     blocks: Blocks,
     len: u32,
@@ -60,7 +61,7 @@ impl RecordIndex {
         Some(self.first + self.tables.get(usize::from(id[0]))?.find(&self.blocks, id)?)
     }
 
-    /// Drops the ids of all leaves before `leaf`.
+    /// Drops the record ids of all entries whose leaf index is less than `leaf`.
     pub(crate) fn forget_before(&mut self, leaf: u32) {
         let kept = self.ids(leaf, u32::MAX);
         *self = Self::from_leaf(leaf);
@@ -102,7 +103,7 @@ impl RecordIndex {
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 
-    /// Stores full blocks of record ids in `file` from now on, including the blocks that are already full. A clone of
+    /// Moves all full blocks of record ids to `file`, and does the same for each block that fills up later. A clone of
     /// this index also reads from the file, but keeps its own new ids in memory.
     pub(crate) fn spill_to(&mut self, file: Box<dyn DiskFile>) {
         self.blocks.spill_to(file);
@@ -257,7 +258,8 @@ impl IdTable {
     }
 }
 
-/// Uses bytes 1 to 4 of the record id as its hash. Byte 0 is skipped because it selects the hash table.
+/// Hashes a record id by taking its bytes 1 to 4. Byte 0 is skipped because it already determines which hash table
+/// holds the id.
 fn hash(id: &ShortId) -> u32 {
     u32::from_le_bytes([id[1], id[2], id[3], id[4]])
 }
@@ -325,7 +327,7 @@ mod tests {
         id
     }
 
-    /// Returns a test id for `leaf`. Some leaves have no id, and some repeat an earlier one.
+    /// Returns a made-up record id for `leaf`. Some leaves get no id, and some get a duplicate id.
     fn record(leaf: u32) -> Option<ShortId> {
         match leaf % 1_000 {
             7 => None,

@@ -30,8 +30,8 @@ pub(crate) struct UnitRegisterEntry {
     pub(crate) scanner_failed: bool,
     #[n(2)]
     pub(crate) is_unused: bool,
-    /// Voters admitted from other stations, by constituency. This comes from confidential bodies, so an auditor may
-    /// have only part of it. It is only used to check and to draft admission tables.
+    /// The number of voters admitted from other stations, by constituency. The counts come from confidential bodies, so
+    /// an auditor's counts may be incomplete. They are only used to check and draft admission tables.
     #[n(3)]
     pub(crate) visitors: Vec<u32>,
     /// The number of visitors from each constituency, as published in the latest admission table.
@@ -65,8 +65,8 @@ impl State {
         self.unit_register.get_or_insert_default().units.entry(unit).or_default()
     }
 
-    /// Returns whether this unit's counts have ever been published, in a protocol or by opening its scanner's cell,
-    /// even if that record has since been replaced. Always false before version 4 of the rules.
+    /// Returns whether this unit's counts have ever been published, either in a protocol or by opening its scanner's
+    /// cell. This stays true if the record that published them is later replaced. Always false before rules version 4.
     #[must_use]
     pub fn has_shown_counts(&self, unit: UnitId) -> bool {
         self.details(unit).is_some_and(|details| details.has_shown_counts)

@@ -50,7 +50,7 @@ pub struct UnitState {
     /// The number of voters whom the unit admitted to vote in the station's own constituency.
     #[n(2)]
     pub identified_local: u32,
-    /// The number of voters whom the unit admitted with another constituency's ballot.
+    /// The number of voters whom the unit admitted to vote in a constituency other than the station's own.
     #[n(3)]
     pub identified_remote: u32,
     /// The number of the unit's identifications that were rejected.
@@ -143,7 +143,7 @@ impl UnitState {
 }
 
 impl State {
-    /// Returns the unit where the identification at this leaf admitted a voter.
+    /// Returns the unit at which a voter was admitted, given the leaf index of the voter's identification.
     pub(crate) fn admitted_at(&self, leaf: u32) -> Option<UnitId> {
         match self.disk_index.as_ref().filter(|disk_index| leaf < disk_index.size) {
             Some(disk_index) => disk_index.unit_of(leaf),
@@ -189,8 +189,8 @@ impl State {
     /// Since rules version 2, the machine count does not wait for a unit that had not opened by the Voting seal. The
     /// hand count includes such a unit only if it has a hand protocol.
     ///
-    /// Since version 4, a mobile box that was declared unused is treated the same way, even before the seal. Also, the
-    /// machine count does not wait for a unit without a working scanner.
+    /// Since version 4, a mobile box that was declared unused is treated like a unit that never opened, even before the
+    /// Voting seal. Also, the machine count does not wait for a unit without a working scanner.
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
         let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());

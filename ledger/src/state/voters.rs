@@ -11,8 +11,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// How many roll positions the interpolation search in [`find_in`] is typically off by after two guesses. This assumes
-/// a roll of a few thousand voters.
+/// The typical distance, in roll positions, between the target and the second guess of the interpolation search in
+/// [`find_in`]. The value assumes a roll of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// The cost of one lookup in an on-disk roll, expressed as the number of roll leaves that could be read sequentially
 /// for the same cost.
@@ -28,8 +28,8 @@ pub(crate) struct Voters {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum RollStorage {
-    /// The roll is held in memory, as sorted roll leaves with one admission mark each. A mark of 0 means that the voter
-    /// has not been admitted, or that the admission is stored on disk.
+    /// The roll is held in memory as sorted roll leaves, each with a number in `marks` that records the voter's
+    /// admission. The number is 0 if the voter has not been admitted, or if the admission is stored on disk.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
@@ -118,8 +118,8 @@ impl Voters {
         u64::from(self.mark(place).or_else(earlier)?).checked_sub(1)
     }
 
-    /// Returns the admission mark (the leaf index of the admission, plus 1) of the voter at this position on the roll,
-    /// if it is in memory.
+    /// Returns 1 plus the leaf index of the record that admitted the voter at position `place` on the roll. Returns
+    /// `None` if no admission of that voter is held in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
@@ -149,8 +149,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admissions held in memory. Each pair has the voter's roll leaf and a mark, which is one more than
-    /// the admission's leaf index.
+    /// Returns the admissions held in memory. Each item is a pair: the voter's roll leaf, and the admission's entry
+    /// number plus one.
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),

@@ -26,7 +26,7 @@ pub(crate) mod arc {
     }
 }
 
-/// Encodes an optional `Arc` as its optional contents.
+/// Encodes an `Option<Arc<T>>` as if it were an `Option<T>`.
 pub(crate) mod optional_arc {
     use super::*;
     use std::sync::Arc;
@@ -68,7 +68,8 @@ pub(crate) mod leaves {
     }
 }
 
-/// Encodes a commitment as 32 bytes, which are decompressed lazily ([`Commitment::from_trusted_bytes`]).
+/// Encodes a commitment as a 32-byte compressed point. After decoding, the point is decompressed only when it is needed
+/// ([`Commitment::from_trusted_bytes`]).
 pub(crate) mod commitment {
     use super::*;
     use crate::commitment::Commitment;

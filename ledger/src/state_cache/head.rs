@@ -10,8 +10,9 @@ use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};
 use minicbor::{Decode, Encode};
 
-/// Maximum size of a saved state's head file. For a national election it is about 15 MB, plus 28 bytes for each used
-/// attestation that has not expired. If attestations are valid for hours, they make up most of it.
+/// Maximum size of a saved state's head file. For a national election, the file takes about 15 MB, plus 28 bytes for
+/// each attestation that has been used and has not expired. Attestations that stay valid for hours account for most of
+/// the file's size.
 pub const HEAD_BYTES_MAX: u64 = 1 << 30;
 
 /// The initial capacity of the buffer for a head file, so that the buffer does not grow while the state is locked. A

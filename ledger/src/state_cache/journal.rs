@@ -19,15 +19,16 @@ const BLOCK_LEAVES: u32 = 1 << 16;
 const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
 /// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
-/// Maximum number of leaves that one step of a save writes to the journal. This limits how long other threads must wait
-/// for the state while its data is copied.
+/// Maximum number of leaves that are written to the saved state's journal in one step. The limit keeps other threads
+/// from waiting too long while data is copied out of the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// Limits preallocation during loading to this multiple of the number of leaves read so far. The ledger size in the
-/// head file cannot be used directly, because it has not been verified yet.
+/// While a saved state is loading, space is preallocated for at most this many times the number of leaves read so far.
+/// The ledger size in the head file cannot be trusted for this purpose, because it has not been verified yet.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
-/// Returns whether the progress marker `mark` could have come from an earlier save of this state.
+/// Returns whether `mark`, which records how much of a state is already on disk, could have come from an earlier save
+/// of `state`.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
@@ -36,8 +37,8 @@ pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
-/// Returns the progress marker for a saved state whose journal is empty. An empty journal starts where the on-disk
-/// index ends.
+/// Returns the progress marker for a saved state whose journal is empty. The marker points to the first leaf that the
+/// on-disk index does not cover.
 pub(super) fn empty_mark(state: &State) -> Mark {
     Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }

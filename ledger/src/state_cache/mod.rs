@@ -81,11 +81,11 @@ pub struct Mark {
     chain: Option<Digest>,
     /// The number of leaves whose record ids and voter admissions have been saved.
     leaves: u32,
-    /// The number of roll leaves in the journal, by station.
+    /// The number of roll leaves that have been written to the saved state's journal, by station.
     rolls: BTreeMap<u32, u32>,
     /// The number of roll amendments at the time of the save. An amendment shifts voters' positions on the roll, so the
-    /// first save after an amendment has to start a new journal file. This is cheap: before voting the journal is
-    /// short, and after the Roll seal amendments are rare.
+    /// first save after an amendment has to start a new journal file. Doing so costs little, because the journal is
+    /// short before voting starts and amendments are rare after the Roll seal.
     amendments: u64,
     /// The generation of the on-disk index, or 0 if there is no index. The journal holds the changes made since that
     /// generation.
@@ -100,7 +100,7 @@ impl Mark {
         Self::default()
     }
 
-    /// Returns the valid length of the journal, in bytes.
+    /// Returns the length of the valid data in the saved state's journal, in bytes.
     #[must_use]
     pub const fn journal_bytes(&self) -> u64 {
         self.journal_bytes
@@ -122,21 +122,22 @@ pub struct SaveStep {
     pub at: u64,
     /// The bytes to write to the journal, at most about 16 MB.
     pub append: Vec<u8>,
-    /// The contents of the new head file, to be installed once the journal is durable. `None` means that another step
-    /// is needed first.
+    /// The contents of the new head file, to be installed once the journal is durable. `None` means that more data must
+    /// be appended to the journal first, in a further `SaveStep`.
     pub head: Option<Vec<u8>>,
-    /// A marker of how much has been saved. Once this step has been written to disk, pass the marker to the next save.
+    /// Records how much of the state is saved once `append` and `head` are on disk. Pass it to the next `State::save`
+    /// call.
     pub mark: Mark,
 }
 
 impl State {
-    /// Returns the data to write in the next step of saving this state. `mark` records how much has already been saved.
-    /// If `mark` is ahead of this state, a new journal is started. `position` is the store's Raft log position, which
-    /// is recorded in the head file.
+    /// Returns the next piece of data to write when saving this state incrementally. `mark` records how much has
+    /// already been saved. If `mark` is ahead of this state, a new journal is started. `position` is the store's Raft
+    /// log position, which is recorded in the head file.
     ///
-    /// This modifies nothing and reads no files, so the state is only borrowed while the new data is copied. An
-    /// intermediate step takes milliseconds. The final step also encodes the head file, which takes tens of
-    /// milliseconds for a national election (measured in `state_cache/tests.rs`).
+    /// This method modifies nothing and reads no files, so it only borrows the state for long enough to copy the new
+    /// data. Most calls take a few milliseconds. The last call of a save also encodes the head file, which takes tens
+    /// of milliseconds for a national election (measured in `state_cache/tests.rs`).
     #[must_use]
     pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> SaveStep {
         let fresh = journal::empty_mark(self);

@@ -200,8 +200,8 @@ impl Index {
     }
 }
 
-/// The number of bytes at the end of the checkpoint archive that are rewritten when it is opened. This is more than any
-/// single sync writes.
+/// The number of bytes at the end of the checkpoint archive that are rewritten when it is opened. It exceeds the amount
+/// of data that is ever written between two syncs.
 const REWRITE_BYTES: u64 = 1 << 20;
 
 /// The open checkpoint archive. Checkpoints are never deleted; if several have the same tree size, the last one wins.

@@ -134,7 +134,8 @@ impl BodyWriter {
         Ok(BodyFile { path, file: Arc::from(file), unsynced: false })
     }
 
-    /// Returns the files with unsynced bodies and marks them clean. The caller must sync them or else stop all writes.
+    /// Returns the files that hold unsynced confidential bodies, and marks them clean. The caller must sync these
+    /// files, and stop all further writes if that fails.
     pub(super) fn take_unsynced(&mut self) -> Vec<(PathBuf, Arc<dyn DiskFile>)> {
         let take = |target: &mut BodyFile| {
             std::mem::take(&mut target.unsynced).then(|| (target.path.clone(), Arc::clone(&target.file)))
@@ -184,8 +185,8 @@ pub(super) fn first_bad_body(
     Ok(None)
 }
 
-/// The initial read-ahead for a file of confidential bodies. Reading ahead helps because ranges of bodies are read
-/// sequentially.
+/// The initial read-ahead size for a file of confidential bodies, in bytes. Reading ahead helps because consecutive
+/// bodies are often read together.
 const PIECE_FIRST: usize = 4 << 10;
 const PIECE_MAX: usize = 64 << 10;
 
@@ -197,7 +198,8 @@ pub(super) struct BodyWalk {
     class: u8,
     /// The leaf index of the body that was read last, and the file offset of the next body.
     last: Option<(u64, u64)>,
-    /// The read buffer. It holds the file's bytes from offset `piece_at`. The next read fetches `piece_next` bytes.
+    /// The read buffer. It holds part of the file, starting at offset `piece_at`. The next refill reads `piece_next`
+    /// bytes.
     piece: Vec<u8>,
     piece_at: u64,
     piece_next: usize,
@@ -279,8 +281,8 @@ pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: 
     below.map(Some).ok_or_else(|| StoreError::damaged(&path, 0, None, "the mark of an erased class is unreadable"))
 }
 
-/// Encodes a confidentiality class's erasure marker file. It records that the class's bodies have been erased from
-/// every segment before `below`.
+/// Encodes the marker file which records that a confidentiality class's bodies have been erased from every segment
+/// numbered less than `below`.
 pub(super) fn erased_mark(below: u32) -> Vec<u8> {
     seal(below.to_le_bytes().to_vec())
 }

@@ -12,7 +12,8 @@ pub(super) const FRAME_HEADER_BYTES: usize = 64;
 const TRAILER_BYTES: usize = 4;
 /// Size of the header that precedes each confidential body on disk.
 pub(super) const BODY_HEADER_BYTES: u32 = 24;
-/// Maximum size of a frame. With segments of at most 128 MiB, this keeps every offset below 2²⁸.
+/// Maximum size of a frame. Together with the 128 MiB limit on segment size, it keeps every offset in a segment below
+/// 2²⁸.
 pub(super) const FRAME_BYTES_MAX: usize = 64 << 20;
 
 /// The fixed-size header of a frame, which is the on-disk form of one append.
@@ -87,7 +88,8 @@ pub(super) struct BodyPlace {
     /// The entry's index in the frame.
     pub(super) entry: u32,
     pub(super) class: u8,
-    /// The offset of the body's header in the file that holds this segment's bodies of the same confidentiality class.
+    /// The offset of the confidential body's header in its file. Each segment has one such file per confidentiality
+    /// class.
     pub(super) offset: u32,
     /// The length of the confidential body, excluding its header.
     pub(super) length: u32,

@@ -292,7 +292,7 @@ impl Fsck {
     }
 
     /// Checks the header of each confidential body file that the scanned frames refer to. `first_leaf` is the segment's
-    /// first leaf. `index` may start later than that, if the scan resumed after a damaged frame.
+    /// first leaf. `index` may start at a later leaf if the scan resumed after a damaged frame.
     fn body_headers(&mut self, index: &SegmentIndex, first_leaf: u64) -> Result<(), StoreError> {
         let kept = |class: &&u8| self.erased.get(*class).is_none_or(|below| index.number >= *below);
         for class in index.bodies.keys().filter(kept).copied().collect::<Vec<_>>() {

@@ -41,7 +41,8 @@ impl<'a> Fields<'a> {
         Some(field)
     }
 
-    /// Reads an optional Raft log position: a presence flag, then a fixed-size field that is there even for `None`.
+    /// Reads an optional Raft log position. It is stored as a presence flag and a fixed-size field, which takes up
+    /// space even if the position is `None`.
     pub(super) fn position(&mut self) -> Option<Option<LogPosition>> {
         let present = self.u32()?;
         let position = LogPosition { term: self.u64()?, leader: self.u64()?, index: self.u64()? };

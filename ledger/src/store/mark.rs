@@ -13,8 +13,8 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 use super::error::StoreError;
 use super::layout::{Fields, Folders, seal, unseal};
 
-/// The number of slots in the sync mark file. They are a sector apart and written alternately, so that a torn write
-/// leaves one intact.
+/// The number of slots in the sync mark file. The slots are one disk sector apart and are written alternately, so that
+/// a torn write leaves one of them intact.
 const SLOTS: u64 = 2;
 const SLOT_STRIDE: u64 = 4096;
 const SLOT_BYTES: usize = 16;
@@ -56,8 +56,8 @@ pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark,
     unreadable.map_or(Ok(mark), Err)
 }
 
-/// Returns the furthest readable sync mark from the file's two slots. If a slot is unreadable, also returns the read
-/// error.
+/// Reads both slots of the sync mark file, and returns the more advanced of the marks that can be read. If a slot is
+/// unreadable, also returns the read error.
 pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(Mark, Option<StoreError>), StoreError> {
     let path = folders.mark();
     let mut furthest = Mark::default();

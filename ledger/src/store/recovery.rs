@@ -195,7 +195,8 @@ impl SegmentOpener {
         first_bad_body(&self.disk, &self.folders, number, frame.first_leaf, &places)
     }
 
-    /// Fails if a file of confidential bodies is shorter than the segment's index says, unless its class was erased.
+    /// Fails if a file of confidential bodies is shorter than the length recorded in the segment's index. Erased
+    /// confidentiality classes are skipped.
     fn check_bodies_length(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for (class, bodies) in &index.bodies {
             if self.erased.get(class).is_some_and(|below| index.number < *below) {
@@ -321,7 +322,7 @@ impl SegmentOpener {
         Ok(scan)
     }
 
-    /// Truncates or removes files of confidential bodies so that they contain only the bodies that frames refer to.
+    /// Truncates or deletes the files that store confidential bodies, leaving only the bodies that a frame refers to.
     fn cut_bodies(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for class in 1..=CLASS_MAX {
             let erased = self.erased.get(&class).copied().unwrap_or(0);
@@ -356,8 +357,8 @@ pub(super) struct TreeRebuilder<'a> {
 }
 
 impl<'a> TreeRebuilder<'a> {
-    /// Restores both Merkle trees to their state at the start of the last segment. They are normally loaded from the
-    /// tiles. If tiles are missing or `verify_all` is set, all earlier entries are rehashed instead.
+    /// Restores both Merkle trees to their state at the start of the last segment. The trees are normally loaded from
+    /// their tiles. If tiles are missing or `verify_all` is set, all earlier entries are rehashed instead.
     pub(super) fn start(
         folders: &Folders,
         segments: &Segments,

@@ -76,8 +76,8 @@ pub(super) fn read_header(file: &dyn DiskFile, path: &Path, number: u32) -> Resu
 
 /// Scans all frames of a segment. `take` is called for each intact frame, and may return `false` to treat it as bad.
 ///
-/// For the last segment, `durable` is the number of bytes known to have been synced. A bad frame beyond that may be a
-/// torn write. For other segments, `durable` is `None` and every bad frame counts as damage.
+/// For the last segment, `durable` is the number of bytes known to have been synced. A bad frame after those bytes may
+/// be a torn write. For other segments, `durable` is `None` and every bad frame counts as damage.
 pub(super) fn scan_segment(
     file: &dyn DiskFile,
     path: &Path,

@@ -30,7 +30,7 @@ pub(super) struct EntrySegment {
     pub(super) index_bytes: u64,
 }
 
-/// All segments, of which only the last one grows. The lock is never held during I/O.
+/// The list of all segments. Only the last segment grows. The list's lock is never held during I/O.
 #[derive(Debug)]
 pub(super) struct Segments {
     list: RwLock<Vec<EntrySegment>>,
@@ -102,8 +102,9 @@ impl Segments {
         bytes
     }
 
-    /// Reads the entries `[from, to)` in order and passes each, with its length prefix, to `take` until it returns
-    /// `false`. This only checks that each entry fits where the index says; the caller must verify hashes.
+    /// Reads the entries `[from, to)` in order and passes each, with its length prefix, to `take`. Stops early if
+    /// `take` returns `false`. The only check is that each entry fits in the space that the index gives for it, so the
+    /// caller must verify the hashes.
     pub(super) fn read(
         &self,
         from: u64,
@@ -127,8 +128,8 @@ impl Segments {
         Ok(())
     }
 
-    /// Locates a leaf's confidential body. Returns its segment, its class, and the offset from which to search that
-    /// class's file.
+    /// Locates a leaf's confidential body. Returns the segment number, the confidentiality class, and the offset at
+    /// which to start searching for the body in that class's file.
     pub(super) fn body(&self, leaf: u64) -> Result<Option<(u32, u8, u32)>, StoreError> {
         self.with_index(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
     }
@@ -240,8 +241,8 @@ impl Run {
 /// The sampling interval of the sparse index of confidential bodies. The index stores the offset of one body in every
 /// 16, which limits how many body headers a read must skip.
 const BODIES_PER_MARK: u32 = 16;
-/// The width of the offset field in the segment index. Each entry has a 32-bit word there: the low 28 bits are the
-/// offset of its length prefix, and the high 4 bits are the class of its confidential body (0 for none).
+/// The number of offset bits in each 32-bit word of the segment index. The low 28 bits hold the offset of an entry's
+/// length prefix, and the high 4 bits hold the class of the entry's confidential body (0 for none).
 const OFFSET_BITS: u32 = 28;
 const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
@@ -271,8 +272,8 @@ pub(super) struct SegmentIndex {
     /// The total size of the entries, excluding framing.
     pub(super) entry_bytes: u64,
     leaves: u64,
-    /// For each leaf, the offset of its entry and the class of its confidential body, packed into 32 bits. Empty if the
-    /// locations of individual entries were dropped to save memory.
+    /// For each leaf, the offset of its entry and the class of its confidential body, packed into 32 bits. Empty if
+    /// this data was discarded to save memory.
     words: Vec<u32>,
     pub(super) bodies: BTreeMap<u8, BodyIndex>,
 }

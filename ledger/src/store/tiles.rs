@@ -181,7 +181,8 @@ impl TileFiles {
         StoreError::damaged(&self.path(level), index * TILE_BYTES as u64, leaf, what)
     }
 
-    /// Writes a full tile. This must be the next tile of its level or, during recovery, an existing one.
+    /// Writes a full tile. It must be the next tile of its level, except during recovery, when an existing tile may be
+    /// overwritten.
     pub(super) fn write(&self, level: u8, index: u64, bytes: &[u8]) -> Result<(), StoreError> {
         let files = match self.level(level) {
             Some(files) => files,
@@ -276,8 +277,7 @@ fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, StoreError> {
     Ok(bytes)
 }
 
-/// An immutable snapshot of both Merkle trees at one size. Together with the full tiles on disk, it is all that readers
-/// need.
+/// An immutable snapshot of both Merkle trees at one size. Readers need only this snapshot and the full tiles on disk.
 #[derive(Debug, Clone)]
 pub struct Edges {
     pub(super) head: TreeHead,

@@ -71,10 +71,11 @@ impl Default for Options {
     }
 }
 
-/// A summary of the recovery performed on open.
+/// A summary of the crash recovery that was performed when the store was opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovery {
-    /// The last Raft log position whose entries are stored, or `None` for a new ledger. Resume applying after it.
+    /// The last Raft log position whose entries are stored, or `None` for a new ledger. The caller should resume
+    /// applying the Raft log from the next position.
     pub position: Option<LogPosition>,
     /// The ledger's size and roots after recovery.
     pub head: TreeHead,
@@ -171,8 +172,8 @@ pub struct FsckReport {
     pub head: TreeHead,
     /// The Raft log position of the last intact frame.
     pub position: Option<LogPosition>,
-    /// The number of bytes that an unfinished append left after the last entry. This is not a fault: they are truncated
-    /// the next time the store is opened.
+    /// The number of bytes that an unfinished append left after the last entry. These bytes do not count as a fault,
+    /// and are truncated the next time the store is opened.
     pub torn_bytes: u64,
     /// Faults, in the order found: entries, confidential bodies, tiles, indexes, checkpoints. At most
     /// [`FAULTS_MAX`] are listed.

@@ -93,7 +93,8 @@ fn write_tiles(files: &TileFiles, tiles: &[CompleteTile]) -> Result<(), StoreErr
 }
 
 impl StoreWriter {
-    /// Performs one append: writes the bodies, the frame and the tiles, then makes it visible to readers.
+    /// Performs one append: writes the confidential bodies, the frame and the tiles, then makes the new entries visible
+    /// to readers.
     pub(super) fn append(
         &mut self,
         store: &Store,
@@ -133,7 +134,8 @@ impl StoreWriter {
         Ok(head)
     }
 
-    /// Extends both trees and writes the tiles that became full. After a crash here, the tiles are recomputed on open.
+    /// Extends both Merkle trees and writes any tiles that are now full. If the process crashes during this call, the
+    /// tiles are recomputed when the store is next opened.
     fn grow(&mut self, store: &Store, position: LogPosition, leaves: Vec<LeafHashes>) -> Result<Edges, StoreError> {
         let mut edges = Edges::clone(&store.edges());
         for leaf in leaves {
@@ -151,8 +153,8 @@ impl StoreWriter {
         self.end >= self.segment_bytes || self.bodies.largest() >= self.segment_bytes
     }
 
-    /// Collects the files that have unsynced writes. The caller must sync them, and must stop all further writes to the
-    /// store if it cannot.
+    /// Collects the files that have unsynced writes. The caller must sync them. If a sync fails, the caller must stop
+    /// all further writes to the store.
     pub(super) fn due(&mut self, store: &Store) -> PendingSync {
         let mut files = self.bodies.take_unsynced();
         if self.synced < self.end {
@@ -171,7 +173,8 @@ impl StoreWriter {
         self.mark.write(&store.folders.mark(), Mark { segment: self.segment, offset: due.end })
     }
 
-    /// Like [`Store::sync_due`], but keeps the writer locked, for operations that need everything to be durable first.
+    /// Like [`Store::sync_due`], but holds the writer lock throughout. Use it for operations that can only proceed once
+    /// all writes are durable.
     fn sync(&mut self, store: &Store) -> Result<(), StoreError> {
         let due = self.due(store);
         due.sync_files()?;

@@ -17,7 +17,7 @@ pub struct SecondRound {
     /// The ballot positions of the candidates who are tied for the remaining places in the second round. By law, the
     /// tie is decided by lot. Empty if there is no tie.
     pub tied: Vec<u32>,
-    /// The number of voters who took part. Winning required more than half of this.
+    /// The number of voters who took part. To win, a candidate needed votes from more than half of them.
     pub took_part: u64,
 }
 
@@ -79,8 +79,8 @@ impl MajorityContest<'_> {
     }
 
     /// Returns each candidate's margin, in ballot order: the number of votes that they would have to lose or gain to
-    /// cross the majority threshold. Each such vote also changes the number of voters who took part, and so moves the
-    /// threshold.
+    /// cross the majority threshold. Adding or removing a vote also changes the number of voters who took part, and
+    /// therefore the threshold itself.
     #[must_use]
     pub fn margins(&self) -> Vec<Margin> {
         let margin = |(place, candidate): (usize, &Candidate)| {
@@ -93,7 +93,8 @@ impl MajorityContest<'_> {
         self.candidates.iter().enumerate().map(margin).collect()
     }
 
-    /// Returns the vote counts of the three leading candidates. If there are fewer candidates, the rest are zero.
+    /// Returns the vote counts of the three leading candidates. If there are fewer than three candidates, the array is
+    /// padded with zeros.
     fn largest(&self) -> [u64; 3] {
         let mut largest = [0; 3];
         for (_, votes) in self.candidates.iter().zip(self.counts) {

@@ -16,7 +16,7 @@ pub struct Margin {
     /// Whether the candidate has a seat.
     pub elected: bool,
     /// The smallest change in the candidate's votes that would change whether they win, or would force a draw by lot.
-    /// It is a loss for an elected candidate and a gain for any other.
+    /// This is the number of votes that an elected candidate would have to lose, or that any other would have to gain.
     ///
     /// It is `None` if no gain would be enough, and 0 for the candidates in a tie that has been broken.
     pub votes: Option<u64>,
@@ -114,8 +114,8 @@ impl Contest<'_> {
     /// Returns whether the winners would stay the same if up to `papers` ballots were added or removed, however they
     /// were marked.
     ///
-    /// Adding or removing ballots changes the gap between two candidates by at most the number of ballots, so the
-    /// result holds if every candidate's margin is larger than that.
+    /// Adding or removing `papers` ballots changes the gap between two candidates by at most `papers` votes. The
+    /// winners therefore stay the same if every candidate's margin is larger than `papers`.
     #[must_use]
     pub fn holds_against(&self, papers: u64) -> bool {
         papers == 0
@@ -124,8 +124,8 @@ impl Contest<'_> {
                 .is_some_and(|margins| margins.iter().all(|margin| margin.votes.is_none_or(|votes| votes > papers)))
     }
 
-    /// Works out what would happen if the candidate at index `place` had `votes` votes. Returns two flags: whether they
-    /// would certainly be elected, and whether they could be elected.
+    /// Returns whether the candidate at index `place` would win a seat if their count were `votes`, as (certainly
+    /// elected, possibly elected).
     fn with(&self, place: usize, votes: u64) -> (bool, bool) {
         let mut counts = self.counts.to_vec();
         if let Some(own) = counts.get_mut(place) {
@@ -158,9 +158,9 @@ impl Contest<'_> {
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
 
-    /// Subtracts each of `parts` from the counts in turn. Returns the parts whose removal changes who is elected, each
-    /// with the new outcome. A part is a list of votes by ballot position, such as one station's. It is skipped if
-    /// subtracting it would make a count negative.
+    /// Finds the `parts` whose removal would change who is elected, and returns each with the new outcome. A part is a
+    /// list of votes by ballot position, such as one station's votes. Each part is tested separately. A part is skipped
+    /// if subtracting it from the counts would make one of them negative.
     pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
         let now = elected_by(&self.outcome(self.counts));
         let mut decisive = Vec::new();

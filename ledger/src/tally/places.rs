@@ -84,11 +84,11 @@ pub struct Flip {
     pub station: u32,
     /// The unit that would be annulled or reinstated, or `None` for the whole station.
     pub unit: Option<u32>,
-    /// Whether the unit or station is currently annulled. If so, reinstating it is what would change the outcome.
+    /// Whether the unit or station is currently annulled. If so, the outcome would change if it were reinstated.
     pub annulled_now: bool,
-    /// The seat allocation that the annulment or reinstatement would produce.
+    /// The seat allocation that would result from annulling or reinstating the unit or station.
     pub seats: Seats,
-    /// The second round that the annulment or reinstatement would lead to, if any.
+    /// The second round, if any, that would result from annulling or reinstating this unit or station.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
 }

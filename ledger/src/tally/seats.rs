@@ -21,8 +21,8 @@ pub enum Seats {
     Incomplete,
     /// An act in force annuls the vote in the constituency.
     Annulled,
-    /// The result is so close that ballots from annulled units could change it. Those ballots are part of the
-    /// nationwide total, and subtracting them would break ballot secrecy.
+    /// The result is so close that ballots from annulled units could change it. Those ballots are already included in
+    /// the opened total of hidden cells, and cannot be subtracted without breaking ballot secrecy.
     Uncertain {
         /// The number of ballots from annulled units that could change the result.
         papers: u64,

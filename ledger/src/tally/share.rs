@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// One hundred per cent, in hundredths of a per cent.
 pub const WHOLE: u32 = 10_000;
 
-/// Each count's share of a total, in hundredths of a per cent, or the reason why they are withheld.
+/// Each count's share of a total, in hundredths of a per cent, or the reason why the shares are withheld.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "shares")]
 pub enum Shares {
@@ -40,7 +40,7 @@ pub enum Withheld {
     TooLarge,
 }
 
-/// Returns `part` as a share of `whole`, in hundredths of a per cent, rounded half up. The result is only 100.00 % if
+/// Returns `part` as a share of `whole`, in hundredths of a per cent, rounded half up. The result is 100.00 % only if
 /// `part` equals `whole`.
 ///
 /// # Errors

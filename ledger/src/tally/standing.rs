@@ -25,7 +25,7 @@ pub struct LegalStatus {
     pub second_round: Option<SecondRound>,
     /// The latest official declaration of the winners, if any.
     pub declared: Option<Declaration>,
-    /// The current seat holders: the elected candidates, after all successions.
+    /// The current seat holders: the elected candidates, or their successors where a seat has changed hands.
     pub seated: Vec<u32>,
     /// The elected candidates who gave up their seat and have no successor yet. They are still listed in `seated`.
     pub vacant: Vec<u32>,

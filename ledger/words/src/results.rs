@@ -66,7 +66,7 @@ pub fn remedy(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Names the figure that votes are divided by to give the candidates' shares.
+/// Returns the translated name of the denominator of the candidates' vote shares.
 #[must_use]
 pub fn base(slug: &str, language: Language) -> &str {
     match slug {

@@ -108,7 +108,7 @@ impl Buckets {
         self.size
     }
 
-    /// Returns the admitted voters in one bucket, or `None` if the bucket is out of range.
+    /// Returns the slice of the list of admitted voters that `path` refers to, or `None` if `path` is out of range.
     fn rows(&self, path: &TilePath) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
         let first = path.index().checked_mul(TILE_WIDTH)?;
         self.rows.get(first..first.checked_add(path.width().count() as u64)?)

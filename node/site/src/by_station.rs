@@ -70,11 +70,12 @@ struct StationCount<'a> {
     /// The published vote counts, summed over the station's units that are included in the result. Empty if there are
     /// no such counts.
     counts: Vec<u64>,
-    /// If any of the station's units is missing from `counts`, the reason why.
+    /// Why one of the station's units is not included in `counts`, or `None` if they all are.
     omission: Option<&'static str>,
 }
 
-/// Returns a unit's shown counts if they are part of the result, and otherwise the reason why they are not.
+/// Returns a unit's published counts if they are included in the result. Otherwise, returns the reason for excluding
+/// them.
 fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
     let results = &scene.view().results;
     let is_unused = || scene.supplement.unit(unit.unit).is_some_and(|details| details.unused);
@@ -110,14 +111,14 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     })
 }
 
-/// Returns whether there are any hand counts to list. There may be remote votes to list even if every station's count
-/// has been excluded.
+/// Returns whether there are any hand counts to list. This includes counts of remote votes, which may exist even if
+/// every station's own count has been excluded from the result.
 const fn has_hand_count(hand: &BasisResult) -> bool {
     hand.coverage.n > 0 || !hand.remote_counts.is_empty()
 }
 
-/// Renders a link to the results by station, for a whole constituency or for its stations in one territory. It is
-/// empty until a hand protocol has been counted.
+/// Renders a link to the results by station, for a whole constituency or for its stations in one territory. Renders
+/// nothing until a hand protocol has been counted.
 pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> Markup {
     let query = territory.map(|number| format!("?territory={number}")).unwrap_or_default();
     let mut rows = scene.view().results.constituencies.iter();

@@ -13,7 +13,8 @@ use super::{CheckpointInfo, Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
 use crate::view::{DecisionSubject, Supplement};
 
-/// The maximum number of corrected protocols listed next to a constituency. The page's main list has all of them.
+/// The maximum number of corrected protocols listed next to a constituency on the changes page. The page's main list
+/// shows every correction.
 const REASONS_MAX: usize = 5;
 
 /// Serves `GET /{lang}/changes?since=`, which shows what has changed since an earlier checkpoint.
@@ -73,8 +74,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
-/// Returns a label to append to each snapshot's time. It names the legal act or stage seal just before or after the
-/// snapshot, and is empty if there is none.
+/// Returns a label for each snapshot, to be shown after its time. The label names the legal act or stage seal that was
+/// recorded just before or after the snapshot, and is empty if there is none.
 fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
     let acts = scene.view().decisions.acts.iter();
     let mut events: Vec<(u64, String, String)> = acts

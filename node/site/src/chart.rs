@@ -67,8 +67,8 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
     }
 }
 
-/// Returns the label of a point on the turnout chart. The final point is "now" while polls are open, and the day's
-/// total once all have closed.
+/// Returns the label of a point on the turnout chart. The label of the final point means "so far" while any polls are
+/// open, and "total" once they have all closed.
 pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
     let closed = overview::have_all_closed(scene);
     point.hour.as_deref().unwrap_or_else(|| scene.t(if closed { words::IN_ALL } else { words::SO_FAR }))

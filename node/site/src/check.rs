@@ -28,8 +28,8 @@ pub(super) fn embed_script_messages(lang: Lang) -> Markup {
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
 /// number to its name, and `fallback` identifies the script that is loaded only if WebCrypto cannot check signatures.
 ///
-/// The strings are embedded in a `<script>` element. They are all built in, and a test checks that none of them closes
-/// that element.
+/// The strings are embedded in a `<script>` element. All of them are compiled into the program, and a test checks that
+/// none could close the element early.
 fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| Kind::from_number(*number).is_some())

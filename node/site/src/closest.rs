@@ -27,7 +27,8 @@ impl SeatLead {
 /// Returns the lead of each candidate who wins a seat on the current counts. `order` lists all ballot positions, and is
 /// used to break ties.
 ///
-/// Each challenger is found by reallocating the seats without that winner, so the gender quota is respected.
+/// A winner's challenger is the candidate who would get the seat if it were reallocated without the winner. This method
+/// respects the gender quota.
 pub(super) fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatLead> {
     let allocate = |counts: &[u64]| match seats_with_lots(
         contest.candidates,
@@ -49,8 +50,8 @@ pub(super) fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatL
     holders.iter().map(lead).collect()
 }
 
-/// Returns each constituency's narrowest lead for a contested seat, in ascending order of lead. Constituencies with no
-/// such lead are omitted.
+/// Finds, in each constituency, the smallest lead that a seat's winner has over a challenger. Returns these leads in
+/// ascending order, omitting constituencies that have none.
 fn rank<'a>(scene: &Scene, races: &'a [Race<'a>]) -> Vec<(&'a Race<'a>, SeatLead)> {
     let narrowest = |race: &'a Race<'a>| {
         let contested = race.seat_leads(scene).into_iter().filter(|lead| lead.challenger.is_some());
@@ -83,7 +84,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("closest", scene.say("Closest races"), main).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the few closest races, for the home page.
+/// Renders the home page's short list of the closest races.
 pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let ranked = rank(scene, races);
     html! {

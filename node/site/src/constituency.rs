@@ -176,7 +176,8 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders a constituency's annulled stations, with candidates' votes before and after the annulment. If disputed
-/// ballots leave the outcome open, it also lists annulled stations elsewhere, where those ballots may have been cast.
+/// ballots leave the outcome undecided, also lists annulled stations outside the constituency, because the disputed
+/// ballots may have been cast there.
 fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let own = &race.row.standing.annulled_units;

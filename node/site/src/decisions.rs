@@ -11,8 +11,8 @@ use super::stale_pages::is_late;
 use super::{Response, Scene, find, lists, tables, words};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
-/// The maximum number of legal acts shown on a page, newest first. The same limit applies to complaint and incident
-/// cases. The API lists all of them.
+/// The maximum number of legal acts, and separately of cases, that a page lists. The newest come first. The API returns
+/// the full lists.
 const PAGE: usize = 200;
 
 /// Serves `GET /{lang}/acts`, which lists legal acts, complaints, stage seals and the organisations' decisions.

@@ -121,8 +121,8 @@ fn has_parts(scene: &Scene, station: u32) -> bool {
     scene.definition.station(station).is_some_and(|station| station.units.len() > 1)
 }
 
-/// Describes an item's location: its station (and unit, if there are several) or constituency, then its storage site if
-/// known.
+/// Describes where an item of equipment is: its station or constituency, followed by its storage site if known. The
+/// unit is included if the station has more than one.
 fn place(scene: &Scene, piece: &PieceView) -> String {
     let about = match (piece.about.station, piece.about.unit) {
         (Some(station), Some(unit)) if has_parts(scene, station) => {
@@ -188,8 +188,8 @@ fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     }
 }
 
-/// Returns whether an equipment item has not been checked since its last use. That is normal after election day, and
-/// does not mean that a check failed.
+/// Returns whether an equipment item has not been checked since its last use. Unchecked items are normal after election
+/// day, and do not indicate a failed check.
 fn is_unchecked(piece: &PieceView) -> bool {
     piece.missing.len() == CHECKS.len()
 }

@@ -64,8 +64,8 @@ pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
-/// Returns whether a page is also available for earlier snapshots of the results. This is always true on a node, but
-/// not on a mirror. `path` is the part of the URL path after the language prefix.
+/// Returns whether a page is also available for earlier snapshots of the results. On a node, every page is; on a
+/// mirror, only those in `PAST_SECTIONS` are. `path` is the part of the URL path after the language prefix.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
@@ -379,7 +379,8 @@ pub fn file_of(address: &str) -> String {
     if name.contains('.') { file } else { format!("{file}/index.html") }
 }
 
-/// Converts a mirror URL to the equivalent node URL. Returns `None` if they are the same.
+/// Converts a page's URL on a mirror to the URL of the same page on a node. Returns `None` if the two URLs are
+/// identical.
 #[must_use]
 pub fn at_node(address: &str) -> Option<String> {
     let path = address.strip_suffix("/index.html").unwrap_or(address);

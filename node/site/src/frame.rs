@@ -20,7 +20,7 @@ const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
 
-/// The sections that the footer links to in every election.
+/// The site sections that the footer always links to, regardless of the election.
 const MORE: [(&str, Phrase); 6] = [
     ("changes", words::CHANGES),
     ("acts", words::ACTS),
@@ -48,7 +48,7 @@ impl<'a> PageContent<'a> {
         Self { path, title, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
     }
 
-    /// Sets the summary used in link previews and in the share text.
+    /// Sets the page's summary, which appears in link previews and when a reader shares the page.
     pub(super) fn about(self, about: String) -> Self {
         Self { about: Some(about), ..self }
     }

@@ -151,7 +151,8 @@ pub const OPENAPI: &str = include_str!("openapi.json");
 /// A function that renders a page.
 pub type Page = fn(Scene) -> Response;
 
-/// The core pages, with their routes. A name in braces is a path parameter. [`pages`] returns all pages.
+/// The site's main pages and their routes. In a route, a name in braces is a path parameter. For the full list of
+/// pages, see [`pages`].
 pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/", overview::page),
     ("/{lang}/results", results::page),
@@ -177,7 +178,7 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/api", check::api),
 ];
 
-/// The pages that are not in [`PAGES`]. They cannot be added to that array, because its length is part of its public
+/// The pages that are not in [`PAGES`]. Adding them there would change the array's length, which is part of its public
 /// type.
 const MORE_PAGES: [(&str, Page); 8] = [
     ("/{lang}/elected", elected::page),
@@ -195,7 +196,7 @@ pub fn pages() -> impl Iterator<Item = (&'static str, Page)> {
     PAGES.into_iter().chain(MORE_PAGES)
 }
 
-/// A published checkpoint and the public figures at its size.
+/// A published checkpoint and the public figures computed from the entries that it covers.
 #[derive(Debug, Clone)]
 pub struct PublishedState {
     /// The checkpoint's signed text, with all known cosignatures.
@@ -210,7 +211,7 @@ pub struct PublishedState {
     pub published_ms: u64,
     /// The ledger time of the last entry that the checkpoint covers, in Unix milliseconds.
     pub sequenced_ms: u64,
-    /// The public figures at exactly this checkpoint's size.
+    /// The public figures, computed from exactly the entries that this checkpoint covers.
     pub view: Arc<View>,
 }
 
@@ -295,8 +296,8 @@ pub trait Ledger: Debug + Send + Sync {
     fn lookup(&self, id: &RecordId) -> Option<LeafIndex>;
     /// Returns whether the ledger's root hashes at the checkpoint's size match the checkpoint. May block on I/O.
     fn has(&self, checkpoint: &Checkpoint) -> bool;
-    /// Returns the encoded decisions that lead from the genesis record to the current policy, or nothing if they cannot
-    /// be read. May block on I/O.
+    /// Returns the encoded governance decisions that lead from the genesis record to the current trust policy. Returns
+    /// an empty vector if they cannot be read. May block on I/O.
     fn history(&self) -> Vec<u8>;
     /// Returns the known nodes.
     fn nodes(&self) -> Vec<SeenNode>;
@@ -315,7 +316,7 @@ pub struct SeenNode {
     pub own: bool,
     /// The number of entries in the node's ledger, if known.
     pub size: Option<u64>,
-    /// The time since the last message from this node, in milliseconds.
+    /// The time since the serving node last heard from the node described here, in milliseconds.
     pub heard_ms: Option<u64>,
 }
 

@@ -20,8 +20,8 @@ const GRID_MAX: usize = 8;
 const NAMES_MAX: usize = 3;
 
 /// Returns each territory's 1-based column and row on the map, after removing empty columns and rows. Returns `None` if
-/// a territory has no position, two share a position, or the grid is too large. The map then lists the territories in
-/// order.
+/// a territory has no position, two share a position, or the grid is too large. In that case, the map falls back to
+/// listing the territories in order.
 fn lay_out(territories: &[&Territory]) -> Option<Vec<(usize, usize)>> {
     let tiles: Vec<(u8, u8)> = territories.iter().map(|one| one.tile_position()).collect::<Option<_>>()?;
     let columns: BTreeSet<u8> = tiles.iter().map(|(column, _)| *column).collect();
@@ -80,7 +80,7 @@ pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Mark
     }
 }
 
-/// The content of a territory's tile, apart from its name.
+/// The content of the box that represents a territory on the map, apart from the territory's name.
 #[derive(Default)]
 struct Tile {
     class: String,

@@ -37,7 +37,7 @@ const STATE_BYTES_MAX: u64 = 256 << 20;
 pub(super) enum MomentFiles {
     /// A folder with one file per snapshot, named by its ledger size.
     Folder(Arc<dyn Disk>, PathBuf),
-    /// Snapshots kept in memory, where they share their unchanged parts.
+    /// The snapshots are kept in memory. Data that is the same in several snapshots is shared between them.
     Memory(Mutex<BTreeMap<u64, Arc<PublishedState>>>),
 }
 
@@ -139,7 +139,7 @@ impl MomentFiles {
         })
     }
 
-    /// Deletes the snapshot for `size`.
+    /// Deletes the snapshot that was taken at ledger size `size`.
     pub(super) fn remove(&self, size: u64) -> std::io::Result<()> {
         match self {
             Self::Folder(disk, folder) => disk.remove(&folder.join(size.to_string())),

@@ -28,7 +28,7 @@ const KEPT_MAX: usize = 256;
 /// The maximum number of snapshots kept when they are stored in memory instead of on disk.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
 /// The maximum number of snapshots that are cached in memory after being loaded from disk. The current state does not
-/// count towards it. No page needs more than two snapshots.
+/// count towards this limit. No page needs more than two snapshots.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// The interval between snapshots while stations are submitting protocols, in ms.
@@ -227,15 +227,15 @@ fn parse_time_of_day(text: &str) -> Option<u64> {
     (hours < 24 && minutes < 60).then_some(hours * HOUR_MS + minutes * 60_000)
 }
 
-/// The default baseline time of day for the page that shows changes in the results. Domestic polling stations have
-/// closed by then.
+/// By default, the page of changes in the results shows what has changed since this time of day. Domestic polling
+/// stations have closed by then.
 const SINCE: &str = "21:00";
 
 /// The changes between two published checkpoints.
 pub struct Changes<'a> {
     /// The legal acts recorded between the two checkpoints.
     pub acts: Vec<&'a ActView>,
-    /// The corrected protocols and recounts recorded between the two checkpoints.
+    /// The corrected protocols and recounts that were recorded between the two checkpoints being compared.
     pub corrections: Vec<Line>,
     /// The earlier and current results of each constituency whose counts, reporting progress or seats have changed.
     pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,

@@ -31,8 +31,8 @@ impl Lang {
         self.constituency(constituency)
     }
 
-    /// Returns a candidate's name as on the ballot. Ballots have no English, so English pages transliterate the Kyrgyz
-    /// name.
+    /// Returns a candidate's name as printed on the ballot. Ballots are not printed in English, so English pages show a
+    /// transliteration of the Kyrgyz name.
     pub(super) fn candidate(self, candidate: &Candidate) -> Cow<'_, str> {
         match self {
             Self::Ky => Cow::Borrowed(&candidate.name_ky),

@@ -41,7 +41,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the result of an election with one constituency, or its candidates until votes are counted.
+/// Renders the result of an election with one constituency. If no votes have been counted yet, lists the candidates
+/// instead.
 fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section.panel aria-labelledby="votes" {
@@ -101,7 +102,7 @@ fn is_over(scene: &Scene) -> bool {
     scene.view().voting_sealed || have_all_closed(scene) || all_passed
 }
 
-/// Returns whether `times_ms` is not empty and all its times have passed at `now_ms`.
+/// Returns whether `times_ms` contains at least one time, and none of them is later than `now_ms`.
 fn have_passed(mut times_ms: impl Iterator<Item = u64>, now_ms: u64) -> bool {
     times_ms.next().is_some_and(|first_ms| first_ms <= now_ms) && times_ms.all(|time_ms| time_ms <= now_ms)
 }

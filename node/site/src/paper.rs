@@ -102,8 +102,8 @@ impl FigureRow {
     }
 }
 
-/// Parses a typed figure, treating `1 040`, `1,040` and `01040` alike. An overflow becomes a value that matches no
-/// protocol.
+/// Parses a figure that the user typed, treating `1 040`, `1,040` and `01040` alike. A number that overflows is
+/// returned as `u64::MAX`, which matches no protocol.
 fn figure(text: &str) -> Option<u64> {
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     (!digits.is_empty()).then(|| digits.parse().unwrap_or(u64::MAX))
@@ -187,8 +187,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
-/// Renders the protocol's station, and whether the protocol is in force. If the reader's paper copy differs, the green
-/// tick is omitted, because it would suggest that all is well.
+/// Renders a link to the protocol's station and a note on whether the protocol is in force. If the reader's paper copy
+/// differs from the protocol, the green tick is omitted, because it would suggest that all is well.
 fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
     // The protocol currently in force, which is either this one or its replacement.

@@ -12,7 +12,7 @@ use super::{Lang, Response, Scene, by_station, check, find, words};
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
 
-/// Serves `GET /{lang}/paper-audit?page=`.
+/// Serves `GET /{lang}/paper-audit?page=`, which shows the paper audit's status and its sampled units.
 pub(super) fn page(scene: Scene) -> Response {
     let status = scene.supplement.paper_audit.as_deref();
     let mut rows: Vec<_> = status.into_iter().flat_map(sample).collect();
@@ -62,7 +62,8 @@ pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &Sample
     status.constituencies.iter().flat_map(|audit| audit.sample.iter().map(|unit| (audit.constituency, unit)))
 }
 
-/// Renders the audit's conclusion with a link to its page. It is empty until an audit is planned.
+/// Renders the paper audit's conclusion, with a link to the audit's page. Renders nothing if no paper audit has been
+/// planned.
 pub(super) fn notice(scene: &Scene) -> Markup {
     html! {
         @if let Some(status) = &scene.supplement.paper_audit {

@@ -45,7 +45,8 @@ pub(super) struct Race<'a> {
     pub(super) outlook: Outlook,
     /// The leading candidates, in order of votes.
     pub(super) first: Vec<ElectedCandidate>,
-    /// The candidates who are among the leaders only because of the gender quota. Other candidates have more votes.
+    /// The candidates who are among the leaders only because of the gender quota, which passes over others with more
+    /// votes.
     pub(super) by_rule: Vec<u32>,
     /// The candidates who were passed over because of the gender quota.
     pub(super) passed_over: Vec<u32>,
@@ -133,7 +134,8 @@ impl<'a> Race<'a> {
     }
 
     /// Returns the lead of each candidate who wins a seat according to the displayed count. The list is empty if the
-    /// vote is annulled, or if a seat needs a majority, because a lead is not enough to win such a seat.
+    /// vote is annulled. It is also empty if the election requires a majority, since a lead alone then does not win a
+    /// seat.
     pub(super) fn seat_leads(&self, scene: &Scene) -> Vec<SeatLead> {
         if self.outlook == Outlook::Annulled || scene.definition.needs_majority() {
             return Vec::new();
@@ -381,8 +383,8 @@ pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. They may be in other
-/// constituencies.
+/// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. Those stations may be
+/// in other constituencies.
 fn describe_disputed(scene: &Scene, race: &Race<'_>) -> Option<String> {
     let annulled = &scene.view().results.annulled;
     if !race.has_disputed_ballots() || annulled.is_empty() {
@@ -480,8 +482,8 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// Explains that a candidate wins a seat through the gender quota despite having fewer votes, or would do so on the
-/// current count. Renders nothing if there is no such candidate.
+/// Renders a note if the gender quota gives a seat to a candidate with fewer votes than a rival, or would do so on the
+/// current count. Otherwise renders nothing.
 pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let named = |positions: &[u32]| {

@@ -14,8 +14,8 @@ use super::{Scene, candidate, constituency, words};
 /// The number of candidate colours that the stylesheet defines.
 const COLOURS: u32 = 10;
 
-/// Returns the class that gives a candidate their colour. It depends on the ballot position, so it stays the same
-/// throughout the count.
+/// Returns the CSS class that gives a candidate their colour. The colour depends only on the ballot position, so it
+/// stays the same throughout the count.
 pub(super) fn colour_class(position: u32) -> String {
     format!("k{}", position.saturating_sub(1) % COLOURS)
 }
@@ -27,8 +27,8 @@ pub(super) struct RankingTable<'a> {
     /// The votes for each candidate in ballot order, followed by "against all" and invalid ballots.
     pub(super) counts: &'a [u64],
     pub(super) shares: ShareColumn,
-    /// The constituency's result, if the table covers a whole constituency. The table only marks the winners and the 50
-    /// % line if this is set.
+    /// The constituency's result, if the table covers a whole constituency. If this is `None`, the table marks neither
+    /// the winners nor the 50% line.
     pub(super) race: Option<&'a Race<'a>>,
 }
 
@@ -103,7 +103,7 @@ impl RankingTable<'_> {
         self.race.map_or(&[], |race| &race.basis().remote_counts)
     }
 
-    /// Renders how many of the votes at index `place` come from stations' published counts, and how many from hidden
+    /// Renders a breakdown of the votes at index `place`: those from stations' published counts and those from hidden
     /// cells. Renders nothing until the total of the hidden cells has been opened.
     fn origin(&self, scene: &Scene, place: usize) -> Markup {
         let Some(remote) = self.remote_counts().get(place).copied() else { return html! {} };

@@ -35,8 +35,8 @@ impl ShareColumn {
     }
 
     /// Computes vote shares from a constituency's result. `kind` selects the denominator. `roll` is the number of
-    /// registered voters, and is only used if it is the denominator. If `kind` names a protocol line, the total number
-    /// of ballots is used instead, because protocol lines are not available here (a machine count has none).
+    /// registered voters, and is only used if `kind` selects the roll. If `kind` names a protocol line, the total
+    /// number of ballots is used instead, because protocol lines are not available here (a machine count has none).
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);

@@ -46,7 +46,8 @@ pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Ma
     }
 }
 
-/// Returns the absolute URL of a page. On a mirror the query becomes a folder, so that the link works without scripts.
+/// Returns the absolute URL of a page. On a mirror, the query string is converted to a folder name, so that the link
+/// works without JavaScript.
 fn public_address(scene: &Scene, address: &str) -> String {
     let own = check::own_address(scene);
     if scene.site.is_mirror && address.contains('?') {

@@ -13,8 +13,8 @@ use crate::record_index::Lists;
 use crate::view::{CaseView, Supplement, View};
 use crate::{PublishedState, Site};
 
-/// The URLs of the pages written to a mirror, and the state that they show. This is only kept in memory, because
-/// another software version may render the same state differently.
+/// The URLs of the pages written to a mirror, and the state that they show. This information is never saved to disk,
+/// because another software version may render the same state differently.
 #[derive(Debug)]
 pub(super) struct RenderedPages {
     pub(super) known: BTreeSet<String>,
@@ -28,7 +28,7 @@ pub(super) struct ChangedStations {
     stations: BTreeSet<u32>,
     /// The station of each announced protocol, by the protocol's short code.
     announced: BTreeMap<String, u32>,
-    /// The constituencies that have a changed result or a station with a new hand protocol.
+    /// The constituencies in which the result has changed or a station has filed a new hand protocol.
     constituencies: BTreeSet<u32>,
 }
 

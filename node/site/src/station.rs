@@ -194,7 +194,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, &title, main).about(statements.join(" ")).json(&json).answer(&scene)
 }
 
-/// Returns a one-line summary for sharing: the leading candidates, or else the unit's status.
+/// Returns a one-line summary of a unit for when its page is shared. The summary names the leading candidates if it
+/// can, and otherwise gives the unit's status.
 fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     if let Some(why) = annulment_reason(scene, unit) {
         return why.to_owned();
@@ -208,7 +209,7 @@ fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
 }
 
 /// Returns the station's closing time and the legal acts in force that extend it. Acts about mobile boxes are ignored,
-/// because those have no opening hours.
+/// because mobile boxes have no opening hours.
 fn closing<'a>(scene: &'a Scene, station: &Station) -> (u64, Vec<&'a ActView>) {
     let is_longer = |act: &&ActView| {
         let is_hall = act.about.whole_unit().is_none_or(|unit| !unit.is_mobile());

@@ -21,7 +21,7 @@ use super::{
     words,
 };
 
-/// The maximum number of legal acts in the Atom feed. The same limit applies to protocols.
+/// The Atom feed lists at most this many legal acts, and at most this many protocols.
 const FEED_MAX: usize = 50;
 
 /// The names of the tables, as used in URLs.
@@ -261,7 +261,8 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     })
 }
 
-/// Yields the stations table's rows for remote votes. Without them, the table would add up to less than the results.
+/// Yields the extra rows for remote votes in the table of stations. Without these rows, the table's totals would be
+/// lower than the constituency results.
 fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Item = Vec<Cell>> {
     let has_total =
         |race: &&Race<'_>| !race.row.hand.remote_counts.is_empty() || !race.row.machine.remote_counts.is_empty();

@@ -90,7 +90,7 @@ fn site_for(world: &World) -> (Arc<Site>, Arc<PublishedState>) {
     build_site(&election(), world, &Views::default())
 }
 
-/// Builds the site and its published checkpoint for any election. `views` may already have computed figures for earlier
+/// Builds the site and its published checkpoint for the given election. `views` may already hold figures for earlier
 /// states of `world`.
 fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, Arc<PublishedState>) {
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();

@@ -24,7 +24,7 @@ pub(super) enum Column {
     Votes(usize),
     /// The column with one candidate's share of the vote.
     Share(usize),
-    /// One candidate's votes, headed by their name.
+    /// A column with one candidate's votes. Its heading is the candidate's name.
     Candidate(usize),
     /// The column for all ballots that are not shown in a `Candidate` column.
     Others,
@@ -86,8 +86,8 @@ pub(super) fn explain_remote(scene: &Scene) -> &'static str {
 pub(super) struct VoteTable<'a> {
     pub(super) race: &'a Race<'a>,
     pub(super) columns: Vec<Column>,
-    /// Whether shares are percentages of the valid votes rather than of all ballots. A definition may choose other
-    /// denominators, but those are not available for every row.
+    /// Whether shares are percentages of the valid votes rather than of all ballots. The election's definition may
+    /// specify a different denominator, but only these two are available for every row.
     has_valid_base: bool,
 }
 
@@ -109,8 +109,8 @@ impl<'a> VoteTable<'a> {
         Self::new(scene, race, columns.collect())
     }
 
-    /// Returns a column's figure for a row with these counts, or `None` if it has none. Shares are in hundredths of a
-    /// per cent.
+    /// Returns the figure to show in `column` for a row with these vote counts, or `None` if there is no figure. Vote
+    /// shares are in hundredths of a per cent.
     pub(super) fn value(&self, column: Column, counts: &[u64]) -> Option<u64> {
         let ballots = (!counts.is_empty()).then(|| total(counts))?;
         let struck = &self.race.row.standing.struck;
@@ -149,7 +149,7 @@ impl<'a> VoteTable<'a> {
         })
     }
 
-    /// Renders one row. `counts` is empty if the place has no counted votes.
+    /// Renders one row of the vote table. `counts` is empty if no votes have been counted for that row.
     pub(super) fn row(&self, scene: &Scene, label: &Markup, counts: &[u64]) -> Markup {
         let format = |column: Column, value: u64| match (column, u32::try_from(value)) {
             (Column::Share(_), Ok(hundredths)) => scene.lang.hundredths(hundredths),
@@ -167,8 +167,8 @@ impl<'a> VoteTable<'a> {
         }
     }
 
-    /// Renders the table's footer: other stations, remote ballots and the constituency's total. `unlisted` holds the
-    /// summed counts of the stations that the table leaves out.
+    /// Renders the table's footer, with rows for unlisted stations, remote ballots and the constituency's total.
+    /// `unlisted` holds the summed counts of the stations that the table leaves out.
     pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
         let hand = &self.race.row.hand;
         let is_pending = !hand.remote_opened && !are_visitors_joined(scene);

@@ -21,8 +21,8 @@ use crate::view::UnitView;
 /// The site's public address, as determined for the current request.
 #[derive(Debug, Clone)]
 pub(crate) struct OwnAddress {
-    /// The address, such as `https://example.org`. `None` if neither the configuration nor the request gives one, as
-    /// over gRPC.
+    /// The site's public URL, such as `https://example.org`. `None` if neither the configuration nor the request gives
+    /// one, for example in a gRPC request.
     pub(crate) url: Option<String>,
     is_configured: bool,
 }

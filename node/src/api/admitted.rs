@@ -53,7 +53,7 @@ fn file(bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, IMMUTABLE)], bytes).into_response()
 }
 
-/// `GET /admitted/index` returns the first roll leaf of each group of 256 in the list of admitted voters.
+/// `GET /admitted/index` returns every 256th roll leaf in the list of admitted voters, starting with the first.
 pub(super) async fn index(State(site): SiteState) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     Ok(file(site.buckets()?.index()))

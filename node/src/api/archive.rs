@@ -108,8 +108,8 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     Ok((no_cache, Json(CheckpointPage { checkpoints, next_from })).into_response())
 }
 
-/// `GET /checkpoints/{size}` returns the signed note of the checkpoint with exactly that size. Late cosignatures may
-/// still be added to it.
+/// `GET /checkpoints/{size}` returns the signed note of the checkpoint with exactly that size. The note may still
+/// change, because late cosignatures can be added.
 pub(super) async fn note(State(site): SiteState, Path(size): Path<String>) -> Result<Response, Problem> {
     let size = problem::size(number("the size", &size)?, site.published_size()?)?;
     let found = site.read(move |core| core.store().checkpoint_at(size)).await;

@@ -23,8 +23,8 @@ use super::problem::Problem;
 use super::{Site, tiles};
 use crate::server::Caller;
 
-/// The size up to which an entry bundle is sent in one piece instead of being streamed. Bundles of identification
-/// records stay below it.
+/// The size, in bytes, up to which an entry bundle is sent in one piece instead of being streamed. Bundles of
+/// identification records are smaller than this.
 const WHOLE_BYTES_MAX: usize = 256 * 1024;
 /// The memory limit for the cache of entry bundles.
 const CACHE_BYTES_MAX: usize = 4 << 20;
@@ -47,7 +47,7 @@ enum CachedBundle {
 #[derive(Debug)]
 struct Layout {
     bytes: usize,
-    /// The first leaf index of each streamed chunk, followed by the first leaf index after the bundle.
+    /// The leaf index at which each streamed chunk starts. One extra element marks the end of the bundle (exclusive).
     boundaries: Vec<u64>,
 }
 
@@ -198,7 +198,8 @@ fn read_entries(store: &Store, leaves: Range<u64>, bytes_max: usize) -> Result<V
     store.entries(index(leaves.start)?..index(leaves.end)?, bytes_max)
 }
 
-/// Appends an entry with a big-endian length prefix (C2SP tlog-tiles). The store holds no entry longer than `u16::MAX`.
+/// Appends an entry with a big-endian length prefix (C2SP tlog-tiles). The length fits in a `u16`, because the store
+/// holds no longer entries.
 fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) {
     bundle.extend_from_slice(&(entry.len() as u16).to_be_bytes());
     bundle.extend_from_slice(entry);

@@ -80,7 +80,8 @@ impl Capacity {
     }
 
     /// Waits for a permit to run an expensive job, such as building a table. Returns a 503 error if the queue is full
-    /// or the wait times out. Afterwards, check whether the job is still needed: another request may have done it.
+    /// or the wait times out. Once it has the permit, the caller should check whether another request has already done
+    /// the job.
     pub(super) async fn heavy_turn(&self, caller: Option<Caller>) -> Result<HeavyTurn, Problem> {
         let _place = self.heavy_queue.lease(caller, 1)?;
         let permit = timeout(HEAVY_WAIT_MAX, self.heavy_thread.reserve()).await.map_err(|_| Problem::busy())?;

@@ -126,7 +126,7 @@ pub(super) async fn constituencies(State(site): SiteState, uri: Uri, headers: He
     Ok(listed(&headers, &published, "constituencies", definition.constituencies().len() as u64, answer))
 }
 
-/// `GET /api/v1/constituencies/{number}`.
+/// `GET /api/v1/constituencies/{number}` returns one constituency's definition, turnout, results and stations.
 pub(super) async fn constituency(
     State(site): SiteState,
     Path(wanted): Path<String>,
@@ -221,7 +221,7 @@ pub(super) async fn station_records(
     list(&site, &headers, &format!("station-records-{wanted}"), range, |lists| lists.station(wanted))
 }
 
-/// `GET /api/v1/records?kind=&from=&limit=`.
+/// `GET /api/v1/records?kind=&from=&limit=` lists the published records of one kind.
 pub(super) async fn records(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, given) = range(&uri, &["kind"])?;
     let name = given.get("kind").ok_or_else(|| Problem::bad_parameter("the parameter kind is missing".to_owned()))?;

@@ -16,7 +16,7 @@ use super::problem::Problem;
 use super::{SiteState, parameters};
 use crate::server::Caller;
 
-/// `GET /api/v1/changes?since=`.
+/// `GET /api/v1/changes?since=` returns what has changed since an earlier snapshot of the view.
 pub(super) async fn changes(
     State(site): SiteState,
     uri: Uri,

@@ -20,7 +20,8 @@ struct Summary {
     source: CheckpointInfo,
     /// Time since this node published the checkpoint, by its own clock.
     age_ms: u64,
-    /// A sentence that says up to what time the ledger is confirmed, and by how many organisations.
+    /// A human-readable sentence that gives the time up to which the ledger is confirmed and the number of
+    /// organisations that confirmed it.
     confirmed: String,
     /// The version number of the trust policy. The policy in the genesis record is 0.
     policy_epoch: usize,

@@ -17,12 +17,12 @@ pub(super) async fn acts(site: SiteState, uri: Uri, headers: HeaderMap) -> Resul
     page(site, &uri, &headers, "acts", |decisions| &decisions.acts, |act| act.leaf)
 }
 
-/// `GET /api/v1/cases?from=&limit=`.
+/// `GET /api/v1/cases?from=&limit=` lists the cases, one page at a time.
 pub(super) async fn cases(site: SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     page(site, &uri, &headers, "cases", |decisions| &decisions.cases, |case| case.leaf)
 }
 
-/// `GET /api/v1/tables?from=&limit=`.
+/// `GET /api/v1/tables?from=&limit=` lists the summary tables, one page at a time.
 pub(super) async fn tables(site: SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     page(site, &uri, &headers, "tables", |decisions| &decisions.tables, |table| table.leaf)
 }

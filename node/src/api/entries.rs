@@ -19,8 +19,8 @@ use super::problem::{self, Problem};
 use super::{SiteState, number};
 use tamga_platform::calendar::iso_utc;
 
-/// `GET /api/v1/records/{id}` returns a record's leaf index. Ids cannot be guessed, so only someone who knows the id
-/// can ask.
+/// `GET /api/v1/records/{id}` returns a record's leaf index. Record ids cannot be guessed, so callers can only look up
+/// records that they already know about.
 pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Result<Response, Problem> {
     let id: RecordId = id
         .parse()
@@ -45,7 +45,7 @@ pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Re
 /// may decode bodies that this one cannot.
 const DECODED: &str = "public, max-age=3600";
 
-/// `GET /api/v1/entries/{index}`.
+/// `GET /api/v1/entries/{index}` returns one published entry, decoded as JSON.
 pub(super) async fn entry(State(site): SiteState, Path(index): Path<String>) -> Result<Response, Problem> {
     let leaf = problem::leaf(number("the entry's index", &index)?, site.published_size()?)?;
     let bytes = site.read(move |core| core.store().entry(leaf)).await.map_err(|error| Problem::internal(&error))?;

@@ -33,10 +33,12 @@ use crate::core::PublishedState;
 
 /// The keep-alive interval. Proxies close connections that are idle for a minute.
 const KEEP_ALIVE: Duration = Duration::from_secs(25);
-/// The maximum number of protocols replayed to a reconnecting reader. A whole election has about six thousand.
+/// The maximum number of protocols that are resent to a reader who reconnects to the event stream. For comparison, a
+/// whole election has about 6,000 protocols.
 const AGAIN_MAX: usize = 1_000;
 
-/// `GET /api/v1/events`. A slow reader may skip intermediate checkpoints, but never the latest one or any protocol.
+/// Serves the event stream, `GET /api/v1/events`. A slow reader may miss intermediate checkpoints, but always receives
+/// the latest checkpoint and every protocol.
 pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     site.serves()?;
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()?.parse().ok());
@@ -159,7 +161,7 @@ impl Feed {
         }
     }
 
-    /// Returns the event for the next indexed protocol that has not been sent to the reader.
+    /// Returns an event for the next protocol in the record index that the reader has not been sent yet.
     fn protocol(&mut self) -> Option<Event> {
         let lists = self.site.record_index.now();
         let (here, _) = record_index::page(lists.kind(Kind::Protocol as u16), self.next_leaf, 1);

@@ -30,8 +30,8 @@ pub(super) struct Cumulative<'a> {
     local: u64,
     remote: u64,
     pub(super) total: u64,
-    /// The turnout as a share of the voters on the roll, in hundredths of a per cent, as on pages and in tables. `None`
-    /// if it is withheld.
+    /// The turnout as a share of the voters on the roll, in hundredths of a per cent, or `None` if it is withheld. The
+    /// site's pages and tables show the same figure.
     share_hundredths: Option<u32>,
 }
 

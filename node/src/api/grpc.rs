@@ -72,8 +72,8 @@ impl Sender {
 }
 
 /// Answers one submission. Only refused submissions count against an IP address's rate limit. Even after the limit is
-/// reached, connections that have never had a refusal are still served. This protects a polling station that shares its
-/// address with an abusive client.
+/// reached, a connection is still served if none of its own submissions has been refused. A polling station can
+/// therefore keep working when it shares its address with an abusive client.
 async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> SubmitReply {
     let SubmitRequest { correlation, submission, wait_ms } = request;
     if sender.refused_before.is_set() && !site.device_budgets.can_pay(sender.caller, REFUSAL_COST) {
@@ -150,13 +150,13 @@ impl Submission for SubmissionService {
 
 // ---- The gRPC service for programs that read: checkpoints, receipts, entries, and every document of the HTTP side
 
-/// The maximum number of entries in one streamed message. `BUNDLE_BYTES_MAX` also sets a limit in bytes, which applies
-/// to entries and confidential bodies.
+/// The maximum number of entries in one streamed message. The size of a message's entries and confidential bodies is
+/// limited separately, by `BUNDLE_BYTES_MAX`.
 const BUNDLE_ENTRIES_MAX: u64 = 256;
 const BUNDLE_BYTES_MAX: usize = 64 * 1024;
 
-/// The maximum size of an HTTP API response returned over gRPC. With framing, it stays below the default 4 MiB limit of
-/// gRPC clients.
+/// The maximum size of an HTTP API response returned over gRPC. Even with framing added, such a response stays below
+/// the default 4 MiB limit of gRPC clients.
 const DOCUMENT_BYTES_MAX: usize = 4_000_000;
 
 /// The gRPC service `Reading`.

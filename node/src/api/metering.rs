@@ -23,8 +23,8 @@ use crate::server::Caller;
 
 /// The estimated memory for one reader's request, excluding its response.
 pub(super) const REQUEST_BYTES: usize = 8 * 1024;
-/// The estimated memory for one polling device's call, excluding its response. It is set low because every station may
-/// be waiting for a receipt at the same time.
+/// The estimated memory for one polling device's call, excluding its response. The estimate is low because every
+/// station may be waiting for a receipt at the same time.
 const DEVICE_REQUEST_BYTES: usize = 2 * 1024;
 /// The estimated buffer memory of a gRPC stream: a message, its encoding, and the unsent end of the previous message.
 const GRPC_STREAM_BYTES: usize = 320 * 1024;
@@ -118,9 +118,9 @@ async fn respond(site: &Site, request: Request, next: Next) -> Result<Response, 
     Ok(Response::from_parts(head, body))
 }
 
-/// Buffers a body that is being encoded on the fly (gzip or gRPC), and returns it with its length. This frees the
-/// encoder early. The encoder is often much larger than the response, and a slow reader would otherwise keep it in
-/// memory.
+/// Buffers a body that is being encoded on the fly (gzip or gRPC), and returns it with its length. Buffering lets the
+/// encoder be dropped early. Otherwise a slow client would keep the encoder alive, and it often uses far more memory
+/// than the response.
 async fn finish(body: Body) -> Result<(Body, usize), Problem> {
     if let Some(length) = body.size_hint().exact() {
         return Ok((body, usize::try_from(length).unwrap_or(usize::MAX)));
@@ -138,7 +138,8 @@ async fn finish(body: Body) -> Result<(Body, usize), Problem> {
     Ok((Body::new(StreamBody::new(futures::stream::iter(frames))), length))
 }
 
-/// A response body that holds its memory quota until it and all the bytes that it has yielded are dropped.
+/// A response body with a lease on the memory quota. The lease is released once the body and all the bytes that it has
+/// yielded have been dropped.
 struct LeasedBody {
     inner: Body,
     lease: Arc<Lease>,

@@ -57,7 +57,8 @@ pub(crate) fn request_id() -> Option<String> {
     CURRENT.try_with(|current| format!("{:08x}", current.get())).ok()
 }
 
-/// Gives each request an id. The caller's own id is never used, because that would let anyone write to our log.
+/// Gives each request an id. An id supplied by the client is ignored, because it would let anyone inject text into the
+/// server's log.
 pub(crate) async fn assign_request_id(State(site): SiteState, request: Request, next: Next) -> Response {
     with_id(site.requests.next(), next.run(request)).await
 }

@@ -163,8 +163,8 @@ impl Site {
         Self::with_address(core, blocking, clock, limits, stop, None)
     }
 
-    /// Like [`new`](Self::new), but sets the site's public address, which pages show in QR codes and commands. If no
-    /// address is set, each page takes it from the request, so shared caches must not store the page.
+    /// Like [`new`](Self::new), but sets the site's public address, which pages show in QR codes and commands. Without
+    /// a configured address, pages use the address from the request, and shared caches must then not store them.
     #[must_use]
     pub fn with_address(
         core: Arc<Core>,
@@ -247,7 +247,7 @@ impl Site {
         self.capacity.reader_threads.run(move || work(&core)).await
     }
 
-    /// Waits up to `wait` for a checkpoint that covers the leaf, then builds its receipt on one of `threads`.
+    /// Waits up to `wait` for a checkpoint that covers `leaf`, then builds that leaf's receipt on the `threads` pool.
     async fn receipt(
         &self,
         leaf: LeafIndex,

@@ -68,7 +68,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     ]
 }
 
-/// `GET /api/openapi.json`.
+/// `GET /api/openapi.json` returns the OpenAPI description of the HTTP API.
 async fn document(State(_): SiteState, headers: HeaderMap) -> Response {
     middleware::conditional(&headers, tag_of(DOCUMENT.as_bytes()), "public, max-age=300", || {
         ([(header::CONTENT_TYPE, "application/json")], DOCUMENT).into_response()

@@ -117,9 +117,9 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
-    /// Returns `self`, a "not found" error, if the record index is up to date (`read` is true). Otherwise returns an
-    /// error that asks the caller to retry, because the index is still being rebuilt after a restart and the item may
-    /// exist.
+    /// Returns this "not found" error unchanged if `read` is true, which means that the record index is up to date.
+    /// Otherwise the index is still being rebuilt after a restart and the item may exist, so the returned error asks
+    /// the caller to retry.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
         if read {
             return self;

@@ -33,8 +33,8 @@ pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Respon
     Ok(cached(proof, asked.named))
 }
 
-/// Builds an inclusion proof from memory for `fast_path`, and returns its JSON and `Cache-Control` value. Returns
-/// `None`, before computing anything, if a tile is not cached or the request is invalid.
+/// Builds an inclusion proof from cached tiles only, and returns its JSON and `Cache-Control` value. Used by
+/// `fast_path`. Returns `None`, before computing anything, if a tile is not cached or the request is invalid.
 pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, &'static str)> {
     let asked = parse_inclusion_request(site, uri).ok()?;
     let proof = asked.prove(&Tiles::kept(site, &asked.places(), asked.published.size)?).ok()?;
@@ -73,8 +73,8 @@ fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, P
     Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published: head })
 }
 
-/// An inclusion proof that is serialised directly. Building a JSON value first would allocate a string for each of
-/// about fifty hashes.
+/// An inclusion proof that is serialised straight to JSON text. Going through an intermediate JSON value would allocate
+/// a string for each of the proof's roughly fifty hashes.
 #[derive(Serialize)]
 struct Inclusion {
     blake3: TreeProof<Blake3Tree>,
@@ -197,8 +197,8 @@ fn consistency_json(tiles: &Tiles, from: TreeSize, to: TreeSize) -> Result<Value
     }))
 }
 
-/// Responds with a proof and its caching header. A proof between explicit sizes never changes, but one against the
-/// latest checkpoint does.
+/// Responds with a proof and its `Cache-Control` header. `named` is true if the URL specifies the tree sizes, in which
+/// case the proof never changes. Otherwise, the proof changes with the latest checkpoint.
 fn cached(proof: impl Serialize, named: bool) -> Response {
     ([(header::CACHE_CONTROL, cache_of(named))], Json(proof)).into_response()
 }

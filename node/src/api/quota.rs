@@ -17,8 +17,8 @@ use crate::server::{Caller, caller_network};
 #[derive(Debug)]
 pub(super) struct Quota {
     total: usize,
-    /// Whether each IP address is limited to a part of the quota. False behind a proxy, where all readers have the same
-    /// address.
+    /// Whether each IP address is limited to a fraction of the quota. This is `false` behind a proxy, where all readers
+    /// appear to have the same address.
     per_address: bool,
     usage: Mutex<QuotaUsage>,
 }
@@ -54,7 +54,8 @@ impl Quota {
 impl Lease {
     /// Borrows `amount` more from the quota, or returns a 503 error.
     ///
-    /// A lease may exceed the whole quota if it is the only one. Otherwise a very large response could never be sent.
+    /// A lease may exceed the whole quota if no other lease is active. Otherwise a very large response could never be
+    /// sent.
     pub(super) fn grow(&mut self, amount: usize) -> Result<(), Problem> {
         let mut usage = self.quota.usage.lock();
         let free = self.quota.total.saturating_sub(usage.total);

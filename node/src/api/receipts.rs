@@ -75,7 +75,8 @@ impl Receipts for ReceiptsService {
     }
 }
 
-/// Builds receipts for leaves that the checkpoint covers, until their size reaches [`REPLY_BYTES`]. Blocks.
+/// Builds receipts for leaves that the checkpoint covers, and stops once the receipts total [`REPLY_BYTES`]. Performs
+/// blocking I/O.
 fn many(
     cache: &TileCache,
     store: &Store,

@@ -62,7 +62,8 @@ async fn choose(headers: HeaderMap) -> Response {
     in_own_language(&headers, "")
 }
 
-/// `GET /p/{code}`, the address in a printed QR code: redirects to that page in the caller's language.
+/// Serves `GET /p/{code}`, the URL in a paper protocol's QR code. Redirects to the protocol's page in the caller's
+/// language.
 async fn short(Path(code): Path<String>, headers: HeaderMap) -> Response {
     in_own_language(&headers, &format!("p/{}", encoded(&code)))
 }

@@ -114,7 +114,7 @@ pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableR
     }
 }
 
-/// Builds a table and caches it. On failure, returns the HTTP response to send to the reader. Blocks.
+/// Builds a table and caches it. On failure, returns the HTTP response to send to the reader. This function blocks.
 fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<CachedTable>, Box<Response>> {
     let refuse = |problem: Problem| Box::new(problem.into_response());
     // Use the latest state, so that the table also serves everybody who has asked in the meantime.

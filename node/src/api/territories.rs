@@ -14,7 +14,7 @@ use super::{SiteState, parameters};
 /// The number of rows of the paper audit's sample in one response.
 const SAMPLE_ROWS_MAX: usize = 500;
 
-/// `GET /api/v1/territories?territory=`.
+/// `GET /api/v1/territories?territory=` returns the results of all territories, or of one territory and its districts.
 pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let given = parameters(&uri, &["territory"])?;
     let within = given.get("territory").map(|text| small("territory", text)).transpose()?;
@@ -30,7 +30,8 @@ pub(super) async fn totals(State(site): SiteState, headers: HeaderMap) -> Result
     Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published, &site.pages.supplement(&published))))
 }
 
-/// `GET /api/v1/paper-audit?from=`.
+/// `GET /api/v1/paper-audit?from=` returns the paper audit's figures, with one page of its sample starting at row
+/// `from`.
 pub(super) async fn paper_audit(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let given = parameters(&uri, &["from"])?;
     let from = given.get("from").map(|text| small("from", text)).transpose()?.unwrap_or(0) as usize;

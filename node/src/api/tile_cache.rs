@@ -147,8 +147,8 @@ impl<H: StoredTree> ProofTiles<H> {
     }
 }
 
-/// Returns the paths of the tiles needed for a proof. `places` holds the leaf indexes and tree sizes involved. One tile
-/// per level is enough for each of them, because that tile also holds the sibling hashes that the proof needs.
+/// Returns the paths of the tiles needed for a proof. `places` holds the leaf indexes and tree sizes involved. Each
+/// index or size needs only one tile per tree level, because that tile also holds the required sibling hashes.
 fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     let mut paths = Vec::new();
     for level in (0_u8..).take_while(|level| published.get() >> (level * TILE_HEIGHT) > 0) {

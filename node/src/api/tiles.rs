@@ -23,7 +23,7 @@ pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 /// The `Cache-Control` value for partial tiles. They never change, but larger tiles soon supersede them.
 const PARTIAL: &str = "public, max-age=3600";
 
-/// `GET /tile/{*path}`.
+/// `GET /tile/{*path}` returns a tile of the SHA-256 tree, an entry bundle, or a bundle of confidential bodies.
 pub(crate) async fn sha256(
     State(site): SiteState,
     Path(path): Path<String>,
@@ -119,8 +119,8 @@ fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreE
     Ok(bundle)
 }
 
-/// Returns an entry's confidential body if it is of a kind that the Voting seal makes public, and otherwise an empty
-/// one.
+/// Returns an entry's confidential body if it is of a kind that the Voting seal makes public. Otherwise returns an
+/// empty vector.
 pub(crate) fn public_body(store: &Store, leaf: LeafIndex) -> Result<Vec<u8>, StoreError> {
     store.confidential(leaf).map(public)
 }

@@ -186,8 +186,8 @@ mod tests {
 
     use super::*;
 
-    /// The Raft log may only be purged up to a position that the ledger has synced. This includes a batch that only
-    /// repeats the pending checkpoint, which produces a frame with no entries.
+    /// The Raft log may only be purged up to a position that the ledger has synced. This holds even for a batch that
+    /// adds no entries because it only repeats the pending checkpoint: its empty frame must be synced too.
     #[test]
     fn the_log_is_cut_only_where_the_ledger_has_come_durably() {
         let disk = MemDisk::default();

@@ -11,7 +11,8 @@ use tamga_ledger::state::State;
 use crate::shared::lock::Lock;
 use crate::shared::settings::Tuning;
 
-/// The maximum number of entries that the judging state keeps in memory, and so has to load at startup (about 10 MB).
+/// The maximum number of entries that the judging state keeps in memory (about 10 MB). This also limits how much has to
+/// be loaded at startup.
 const ENTRIES_MAX: u32 = 1 << 18;
 
 /// Maintains a state's on-disk index and deletes obsolete files. All methods block and must not run concurrently.

@@ -374,8 +374,8 @@ impl Apply {
     /// Returns the pending checkpoint at the end of the ledger so that it can be offered for signing again, unless this
     /// node knows that it is published. Does not change the judging state.
     ///
-    /// After a restart, a node signs an earlier pending checkpoint only once it sees a peer's signature on it. Without
-    /// this repetition, a checkpoint that no node had signed would stay unsigned.
+    /// After a restart, a node signs an earlier pending checkpoint only once it sees a peer's signature on it. If no
+    /// node had signed the checkpoint, it would therefore stay unsigned unless it was offered again.
     fn repeat_pending_checkpoint(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
@@ -390,8 +390,8 @@ impl Apply {
         PendingCheckpoint { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
-    /// Computes the difference between this node's clock and a batch's timestamp. Also decides whether it is real clock
-    /// skew or may only be a delivery delay.
+    /// Computes the difference between this node's clock and a batch's timestamp. Also determines whether the
+    /// difference is true clock skew or could be due to late delivery of the batch.
     fn timing(&self, batch_ms: u64, index: u64) -> Timing {
         let now_ms = self.context.now_ms();
         let skew_ms = i64::try_from(i128::from(now_ms) - i128::from(batch_ms)).unwrap_or(i64::MAX);

@@ -120,8 +120,8 @@ fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<StateFolder> {
     StateFolder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
-/// Loads the saved judging state. `view_from`, if given, is the ledger size at which the replay must recompute the
-/// view. A state that was saved at a larger size cannot be used in that case.
+/// Loads the saved judging state. If `view_from` is given, the replay must recompute the view at that ledger size, so a
+/// state saved at a larger size is not used.
 async fn load_state(
     setup: &CoreSetup,
     deps: &CoreDeps,
@@ -156,7 +156,8 @@ fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, deps: &CoreD
     Saver::new(index_writer, mark)
 }
 
-/// Finds the Raft log position of the latest published checkpoint. Earlier log entries are no longer needed.
+/// Builds a Raft snapshot at the log position of the latest published checkpoint. Raft log entries before that position
+/// are no longer needed.
 async fn find_snapshot(
     deps: &CoreDeps,
     store: &Arc<Store>,
@@ -183,8 +184,8 @@ fn verify_latest(
 
 /// Checks the ledger's roots against the latest published checkpoint.
 ///
-/// No signature covers an entry's time and verdict. If someone changed them and fixed up every checksum, this check
-/// detects it before the node cosigns anything.
+/// An entry's time and verdict are not covered by the record's signatures. If someone alters them on disk and
+/// recomputes every checksum, this check detects the tampering before the node cosigns anything.
 fn refuse_other_roots(store: &Store, verified: &VerifiedCheckpoint, folder: &Path) -> Result<(), CoreError> {
     let published = verified.checkpoint();
     let found = store.roots_at(published.size)?;

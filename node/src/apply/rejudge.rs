@@ -105,8 +105,8 @@ impl Rejudge<'_> {
         verified
     }
 
-    /// Verifies the cell proofs that judging will need, in parallel. Each task works on a clone of its record, which
-    /// shares the cached result with the original.
+    /// Verifies the cell proofs that judging will need, in parallel. Each task verifies a clone of a record. Clones
+    /// share their cached verification result with the original.
     async fn verify_proofs(&self, round: &[VerifiedEntry]) {
         let mut proofs = Vec::new();
         for (read, result) in round {

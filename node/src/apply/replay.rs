@@ -97,8 +97,8 @@ impl Replay<'_> {
         Ok(replayed)
     }
 
-    /// Moves older parts of the judging state from memory to the on-disk index. Returns false on failure, in which case
-    /// the replay should stop calling it.
+    /// Moves older parts of the judging state from memory to the on-disk index. Returns `false` on failure, after which
+    /// the replay should not call this method again.
     async fn move_to_disk(&self, state: &Arc<Lock<State>>) -> bool {
         let index_writer = self.index_writer.clone();
         let state = Arc::clone(state);

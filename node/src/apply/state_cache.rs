@@ -72,8 +72,8 @@ pub(crate) struct Saver {
 }
 
 impl Saver {
-    /// Creates a saver that appends to the state's journal file. `mark` is the position that previous saves reached in
-    /// that file. It is empty if no saved state was loaded.
+    /// Creates a saver that appends to the state's journal file. `mark` records how much of the state is already in
+    /// that file. Pass `Mark::default()` if no saved state was loaded.
     pub(super) const fn new(index_writer: DiskIndexWriter, mark: Mark) -> Self {
         Self { index_writer, mark }
     }
@@ -92,7 +92,7 @@ impl Saver {
     }
 }
 
-/// Loads the saved state and checks that it matches `store`. Blocks.
+/// Loads the saved state and checks that it matches `store`. This function blocks.
 pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Store) -> Result<(State, Mark), Unusable> {
     let loaded = state_cache::load_from(folder, election).map_err(|error| match error {
         SavedError::Io(error) if error.kind() == io::ErrorKind::NotFound => Unusable::Absent,
@@ -110,7 +110,7 @@ pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Sto
 
 /// Reads the node list from the saved state, even if the ledger is damaged. Blocks.
 ///
-/// Repair uses the list only to find peers to ask; it proves nothing.
+/// A repair uses the list only to find peers to fetch data from, and does not rely on it for verification.
 pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Option<Arc<Nodes>> {
     let head = disk.read(&folder.join("head"), state_cache::HEAD_BYTES_MAX).ok()?;
     let nodes = state_cache::nodes(&head, election);
@@ -205,8 +205,9 @@ impl StateSaver {
         }
     }
 
-    /// Saves the judging state. Returns true once the save has been committed by replacing the `head` file. If `wait`
-    /// is set and the node is stopping, returns false, because the state will be saved at shutdown instead.
+    /// Saves the judging state, and returns true once the save has been committed by replacing the `head` file. `wait`
+    /// makes the save wait for a published checkpoint. If it is set and the node is stopping, the save is abandoned and
+    /// returns false, because the state will be saved at shutdown anyway.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
         // Moving data to disk requires the saver, which we hold, so these values cannot change.
         let name = self.state.read().journal_name();
@@ -253,8 +254,8 @@ impl StateSaver {
     }
 
     /// Returns whether the ledger's store holds every entry that the saved judging state reflects. The store can lag,
-    /// because entries are judged before they are stored. If `wait` is set, first allows a limited time for a published
-    /// checkpoint to cover those entries.
+    /// because entries are judged before they are stored. If `wait` is set, first waits up to `PUBLISHED_WAIT` for a
+    /// published checkpoint to cover those entries.
     async fn is_behind(&self, mark: &Mark, wait: bool) -> bool {
         let size = mark.size();
         if wait {

@@ -71,11 +71,11 @@ pub(crate) async fn load_view(
     })
 }
 
-/// Writes published views to the view database (the index) until the node stops. If several views are published during
-/// a write or a pause, only the latest one is written. The same applies at shutdown.
+/// Writes published views to the view database until the node stops. If several views are published during a write or
+/// the pause after it, only the latest one is written. Likewise, only the latest view is written at shutdown.
 ///
-/// `opened` is the index opened at startup. It is `None` when restarting after a failure; the index is then recreated,
-/// since its files may have been the cause.
+/// `opened` is the database that was opened at startup, or `None` if this task is restarting after a failure. In that
+/// case the database is recreated, because its files may have caused the failure.
 pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewStore>>) -> Result<(), String> {
     let views = match opened {
         Some(views) => views,

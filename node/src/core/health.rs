@@ -27,16 +27,16 @@ use crate::shared::stall::Stall;
 
 /// How often the node checks whether it has stalled.
 const TICK: Duration = Duration::from_millis(250);
-/// The pause between two probes of the disk, and between two probes of the quorum.
+/// The pause between consecutive probes. It applies to both the disk probe and the quorum probe.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
-/// The disk counts as stalled if no test write finishes within this time. It allows for the pause between test writes
+/// The disk counts as stalled if no test write finishes within this time. The limit is the pause between test writes,
 /// plus three seconds for one sync.
 const DISK_LIMIT: Duration = Duration::from_secs(4);
 /// The node counts as stalled if applying one batch takes this long. The limit is generous because closing a ledger
 /// segment takes several consecutive syncs.
 const APPLY_LIMIT: Duration = Duration::from_secs(6);
 /// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
-/// is shorter.
+/// finishes within this limit.
 const QUORUM_LIMIT: Duration = Duration::from_secs(5);
 /// The longest expected gap between calls from a peer that can reach this node. Nodes announce themselves every two
 /// seconds.
@@ -75,7 +75,8 @@ struct Sample {
     disk_probes: u64,
     quorum_probes: u64,
     log: LogProgress,
-    /// This node is installing a snapshot or has a full disk, so its log is not expected to advance.
+    /// Whether this node is installing a snapshot or has a full disk. In either case, its Raft log is not expected to
+    /// advance.
     paused: bool,
     /// Whether connections work in only one direction: most Raft voters answer this node's calls, but never call this
     /// node.
@@ -92,8 +93,8 @@ struct Detector {
 }
 
 impl Detector {
-    /// Adds a health sample and returns the detected stall, if any. If there are several, returns the one closest to
-    /// the root cause, because a hung disk soon triggers the others too.
+    /// Adds a health sample and returns the detected stall, if any. If several kinds of stall are detected, returns the
+    /// one closest to the root cause. For example, a hung disk soon causes the other kinds too.
     fn tick(&mut self, sample: Sample) -> Option<Stall> {
         let (committed, applied) = sample.log;
         let behind = applied < committed && !sample.paused;
@@ -168,7 +169,8 @@ impl HealthMonitor {
         }
     }
 
-    /// Writes and syncs one byte of the folder's lock file, whose content has no meaning.
+    /// Tests the disk by writing and syncing one byte of the data folder's lock file. The file's contents are never
+    /// used.
     async fn probe_disk(&self) {
         loop {
             tokio::select! {
@@ -190,8 +192,8 @@ impl HealthMonitor {
         }
     }
 
-    /// Checks that the cluster has a quorum by making a linearizable read whenever the Raft log is idle. No check is
-    /// needed while the log advances, because that requires a quorum.
+    /// Checks that the cluster has a quorum by making a linearizable read whenever the Raft log is idle. A log that is
+    /// advancing already proves that there is a quorum.
     async fn probe_quorum(&self, consensus: &Consensus) {
         loop {
             let before = log_progress(&consensus.status());
@@ -220,7 +222,8 @@ mod tests {
         Sample { disk_probes: tick / 4, quorum_probes: tick / 4, log: (at(7), at(7)), ..Sample::default() }
     }
 
-    /// Returns the first stall detected within a simulated minute, and the second in which it is reported.
+    /// Simulates one minute of health samples. Returns the first stall that is detected, and the number of seconds that
+    /// had elapsed by then.
     fn first_stall(sample: impl Fn(u64) -> Sample) -> Option<(Stall, u64)> {
         let mut detector = Detector::default();
         (1..=240).find_map(|tick| Some((detector.tick(sample(tick))?, tick / 4)))

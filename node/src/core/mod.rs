@@ -93,8 +93,8 @@ impl std::fmt::Debug for Core {
 impl Core {
     /// Starts a core: locks the data folder, replays the ledger and joins consensus.
     ///
-    /// Peers can only reach this node once its services are mounted. It accepts submissions once it has caught up
-    /// ([`Core::is_ready`]).
+    /// Peers cannot reach this node until its services are mounted on a listener. The node accepts submissions once it
+    /// has caught up ([`Core::is_ready`]).
     ///
     /// # Errors
     /// Returns a [`CoreError`] if the setup is invalid or the data folder cannot be used. Nothing is left running.
@@ -129,7 +129,8 @@ impl Core {
     }
 
     /// Waits for `wait` to elapse, then returns "unavailable" if and when the disk is reported as hung. Even a
-    /// "pending" promise needs a disk write, so without this the caller would get no answer at all.
+    /// "pending" promise needs a disk write, so without this fallback a hung disk would leave the caller with no answer
+    /// at all.
     async fn give_up_on_hung_disk(&self, wait: Option<Duration>) -> Answer {
         let context = &self.parts.context;
         tokio::time::sleep(wait.unwrap_or(context.tuning.wait_default).min(context.tuning.wait_max)).await;
@@ -207,8 +208,8 @@ impl Core {
         self.parts.ledger.lookup(id)
     }
 
-    /// Like [`lookup`](Self::lookup), but matches only the first half of the id and reads no entry. The caller must
-    /// compare the whole id with the entry.
+    /// Like [`lookup`](Self::lookup), but matches only the first half of the record id, without reading the entry. The
+    /// caller must read the entry and check that its full record id matches.
     pub(crate) fn lookup_by_prefix(&self, id: &RecordId) -> Option<LeafIndex> {
         self.parts.ledger.stored_leaf(id)
     }
@@ -221,7 +222,7 @@ impl Core {
         self.parts.ledger.receipt(leaf, wait).await
     }
 
-    /// Waits until the latest published checkpoint covers the leaf, and returns it, or `None` on timeout.
+    /// Waits for a published checkpoint that covers `leaf`, and returns that checkpoint. Returns `None` on timeout.
     ///
     /// # Errors
     /// Returns [`ReceiptError::Stopping`] if the node shuts down first.
@@ -241,7 +242,7 @@ impl Core {
     }
 
     /// Returns the public list of admitted voters, or `None` if a read from the on-disk index has failed. The list is
-    /// final after the Voting seal. Blocks.
+    /// final after the Voting seal. This function blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {
         let Parts { ledger, context, .. } = &self.parts;
         let state = ledger.state.read();
@@ -292,8 +293,8 @@ impl Core {
         self.parts.intake.refusals.all()
     }
 
-    /// Returns the Raft service, to be mounted on the listener for peers (which puts `tamga_consensus::PeerIdentity`
-    /// into the extensions of each request).
+    /// Returns the Raft service. Mount it on the peer listener, which adds a `tamga_consensus::PeerIdentity` to each
+    /// request's extensions.
     ///
     /// Never panics, because consensus is always initialised by the time the core has started.
     #[must_use]
@@ -319,8 +320,9 @@ impl Core {
         self.parts.checkpoints.handle_offer(from, note).await
     }
 
-    /// Handles a peer's request for this node's checkpoint of size `size`. Returns it with all known signatures, or an
-    /// empty string if there is none. Size 0 selects the latest published checkpoint.
+    /// Handles a peer's request for this node's checkpoint of size `size`. Returns the checkpoint with all known
+    /// signatures, or an empty string if this node has no such checkpoint. Size 0 selects the latest published
+    /// checkpoint.
     pub async fn cosignatures(&self, size: TreeSize) -> String {
         self.parts.checkpoints.signatures(size).await
     }
@@ -347,7 +349,8 @@ impl Core {
         self.parts.members.history()
     }
 
-    /// Peer service: returns the largest known checkpoint that this cosigner key has signed, or an empty string.
+    /// Peer service: returns the largest checkpoint that the cosigner `key` is known to have signed, or an empty string
+    /// if there is none.
     pub async fn highest_cosigned(&self, key: &PublicKey) -> String {
         self.parts.checkpoints.highest_cosigned(key).await
     }

@@ -74,8 +74,8 @@ fn check_setup(setup: &CoreSetup, trust: &Trust) -> Result<(), CoreError> {
     Ok(())
 }
 
-/// Returns the initial Raft members, or `None` if this node is not one of them. They are the nodes in the genesis
-/// record, and all of them are Raft voters.
+/// Returns the initial Raft members, or `None` if this node is not one of them. The initial members are the nodes
+/// listed in the genesis record, and all are Raft voters.
 fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if trust.node(node).is_none() {
         return Ok(None);
@@ -140,7 +140,8 @@ async fn start_consensus(
     }
 }
 
-/// Converts a consensus startup error, distinguishing the case where the node needs a new id from other failures.
+/// Converts a consensus startup error into a `CoreError`. Failures after which the node needs a new id get their own
+/// specific errors.
 async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError) -> CoreError {
     let node = parts.context.node;
     if let StartError::Log(WalError::Gone { path }) = error {
@@ -154,8 +155,8 @@ async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError)
     gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
 }
 
-/// Initialises the Raft log if needed. This has to wait if peers have not confirmed this node's data folder yet. In
-/// that case, returns the initial members, so that the caller can initialise the log later.
+/// Initialises the Raft log if needed. Initialisation is deferred if peers have not yet confirmed this node's
+/// incarnation. In that case, returns the initial members, so that the caller can initialise the log later.
 async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if !consensus.log_was_new() {
         parts.incarnation.confirm_used_log().await?;

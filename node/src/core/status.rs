@@ -51,7 +51,8 @@ pub struct NodeStatus {
     /// The id of the leader that this node is blocking, if any. A node blocks a leader that fails to add the node's
     /// oldest outbox record to the ledger.
     pub shunned: Option<u32>,
-    /// This node's clock minus the timestamp of the last batch that arrived promptly, in ms.
+    /// This node's clock minus the leader's, in ms. It is measured from the timestamp of the last batch of records that
+    /// arrived without delay.
     pub clock_skew_ms: i64,
     /// This node's clock minus the cluster's time, in ms. If the difference is too large, the node does not act as
     /// leader.
@@ -60,8 +61,8 @@ pub struct NodeStatus {
     pub cosigner: String,
     /// The largest checkpoint size that this node has cosigned.
     pub cosigned_size: u64,
-    /// The organisations that have not signed the newest pending checkpoint. Just after one is created, this briefly
-    /// lists all of them.
+    /// The organisations that have not signed the newest pending checkpoint. Right after a checkpoint is created, every
+    /// organisation is briefly listed here.
     pub missing_cosigners: Vec<MissingCosigner>,
     /// Whether this node is still catching up.
     pub catching_up: bool,
@@ -90,8 +91,8 @@ pub struct NodeStatus {
     pub nodes: Vec<NodeLine>,
     /// The fatal error that is forcing this node to stop, if any.
     pub fatal: Option<String>,
-    /// The damage that a read has found in this node's ledger. Until it is repaired, the node does not lead, cosign or
-    /// accept records.
+    /// Damage that was detected while reading this node's ledger, if any. Until the ledger is repaired, the node does
+    /// not act as leader, cosign checkpoints or accept records.
     pub damaged: Option<LedgerDamage>,
     /// The number of submissions waiting for their verdict.
     pub waiting: u64,
@@ -105,7 +106,7 @@ pub struct NodeStatus {
 impl NodeStatus {
     /// Whether this node has caught up, is in contact with a leader, and has sound storage with free space.
     ///
-    /// A hung disk does not show in the status. [`Core::is_ready`](super::Core::is_ready) covers that too.
+    /// This method cannot detect a hung disk. Use [`Core::is_ready`](super::Core::is_ready), which also checks for one.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.leader.is_some()

@@ -142,8 +142,7 @@ async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
     }
 }
 
-/// Waits until this node has applied all committed Raft entries. It does so at startup, and again whenever a catch-up
-/// from peers ends.
+/// At startup and after each catch-up from peers, waits until this node has applied all committed Raft entries.
 async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensus: Consensus) {
     loop {
         wait_until_caught_up(&checkpoints, &consensus).await;

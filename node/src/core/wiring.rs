@@ -55,8 +55,8 @@ pub(super) struct PartBuilder {
     waiters: Arc<Waiters>,
     queue: Arc<Queue>,
     compaction: Arc<Compaction>,
-    /// Write access to the judging state. Only the components that apply batches, catch up and save the state receive
-    /// it.
+    /// Write access to the judging state. It is only given to the components that apply batches, perform catch-up or
+    /// save the state.
     state: Arc<Lock<State>>,
 }
 

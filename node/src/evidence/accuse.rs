@@ -36,8 +36,8 @@ pub(crate) struct Suspects {
 #[derive(Debug, Clone)]
 struct Suspect {
     note: UnverifiedCheckpoint,
-    /// The result of writing the evidence file that pairs this conflicting checkpoint with a published one. `None`
-    /// until it is attempted, `Some(None)` if it failed, and otherwise the file's path.
+    /// The result of writing the evidence file that pairs this conflicting checkpoint with a published one. It is
+    /// `None` before the write is attempted, `Some(None)` if the write failed, and otherwise the file's path.
     written: Option<Option<PathBuf>>,
 }
 
@@ -109,8 +109,8 @@ fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
 }
 
 impl EvidenceCollector {
-    /// Records that a peer signed a checkpoint with conflicting roots. Returns the path of the evidence file, which is
-    /// durable by then, or `None` if nothing was written or the checkpoint was already known.
+    /// Records that a peer signed a checkpoint with conflicting roots. Returns the path of the evidence file once the
+    /// file is durable. Returns `None` if nothing was written or the checkpoint was already known.
     pub(crate) async fn suspect(
         self: &Arc<Self>,
         theirs: &UnverifiedCheckpoint,

@@ -16,7 +16,7 @@ use super::EvidenceCollector;
 use crate::proto::{BatchDigest, CompareBatchesReply, CompareBatchesRequest};
 
 /// The maximum number of recent batches kept for comparison with other nodes. `KEPT_BYTES_MAX` limits their total size.
-/// Together they cover the last few seconds to minutes.
+/// With these limits, the retained batches span between a few seconds and a few minutes.
 const KEPT_MAX: usize = 512;
 const KEPT_BYTES_MAX: usize = 16 << 20;
 /// The maximum number of batch digests that are compared in one request from a peer.
@@ -46,8 +46,8 @@ struct BatchMap {
 }
 
 impl Batches {
-    /// Stores a batch. If a different batch was stored with the same epoch, term, number and proposer, returns that
-    /// one.
+    /// Stores a batch. If a different batch was already stored with the same epoch, term, number and proposer, returns
+    /// the earlier batch.
     pub(crate) fn keep(&self, batch: &Batch, payload: &Bytes) -> Option<Bytes> {
         let Batch { epoch, term, number, proposer, .. } = *batch;
         // Copy the payload, because it would otherwise pin a connection buffer about twice its size.
@@ -93,13 +93,14 @@ impl Batches {
 }
 
 impl EvidenceCollector {
-    /// Handles a peer's comparison request. The reply holds our first conflicting batch, or is empty if there is none.
+    /// Handles a peer's request to compare batches. The reply holds the first of this node's batches that conflicts
+    /// with the peer's, and is empty if none does.
     pub(crate) fn compare_batches(&self, request: &CompareBatchesRequest) -> CompareBatchesReply {
         CompareBatchesReply { batch: self.batches.first_other(&request.batches).unwrap_or_default() }
     }
 
-    /// Compares batches with a peer whose roots differ, and saves any pair that proves that a leader signed conflicting
-    /// batches.
+    /// Compares this node's batches with those of a peer whose root hashes differ. If a leader signed two conflicting
+    /// batches, saves the pair as evidence.
     pub(crate) async fn compare_with(self: Arc<Self>, peer: u32) {
         let request = CompareBatchesRequest { batches: self.batches.digests() };
         let theirs = match self.members.peers.compare_batches(peer, request).await {

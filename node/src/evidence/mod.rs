@@ -32,7 +32,7 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
-/// The maximum number of evidence files that one process writes against each key. For files that accuse no key, the
+/// The maximum number of evidence files that one process writes for each accused key. For files that accuse no key, the
 /// limit applies to each kind of evidence. Because the limits are separate, a flood of files can neither fill the disk
 /// nor crowd out evidence against other keys.
 const FILES_MAX: u32 = 32;
@@ -117,8 +117,8 @@ impl EvidenceFiles {
 struct FileCounts(Mutex<BTreeMap<String, u32>>);
 
 impl FileCounts {
-    /// Increments the count of evidence files for each accused key. Returns false, and counts nothing, if every one of
-    /// them already has `FILES_MAX` files.
+    /// Increments the count of evidence files for each accused key. If every accused key already has `FILES_MAX` files,
+    /// changes nothing and returns false.
     fn take(&self, accused: &[String]) -> bool {
         let mut taken = self.0.lock();
         if accused.iter().all(|one| taken.get(one).is_some_and(|taken| *taken >= FILES_MAX)) {
@@ -129,8 +129,8 @@ impl FileCounts {
     }
 }
 
-/// Returns the keys that the evidence accuses. If it only proves that one of two groups of keys lied, returns both
-/// groups.
+/// Returns the keys that the evidence accuses. If the evidence proves that one of two groups of keys signed a false
+/// statement, but not which group, returns the keys of both.
 fn accused(evidence: &VerifiedEvidence) -> Vec<String> {
     let (first, second) = match evidence.consequence() {
         Consequence::Convicts { keys, .. } | Consequence::AgainstPublished { keys, .. } => (keys.as_slice(), &[][..]),
@@ -148,13 +148,13 @@ pub(crate) struct EvidenceCollector {
     pub(crate) files: EvidenceFiles,
     /// Signed checkpoints whose roots conflict with this node's.
     pub(crate) suspects: Suspects,
-    /// Recently applied batches, for comparison with other nodes.
+    /// Recently applied batches, kept so that they can be compared with the batches that other nodes applied.
     pub(crate) batches: Batches,
 }
 
 impl EvidenceCollector {
-    /// Saves an accusation as evidence if it verifies. Otherwise saves only the suspicious bytes in `raw`, without
-    /// accusing any key. Blocks.
+    /// Saves `claim` as evidence if it verifies. Otherwise saves only the suspicious bytes in `raw`, without accusing
+    /// any key. This function blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
         let what = claim.slug();
         let now_ms = self.context.now_ms();
@@ -191,8 +191,8 @@ impl EvidenceCollector {
         some.map(Receipt::to_bytes).collect()
     }
 
-    /// Saves a holder's signed submission as evidence if it was rejected for a false share complaint or a wrong sum.
-    /// Blocks.
+    /// Saves a holder's signed submission as evidence if it was rejected as a false share complaint or an incorrect sum
+    /// of shares. Performs blocking I/O.
     ///
     /// The submission contains secret shares, so the evidence file is confidential and the ledger holds at most a stub.
     pub(crate) fn accuse_holder(&self, author: Option<KeyId>, refusal: Refusal, submission: &[u8]) {

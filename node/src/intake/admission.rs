@@ -60,8 +60,8 @@ pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 /// The result of the checks that decide whether this node takes a submission.
 enum AdmissionResult {
     Authentic,
-    /// The record opens a constituency's total of remote ballots and has passed the checks so far. It must not be
-    /// published if a corrected protocol reaches the ledger before it does.
+    /// The record opens a constituency's total of remote ballots and has passed the checks so far. The total must not
+    /// be published if a corrected protocol reaches the ledger first.
     Total,
     /// A cell proof record that passes all rules except the cryptographic verification, which is still to be done.
     Proof(Box<Authentic>),
@@ -80,7 +80,7 @@ enum AdmissionResult {
 
 impl AdmissionResult {
     /// Returns whether the result of checking a submission might change once the node has applied all committed
-    /// records. A rejection due to the embargo never does, because it depends only on the time.
+    /// records. A rejection due to the embargo never changes this way, because it depends only on the time.
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
@@ -312,8 +312,8 @@ impl Intake {
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
-    /// Verifies a cell proof. If it may enter the outbox, returns its slot. Otherwise returns the answer for the
-    /// submitter.
+    /// Verifies a cell proof. If the proof may enter the outbox, returns the verification slot that it holds. Otherwise
+    /// returns the answer to give the submitter.
     async fn admit_proof(
         &self,
         bytes: &Bytes,
@@ -338,8 +338,9 @@ impl Intake {
         }
     }
 
-    /// Checks a submission's signatures and whether it may enter the ledger. If a key is unknown, another node may have
-    /// just confirmed its registration, so the check is repeated after all committed records have been applied.
+    /// Checks a submission's signatures and whether it may enter the ledger. If a signer's key is unknown, the check is
+    /// repeated after all committed records have been applied, because another node may have only just confirmed the
+    /// key's registration.
     async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         let first = self.check_now(bytes).await;
         if !matches!(first, AdmissionResult::Refused { code: "unknown-key", .. }) {
@@ -389,8 +390,8 @@ impl Intake {
     }
 
     /// Runs the admission checks against the current judging state. Short records are checked inline, because switching
-    /// threads would cost more than the check. This cannot delay consensus, since public connections run on a separate
-    /// runtime.
+    /// threads would cost more than the check. Inline checks cannot delay consensus, since public connections run on a
+    /// separate runtime.
     async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         if bytes.len() <= CHECKED_INLINE_BYTES {
             return self.check_blocking(bytes);
@@ -428,8 +429,8 @@ impl Intake {
         }
     }
 
-    /// Checks a cell proof record against all rules except the cryptographic verification, which costs a thousand times
-    /// as much.
+    /// Checks a cell proof record against the rules, but does not verify the proof itself. Verification is a thousand
+    /// times more expensive than these checks.
     fn check_proof_rules(&self, proof: Authentic) -> AdmissionResult {
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().review_without_proof(now_ms, &proof) {

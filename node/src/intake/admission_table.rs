@@ -20,7 +20,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const RETRY_AFTER_POLLS: u32 = 40;
 
 impl OwnRecords {
-    /// Writes the missing rows of the admission table whenever there are any, until the node stops.
+    /// Polls for rows of the admission table that are missing from the ledger, and submits them. Runs until the node
+    /// stops.
     pub(crate) async fn publish_admission_table(self: Arc<Self>) -> Result<(), String> {
         let mut polls_missing = 0_u32;
         while self.context.trust.election().rules_version >= 4 {

@@ -84,8 +84,8 @@ impl Drafts {
     /// Reviews a draft record: assigns its sequence number and previews its verdict.
     ///
     /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
-    /// `reservation` is the optional signature on the request. If the record's body is invalid, the result also names
-    /// the invalid field.
+    /// `reservation` is an optional signed request for those numbers. If the record's body is invalid, the result also
+    /// names the invalid field.
     pub(crate) async fn review(
         self: &Arc<Self>,
         record: Bytes,

@@ -22,8 +22,8 @@ use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// The adaptive batching delay ([`AdaptiveLinger`]) treats the load as high if one call forwards at least this many
-/// records.
+/// If one call forwards at least this many records, [`AdaptiveLinger`] treats the load as high when it chooses the
+/// batching delay.
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);

@@ -21,14 +21,14 @@ use tokio::time::{Duration, sleep};
 use super::drafts::Drafts;
 use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
-/// How far beyond an author's highest sequence number in the ledger new numbers may be allocated.
+/// The maximum amount by which a newly allocated sequence number may exceed the author's highest number in the ledger.
 ///
-/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). This limit is smaller,
-/// so all allocated numbers stay valid in whatever order they are used. An attacker therefore cannot invalidate pending
-/// drafts by requesting ever higher numbers.
+/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). `NUMBERS_AHEAD` is
+/// less than 255, so all allocated numbers stay valid regardless of the order in which they are used. An attacker
+/// therefore cannot invalidate pending drafts by requesting ever higher numbers.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;
-/// Like `NUMBERS_AHEAD`, for unsigned requests. It is smaller, so that anonymous callers cannot use up all the sequence
-/// numbers.
+/// How far beyond an author's highest sequence number in the ledger an unsigned request may allocate. The limit is
+/// below `NUMBERS_AHEAD`, so that anonymous callers cannot use up all the available numbers.
 const NUMBERS_AHEAD_UNSIGNED: u64 = 128;
 /// The maximum number of attempts to allocate sequence numbers when other nodes claim the same ones.
 const ROUNDS: u32 = 10;
@@ -61,9 +61,9 @@ impl Numbers {
     /// Adopts `highest`, the highest sequence number that a peer has allocated to `author`. The peer sent it when this
     /// node tried to reserve numbers up to `asked`.
     ///
-    /// Values further ahead than an honest node could be are ignored. Otherwise a lying peer could report a number that
-    /// the ledger never reaches. This node could then no longer allocate unique numbers for the author's drafts, and
-    /// its replies would spread the problem to other nodes.
+    /// `highest` is ignored if it is further beyond `asked` than any value that an honest peer could report. Otherwise
+    /// a lying peer could report a number that the ledger never reaches. This node could then no longer allocate unique
+    /// numbers for the author's drafts, and its replies would spread the problem to other nodes.
     fn adopt_highest(&self, author: KeyId, highest: u64, asked: u64) {
         if highest <= asked.saturating_add(2 * NUMBERS_AHEAD) {
             self.claim(author, highest, highest);
@@ -82,8 +82,8 @@ impl Drafts {
         Some(ClaimNumbersReply { granted, highest: self.numbers.highest(&author) })
     }
 
-    /// Allocates `count` consecutive numbers and returns the first. `next` is the author's next number according to the
-    /// ledger. `signed` is true if one of the record's signers signed the request.
+    /// Allocates `count` consecutive sequence numbers and returns the first. `next` is the author's next number
+    /// according to the ledger. `signed` is true if one of the record's signers signed the request.
     ///
     /// # Errors
     /// Returns a message if a majority of the nodes does not respond.

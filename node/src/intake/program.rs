@@ -19,8 +19,8 @@ use crate::shared::answer::Answer;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
-    /// Submits a record with the hash of this node's executable, and then idles until the node stops. No record is
-    /// submitted if the rules version does not support it, if the hash is unset, or if the hash is already in the
+    /// Submits a record with the hash of this node's executable, and then idles until the node stops. Nothing is
+    /// submitted if the rules version has no such record, if no hash is configured, or if the hash is already in the
     /// ledger. Returns an error if the record is refused.
     pub(crate) async fn state_program(self: Arc<Self>) -> Result<(), String> {
         let program =

@@ -36,8 +36,9 @@ const QUEUE_WAIT: Duration = Duration::from_secs(2);
 /// `SERVICE_INTERVAL_MAX`, keeps an outage from distorting the average interval.
 const SERVICE_INTERVAL_MIN: Duration = Duration::from_millis(30);
 const SERVICE_INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// The overbooking factor: how many retries this node schedules for each cell proof that it can process. A station asks
-/// every node, so most stations are served by another node before their retry is due.
+/// The overbooking factor: how many retries this node schedules for each cell proof that it has capacity to process.
+/// Overbooking works because a station tries every node, so another node usually takes the proof before the retry is
+/// due.
 const RETURNS_PER_PROOF: u32 = 3;
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
@@ -55,8 +56,8 @@ pub(crate) struct ProofQueue {
 #[derive(Debug)]
 struct UnitQueue {
     queued: BTreeSet<Scope>,
-    /// The length and end time of each unit's latest back-off. The map is bounded, because a unit is only added after a
-    /// submission signed with its own keys.
+    /// The duration and end time of each unit's latest back-off. The map cannot grow without bound, because a unit is
+    /// only added in response to a submission that is signed with that unit's keys.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
     /// The retry time that was most recently assigned to a station whose cell proof could not be queued.
     last_return: Option<Instant>,
@@ -85,8 +86,8 @@ impl UnitQueue {
     }
 
     /// Returns how long a station should wait before resending a cell proof that this node is too busy to verify.
-    /// Retries are staggered because all stations finish counting at about the same time. If each retried every second,
-    /// the uploads would cost more than the verification.
+    /// Retries are staggered because all stations finish counting at about the same time. If they all retried every
+    /// second, receiving their uploads would cost the node more than verifying the proofs.
     fn schedule_return(&mut self) -> Duration {
         let now = Instant::now();
         let after = self.last_return.map_or(Duration::ZERO, |last| last.saturating_duration_since(now));
@@ -119,7 +120,8 @@ impl QueuePlace {
     }
 }
 
-/// One of the slots that a proof occupies from its verification until it is applied. Dropping it frees the slot.
+/// A processing slot, which a cell proof holds from the start of its verification until it is applied. The slot is
+/// freed on drop.
 #[derive(Debug)]
 pub(super) struct ProofSlot {
     queue: Arc<ProofQueue>,
@@ -140,8 +142,9 @@ impl ProofSlot {
 impl ProofQueue {
     /// Returns a "busy" answer if the queue is full and the record's header says that it is a cell proof.
     ///
-    /// This runs before the record is authenticated, so it must not change any unit's queue position or back-off. A
-    /// forged header can only lengthen the retry times of a full queue, up to [`RETURN_AFTER_MAX`].
+    /// This runs before the record is authenticated, so it must not change any unit's queue position or back-off. At
+    /// worst, a forged header lengthens the retry delay that callers are given while the queue is full, up to
+    /// [`RETURN_AFTER_MAX`].
     pub(super) fn defer_if_full(&self, signed: &SignedRecord) -> Option<Answer> {
         let is_full = self.units.lock().is_full();
         let must_wait = is_full && signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
@@ -154,8 +157,8 @@ impl ProofQueue {
         Some(ProofSlot { queue: Arc::clone(self), taken_at: Instant::now(), _permit: permit })
     }
 
-    /// Reserves a place in the verification queue for a unit's cell proof. If that is not possible, returns an answer
-    /// that tells the unit when to retry.
+    /// Reserves a place in the verification queue for a unit's cell proof. If the proof cannot be queued, returns an
+    /// answer that tells the unit when to retry.
     fn enter(self: &Arc<Self>, unit: Scope) -> Result<QueuePlace, Answer> {
         let mut units = self.units.lock();
         let now = Instant::now();
@@ -196,7 +199,8 @@ fn defer(outcome: &'static str, text: &str, after: Duration) -> Answer {
 /// The result of queueing a cell proof for verification.
 #[derive(Debug)]
 pub(super) enum ProofOutcome {
-    /// The cell proof is valid. Pass the slot to [`Intake::hold_until_applied`] once the record is in the outbox.
+    /// The cell proof is valid. Once the record is in the outbox, pass the `ProofSlot` to
+    /// [`Intake::hold_until_applied`].
     Valid(ProofSlot),
     Invalid,
     /// The proof was not verified. The answer says when to try again.

@@ -15,8 +15,8 @@ use tokio::time::sleep;
 use super::own_records::OwnRecords;
 use crate::shared::answer::Answer;
 
-/// The maximum number of (author, refusal code) pairs that get their own counter. Further refusals are counted without
-/// an author.
+/// The maximum number of (author, refusal code) pairs that get their own counter. Once this limit is reached, refusals
+/// for new pairs are counted by code only.
 const REFUSALS_MAX: usize = 10_000;
 
 type Counts = BTreeMap<(Option<KeyId>, String), u64>;

@@ -41,8 +41,8 @@ impl ForwardedRecords {
 
     /// Handles a peer's `Forward` call, and returns whether the records were queued for checking.
     ///
-    /// Queued records are not in the ledger yet, so the node that promised them must keep them. They count towards the
-    /// queue's memory limit immediately, so that no peer can exceed it.
+    /// Queued records are not in the ledger yet, so the node that promised them must keep them. The records count
+    /// towards the queue's memory limit immediately, so that no peer can push the queue over the limit.
     pub(crate) fn take(self: &Arc<Self>, from: u32, submissions: &[Bytes]) -> bool {
         if !self.leads() || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
             return false;

@@ -135,7 +135,7 @@ impl Queue {
         }
     }
 
-    /// Clears the queue at the end of a term. The nodes that promised the records still have them.
+    /// Clears the queue at the end of a Raft term. No record is lost, because the node that promised it still has it.
     ///
     /// The queue is kept if `leads` reports that this node is already the leader again. In that case it may hold
     /// records forwarded for the new term, which would not be resent until `reforward_after` has passed. Callers check

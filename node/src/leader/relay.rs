@@ -137,7 +137,8 @@ impl Relay {
         self.members.peers.unanswered_for(node) >= self.context.tuning.peer_timeout * 5 / 4
     }
 
-    /// Blocks a leader that most Raft voters cannot reach, so that another is elected. Runs until the node stops.
+    /// Forces a new leader election whenever most Raft voters cannot reach the leader, by temporarily ignoring that
+    /// leader. Runs until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         tokio::select! {
             () = self.replace_unreachable_leaders(&consensus) => {}

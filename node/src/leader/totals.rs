@@ -17,11 +17,12 @@ use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
 /// How long the leader keeps dropping a record whose total of remote ballots is outdated. If the record is still being
-/// resent after this time, a node with older software must have promised it. The leader then includes the record in a
-/// batch. Otherwise that node could not keep its promise, and would depose the leader.
+/// resent after this time, a node with older software must have promised to get it into the ledger. The leader then
+/// adds the record to a batch, because that node would otherwise be unable to keep its promise and would depose the
+/// leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
-/// The maximum number of dropped records that the leader remembers. These records were dropped because their totals of
-/// remote ballots were outdated.
+/// The maximum number of records that the leader remembers having dropped for containing outdated totals of remote
+/// ballots.
 const DROPPED_MAX: usize = 4_096;
 
 /// A filter that drops records whose total of remote ballots is out of date because a protocol was corrected. The
@@ -34,8 +35,8 @@ pub(crate) struct TotalScreen {
 
 impl TotalScreen {
     /// Removes records with outdated totals of remote ballots from the next batch. The leader can predict a verdict
-    /// only for the first record of a batch. Any total in a later position is therefore requeued, along with the
-    /// records after it.
+    /// only for the first record of a batch. If any other record contains such a total, outdated or not, it is requeued
+    /// along with the records after it.
     pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
         while let Some((id, bytes)) = records.first()
             && is_stale_total(bytes, ledger, time_ms)

@@ -13,7 +13,7 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The result of successfully checking a data folder's irreplaceable files, which no peer can supply.
+/// The result of a successful check of the files in a data folder that cannot be restored from a peer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
     /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.
@@ -68,7 +68,8 @@ pub(crate) fn log_gone_error(node: u32, path: &Path) -> CoreError {
     CoreError::LivedBefore { node, what: format!("its Raft log is gone from {}", path.display()) }
 }
 
-/// Fails if a recovery was interrupted while swapping files. Only `recover` can finish it.
+/// Fails if a recovery was interrupted while swapping files. Such a recovery can only be completed by running `recover`
+/// again.
 fn refuse_half_recovered(disk: &dyn Disk, data_dir: &Path) -> Result<(), CoreError> {
     match recovery::is_unfinished(disk, data_dir) {
         Ok(false) => Ok(()),

@@ -101,7 +101,7 @@ impl Checkpoints {
         true
     }
 
-    /// Compares a key's last-signed state with a checkpoint that the key signed and a peer supplied.
+    /// Takes a checkpoint that a peer says `key` has signed, and compares it with that key's last-signed state.
     async fn check_peer_note(
         self: &Arc<Self>,
         peer: u32,
@@ -176,8 +176,8 @@ impl Checkpoints {
         in_hand.into_iter().chain(archived).max_by_key(|(size, _)| *size).map(|(_, note)| note).unwrap_or_default()
     }
 
-    /// Fetches the peers' latest published checkpoints. Called once this node is allowed to sign. Does nothing during a
-    /// catch-up.
+    /// Fetches the peers' latest published checkpoints, unless this node is catching up. This is called as soon as the
+    /// node is allowed to sign checkpoints.
     async fn register_tail_again(self: &Arc<Self>) {
         if !self.context.catching_up.load(std::sync::atomic::Ordering::SeqCst) {
             self.take_over_published().await;

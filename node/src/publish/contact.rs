@@ -29,7 +29,7 @@ pub(crate) struct ContactTracker {
 #[derive(Debug, Clone, Copy)]
 struct Contact {
     since: Instant,
-    /// When contact with the cluster was last checked. A long gap means that the process was suspended.
+    /// When contact with the cluster was last checked. A long gap between checks means that the process was suspended.
     checked: Instant,
 }
 
@@ -50,8 +50,8 @@ impl ContactTracker {
         contact.checked = now;
     }
 
-    /// Returns whether this node has been in continuous contact with the cluster for at least `limit`. If it has, an
-    /// outage cannot explain why an entry arrives `limit` after its timestamp.
+    /// Returns whether this node has been in continuous contact with the cluster for at least `limit`. If so, an entry
+    /// that arrives more than `limit` after its timestamp cannot have been delayed by an outage.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
         let contact = *self.contact.lock();
         let now = Instant::now();

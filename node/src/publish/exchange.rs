@@ -16,8 +16,8 @@ use super::{Checkpoints, SigningState};
 const OFFER_BYTES_MAX: usize = 32 * 1024;
 
 impl Checkpoints {
-    /// Handles a signed checkpoint from node `from`. Returns this node's checkpoint of the same size with its
-    /// signatures, or an empty string if there is none.
+    /// Handles a signed checkpoint from node `from`. Returns this node's own signed checkpoint for the same ledger
+    /// size, or an empty string if it has none.
     pub(crate) async fn handle_offer(self: &Arc<Self>, from: u32, note: &str) -> String {
         if note.len() > OFFER_BYTES_MAX || self.context.is_stopping() {
             return String::new();

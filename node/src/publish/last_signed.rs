@@ -64,8 +64,8 @@ pub(crate) enum PeerNoteCheck {
     /// The checkpoint that the peer reported is already covered by the key's last-signed state: it is the same
     /// checkpoint or a smaller one.
     Known,
-    /// The checkpoint is larger than the one recorded as last signed. The caller must save it with this `SlotWrite`
-    /// before the key signs anything else.
+    /// The checkpoint is larger than the one recorded as last signed. The caller must perform this `SlotWrite`, which
+    /// saves the checkpoint, before the key signs anything else.
     Higher(SlotWrite),
     /// The checkpoint has the same size as the one recorded as last signed, but a different text.
     Contradicts,
@@ -158,8 +158,8 @@ impl LastSignedState {
         }
     }
 
-    /// Compares the last-signed state with a checkpoint that this key signed and a peer supplied. Adopts that
-    /// checkpoint if it is larger.
+    /// Compares the last-signed state with a checkpoint from a peer that carries this key's signature. If the
+    /// checkpoint covers more entries, it becomes the last-signed state.
     pub(crate) fn compare_and_adopt(&mut self, checkpoint: &Checkpoint) -> PeerNoteCheck {
         let shown = CheckpointSummary::new(checkpoint);
         if shown.size < self.size() || self.signed == Some(shown) || shown.size == 0 {
@@ -266,8 +266,8 @@ pub(crate) struct SlotWrite {
 }
 
 impl SlotWrite {
-    /// Writes the last-signed state to its slot in the file and syncs it. This call blocks. After an error, the key
-    /// must not sign anything else.
+    /// Writes the last-signed state to its slot in the file and syncs it. This call blocks. If it fails, the cosigner
+    /// key must not sign anything else.
     pub(crate) fn perform(&self) -> io::Result<()> {
         let offset = (self.slot.counter % 2) * SLOT_BYTES;
         let mut bytes = [0; SLOT_BYTES as usize];

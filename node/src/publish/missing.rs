@@ -50,8 +50,8 @@ fn still_missing(before: &[MissingCosigner], missing: Vec<String>, now_ms: u64) 
     missing.into_iter().map(one).collect()
 }
 
-/// Updates the metrics for missing cosigners. Each organisation's gauge holds a timestamp, so `time() - …` gives how
-/// long its signature has been missing. The gauge is 0 if it has signed.
+/// Updates the metrics for missing cosigners. Each organisation's gauge holds the Unix time at which its signature went
+/// missing, or 0 if the organisation has signed. Subtract the gauge from `time()` to get the duration.
 #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; milliseconds since 1970 are far below 2^53")]
 fn record(before: &[MissingCosigner], now: &[MissingCosigner]) {
     let set = |organisation: &str, since_ms: u64| {

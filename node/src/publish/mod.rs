@@ -73,19 +73,20 @@ pub(crate) struct PendingCheckpoint {
     pub(crate) view: Option<Arc<View>>,
     /// The time on this node's clock minus the timestamp of the batch that produced the checkpoint, in milliseconds.
     pub(crate) skew_ms: i64,
-    /// Whether `skew_ms` measures a real difference between this node's clock and the leader's. False if it may only
-    /// reflect late delivery; see [`contact`].
+    /// Whether `skew_ms` measures a real difference between this node's clock and the leader's. This is `false` if the
+    /// apparent skew could be due to a batch arriving late; see [`contact`].
     pub(crate) comparable: bool,
 }
 
 /// This node's cosigning keys and state.
 #[derive(Debug)]
 pub(crate) struct CosignerState {
-    /// This node's cosigner keys, with their public keys. The policies in force determine which of them sign.
+    /// This node's cosigner keys, with their public keys. The trust policies in force determine which keys are used for
+    /// signing.
     keys: Vec<(NodeSigner, PublicKey)>,
     /// This node's log keys, with which it signs published checkpoints in the ledger's own name.
     logs: Vec<NodeSigner>,
-    /// Serialises signing and publishing, whose file writes must happen in order.
+    /// The signing state. The lock serialises signing and publishing, so that their file writes happen in order.
     inner: Mutex<SigningState>,
     standing: Lock<CosigningStatus>,
     /// When this process first started waiting to compare its clock with a peer's.
@@ -132,8 +133,8 @@ impl SigningState {
 }
 
 impl CosignerState {
-    /// Creates the cosigning state. If `confirmed` is true, signing starts without asking peers what these keys last
-    /// signed.
+    /// Creates the cosigning state. If `confirmed` is true, the node starts signing without first asking its peers
+    /// which checkpoint each of its cosigner keys last signed.
     pub(crate) fn new(
         cosigners: Vec<(NodeSigner, LastSignedState)>,
         logs: Vec<NodeSigner>,
@@ -290,7 +291,7 @@ impl Checkpoints {
     }
 
     /// After a restart, creates a pending checkpoint at the current ledger size, in case the node stopped before
-    /// publishing one of that size. This node signs it only after seeing a peer's signature on it.
+    /// publishing one of that size. This node signs the new checkpoint only after seeing a peer's signature on it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self

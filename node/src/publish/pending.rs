@@ -33,14 +33,14 @@ pub(super) struct PendingNote {
     pub(super) note: UnverifiedCheckpoint,
     /// The time of the checkpoint's last entry, in Unix milliseconds.
     pub(super) time_ms: u64,
-    /// The public figures at the checkpoint's size, kept until it is published.
+    /// The public figures (turnout and results) as of this checkpoint. They are kept until the checkpoint is published.
     pub(super) view: Option<Arc<View>>,
     pub(super) permission: Permission,
     pub(super) signed: bool,
     pub(super) published: bool,
     /// The number of signature lines in the archived copy of the checkpoint.
     archived_lines: usize,
-    /// How many times peers have been asked for missing signatures since publication.
+    /// How many times peers have been asked for missing signatures since this checkpoint was published.
     pub(super) asked: u8,
 }
 
@@ -59,7 +59,7 @@ impl PendingNote {
     }
 }
 
-/// The pending checkpoints by size, and the signed checkpoints from peers that are ahead of this node.
+/// The pending checkpoints by size. Also holds signed checkpoints that peers sent before this node reached their size.
 #[derive(Debug, Default)]
 pub(super) struct PendingNotes {
     by_size: BTreeMap<u64, PendingNote>,
@@ -80,14 +80,14 @@ impl PendingNotes {
         self.by_size.last_key_value().map(|(size, _)| *size)
     }
 
-    /// Returns the largest signed checkpoint for which `fits` returns true. Checkpoints that peers sent before this
-    /// node's ledger reached their size are also considered.
+    /// Returns the largest signed checkpoint for which `fits` returns true. The search includes checkpoints from peers
+    /// that are ahead of this node's ledger.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
         early.or_else(|| self.by_size.values().rev().map(|pending| &pending.note).find(|note| fits(note)))
     }
 
-    /// Returns the newest checkpoint that this node has signed, unless it is already published.
+    /// Returns the newest checkpoint that this node has signed, or `None` if that checkpoint is already published.
     pub(super) fn newest_unpublished(&self) -> Option<(u64, &PendingNote)> {
         let newest = self.by_size.iter().rev().find(|(_, pending)| pending.signed);
         newest.map(|(size, pending)| (*size, pending)).filter(|(_, pending)| !pending.published)
@@ -95,9 +95,9 @@ impl PendingNotes {
 
     /// Adds a pending checkpoint and returns any signed copies that peers sent before this node reached its size.
     ///
-    /// If a checkpoint of this size is already pending, this only updates the permission to sign it and fills in a
-    /// missing view. That lets the node sign a checkpoint that it declined earlier, once the leader repeats it with an
-    /// acceptable time.
+    /// If a checkpoint of this size is already pending, only updates the permission to sign it and fills in its view if
+    /// that is missing. The node can thus sign a checkpoint that it declined earlier, if the leader proposes it again
+    /// with an acceptable timestamp.
     pub(super) fn add(&mut self, size: u64, pending: PendingNote) -> Vec<UnverifiedCheckpoint> {
         if let Some(known) = self.by_size.get_mut(&size) {
             if known.permission != Permission::Withheld || pending.permission == Permission::Granted {
@@ -116,7 +116,7 @@ impl PendingNotes {
         notes
     }
 
-    /// Stores a peer's signed checkpoint that arrived early, before this node's ledger reached its size.
+    /// Stores a peer's signed checkpoint that covers entries which this node does not have yet.
     pub(super) fn add_early(&mut self, note: UnverifiedCheckpoint) {
         let size = note.claimed().size.get();
         if self.early.len() >= EARLY_SIZES_MAX && !self.early.contains_key(&size) {

@@ -159,7 +159,8 @@ impl CheckpointSigner {
         true
     }
 
-    /// Checks that the checkpoint that this key last signed is part of this node's ledger, and disables the key if not.
+    /// Checks that this node's ledger is consistent with a cosigner key's last-signed checkpoint. If not, disables the
+    /// key.
     async fn agrees_with_signed(
         self: &Arc<Self>,
         inner: &mut SigningState,
@@ -227,8 +228,8 @@ impl CheckpointSigner {
 const LOG_LINES_MAX: usize = 24;
 
 impl CheckpointSigner {
-    /// Returns the log keys with which this node can sign a checkpoint of this size. A node that joined after that size
-    /// has none, because its key was not in the ledger yet.
+    /// Returns the log keys with which this node can sign a checkpoint of this size. The list is empty if the node
+    /// joined the cluster later, because the checkpoint does not cover the registration of its key.
     pub(super) fn log_signers(&self, size: TreeSize) -> Vec<NodeSigner> {
         let trust = self.members.trust_now();
         let is_log =
@@ -237,7 +238,7 @@ impl CheckpointSigner {
     }
 
     /// Signs the checkpoint with each log key in `signers` that has not signed it yet. Returns false if a signature
-    /// could not be added, which may be temporary if a hardware key is unavailable.
+    /// could not be added. Such a failure may be temporary, for example if a hardware key is unavailable.
     pub(super) async fn sign_as_log(&self, note: &mut UnverifiedCheckpoint, signers: Vec<NodeSigner>) -> bool {
         for signer in signers {
             let Ok(key) = LogKey::new(self.context.trust.origin().clone(), Arc::clone(&signer)) else { return false };

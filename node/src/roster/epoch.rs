@@ -157,8 +157,8 @@ impl Epoch {
         self.number
     }
 
-    /// Returns the decision that starts this cluster epoch, or `None` if it is already in the ledger. The decision must
-    /// be sequenced before any other record.
+    /// Returns the decision that starts this cluster epoch, or `None` if the ledger already contains that decision. It
+    /// must enter the ledger before any other record in this epoch.
     pub(crate) fn due(&self, ledger: &Nodes) -> Option<(RecordId, Bytes)> {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }

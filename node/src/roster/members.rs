@@ -47,8 +47,8 @@ pub(crate) struct Members {
 }
 
 impl Members {
-    /// Returns this node's promise key: the one registered in the ledger if the node has it, and otherwise its default
-    /// key.
+    /// Returns the promise key that the ledger lists for this node. If the node does not hold that key, returns its
+    /// default promise key.
     pub(crate) fn promise_key(&self) -> NodeSigner {
         let registered = self.roster.now().ledger().get(self.context.node).map(|own| own.keys.promise_key);
         Arc::clone(self.context.secrets.promise_for(registered))

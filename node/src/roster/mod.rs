@@ -118,15 +118,15 @@ impl Roster {
             .flat_map(|(id, node)| node.pins().map(move |pin| (pin, NodeId(u64::from(id)))))
     }
 
-    /// Switches to the ledger's current list of nodes. A node that was only known from peers is dropped if the ledger
-    /// now has its id or its certificate.
+    /// Switches to the ledger's current list of nodes. A node that was known only from peers' reports is dropped once
+    /// the ledger lists a node with the same id or TLS key.
     pub(crate) fn follow(&mut self, ledger: Arc<Nodes>) {
         self.shown.retain(|id, node| !(ledger.get(*id).is_some() || ledger.holds_spki(&node.keys.tls_spki_sha256)));
         self.ledger = ledger;
     }
 
-    /// Applies a signed decision that is not in this node's ledger yet. Nodes already in the ledger are left unchanged:
-    /// the ledger is authoritative for them, and the rules may still reject a signed record.
+    /// Applies a signed decision that is not in this node's ledger yet. Nodes that the ledger already lists are left
+    /// unchanged, because the ledger is authoritative for them and the decision could still be rejected.
     pub(crate) fn adopt_decisions(&mut self, decision: &SignedDecision) {
         match &decision.0 {
             Governance::NodeAdd { organisation, role, keys } => {
@@ -160,7 +160,7 @@ impl Roster {
     }
 }
 
-/// A governance decision signed by a quorum of organisations, which may not be in this node's ledger yet. Only
+/// A governance decision signed by a quorum of organisations. The decision might not be in this node's ledger yet. Only
 /// [`SignedDecision::verify`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SignedDecision(Governance);
@@ -271,7 +271,7 @@ impl LiveRoster {
         self.change(|roster| decisions.iter().for_each(|decision| roster.adopt_decisions(decision)));
     }
 
-    /// Records Raft's current voters.
+    /// Updates the stored set of Raft voters.
     pub(crate) fn vote(&self, voters: BTreeSet<u32>) {
         self.change(|roster| roster.voters = voters);
     }

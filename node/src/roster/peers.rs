@@ -42,7 +42,7 @@ pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
 /// The size limit for a request between nodes. It is large enough for a batch of forwarded records.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 
-/// Clients for the other current nodes.
+/// The clients that this node uses to call the other nodes in the cluster.
 #[derive(Debug)]
 pub(crate) struct Peers {
     own: u32,
@@ -101,8 +101,8 @@ impl Peers {
         self.unanswered_since.lock().get(&node).map_or(Duration::ZERO, Instant::elapsed)
     }
 
-    /// Sends a signed checkpoint to node `to`. Returns that node's copy with all the signatures that it knows, or an
-    /// empty string if it has no pending checkpoint of that size.
+    /// Sends a signed checkpoint to node `to`. Returns the peer's copy of the checkpoint, with all the signatures that
+    /// the peer has collected. Returns an empty string if the peer has no pending checkpoint of that size.
     pub(crate) async fn offer(&self, to: u32, note: String) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.offer_cosignature(OfferCosignatureRequest { note });
@@ -116,8 +116,8 @@ impl Peers {
         Ok(self.limited(to, call).await?.note)
     }
 
-    /// Asks node `to` for the largest checkpoint that it knows this cosigner key has signed. The reply is empty if
-    /// there is none.
+    /// Asks node `to` for the largest checkpoint signed with the cosigner key `key`. Returns an empty string if that
+    /// node knows of none.
     pub(crate) async fn highest_cosigned(&self, to: u32, key: &PublicKey) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_highest_cosigned(GetHighestCosignedRequest { key: key.0.to_vec().into() });
@@ -130,7 +130,7 @@ impl Peers {
         Ok(self.limited(to, client.get_history(GetHistoryRequest {})).await?.history)
     }
 
-    /// Asks `to` for entries. The timeout only covers the start of the response.
+    /// Requests ledger entries from node `to`. The timeout applies only until the response stream starts.
     pub(crate) async fn entries(&self, to: u32, request: TakeEntriesRequest) -> Result<Streaming<EntriesPart>, String> {
         let mut client = self.client(to)?.max_decoding_message_size(PART_MESSAGE_BYTES);
         self.limited(to, client.take_entries(request)).await
@@ -142,8 +142,8 @@ impl Peers {
         self.limited(to, client.announce(request)).await
     }
 
-    /// Sends the digests of this node's batches to node `to`. If that node has a conflicting batch, it returns the
-    /// batch.
+    /// Sends the digests of this node's batches to node `to`. The reply contains a conflicting batch, if that node has
+    /// one.
     pub(crate) async fn compare_batches(
         &self,
         to: u32,

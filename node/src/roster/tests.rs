@@ -107,8 +107,8 @@ fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     assert!((0..good.len()).all(|cut| SignedDecision::verify(&good[..cut], &trust).is_none()));
 }
 
-/// A new node must contact a majority of the Raft voters, and governance decisions determine who the voters are. A
-/// decision stays valid even if a key that signed it is replaced later.
+/// Checks that a governance decision stays valid even if a key that signed it is replaced later. A new node relies on
+/// these decisions to learn who the Raft voters are, because it must contact a majority of them.
 #[test]
 fn decisions_count_by_the_keys_that_the_organisations_had_then() {
     let (election, trust) = election();

@@ -23,7 +23,7 @@ use super::members::Members;
 use crate::shared::lock::Lock;
 
 /// The maximum number of archived checkpoints to examine when looking for one that proves a governance decision. The
-/// first is normally suitable, unless this node copied its archive from peers.
+/// first checkpoint examined is normally suitable, unless this node copied its archive from peers.
 const SEARCHED_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.
@@ -50,8 +50,8 @@ impl TrustTracker {
         Arc::clone(&self.now.read())
     }
 
-    /// Updates the node registry and trust policies from this node's ledger. Does nothing if peers have already
-    /// supplied newer, verified ones.
+    /// Updates the node registry and trust policies from this node's ledger. Does nothing if newer versions have
+    /// already been received from peers and verified.
     fn follow(&self, genesis: &Trust, ledger: &Nodes) {
         let now = self.now();
         if *now.registry() == *ledger || now.registry().last_leaf() > ledger.last_leaf() {

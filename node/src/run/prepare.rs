@@ -96,7 +96,7 @@ fn check_joining(config: &Config, trust: &Trust, identity: &LoadedIdentity) -> R
     Ok(())
 }
 
-/// Returns the id of the node in the genesis record that shares a key with `identity`, if there is one.
+/// Searches the genesis record for a node that has any of the keys in `identity`, and returns that node's id.
 fn owner(trust: &Trust, identity: &LoadedIdentity) -> Option<u32> {
     let own = identity.signers.public();
     let has = |node: &&NodeRegistration| {

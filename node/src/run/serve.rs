@@ -30,8 +30,8 @@ fn header_timeout(config: &Config) -> Duration {
     Duration::from_millis(config.limits.header_timeout_ms)
 }
 
-/// Starts a listener as an essential task. If it died unnoticed, the node would consider itself healthy while serving
-/// no one.
+/// Starts a listener as an essential task. Otherwise the listener could die unnoticed, and the node would consider
+/// itself healthy while serving no one.
 fn spawn(
     supervisor: &Supervisor,
     name: &'static str,

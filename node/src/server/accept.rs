@@ -145,7 +145,7 @@ impl GuardedStream {
         Self { meter, ..self }
     }
 
-    /// Like [`limit_stall`](Self::limit_stall), but also reports a successful write to the connection's meter.
+    /// Like [`limit_stall`](Self::limit_stall), but also notifies the connection's meter of each successful write.
     fn count_write(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let (Some(meter), Poll::Ready(Ok(1..))) = (&self.meter, &poll) {
             meter.count_write();
@@ -153,8 +153,8 @@ impl GuardedStream {
         self.limit_stall(cx, poll)
     }
 
-    /// Reads just enough to detect the protocol. The bytes are replayed to the next reader. The caller must apply a
-    /// timeout.
+    /// Reads just enough bytes to detect the network protocol. Later reads return those bytes again. The caller must
+    /// apply a timeout.
     pub(super) async fn detect_protocol(&mut self) -> io::Result<DetectedProtocol> {
         loop {
             if self.seen.first() == Some(&TLS_HANDSHAKE) {

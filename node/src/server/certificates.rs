@@ -291,8 +291,8 @@ impl CertificateStore {
     }
 }
 
-/// Returns whether another certificate warning is due, because a day has passed since the last one. Also returns true
-/// if the last warning is dated in the future, so that a clock error cannot suppress warnings.
+/// Returns whether at least a day has passed since the last certificate warning, so that another one is due. Also
+/// returns `true` if the last warning is dated in the future, so that a clock error cannot suppress warnings.
 fn is_warning_due(clock_s: i64, warned_s: i64) -> bool {
     !(0..DAY_S).contains(&clock_s.saturating_sub(warned_s))
 }

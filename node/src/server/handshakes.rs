@@ -13,8 +13,7 @@ use tokio::sync::oneshot;
 
 use super::gate::caller_network;
 
-/// The maximum number of IP networks that the listener remembers. It remembers a network once a node has authenticated
-/// from it.
+/// The maximum number of IP networks that the listener remembers as the source of a successfully authenticated node.
 const PROVEN_NETWORKS_MAX: usize = 256;
 
 /// The handshakes in progress on one listener.
@@ -36,8 +35,8 @@ impl Handshakes {
         Self { max: max.max(1), state: Mutex::default() }
     }
 
-    /// Registers a handshake. The receiver resolves if the handshake is evicted to make room for a newer one. Drop the
-    /// receiver when the handshake ends.
+    /// Registers a handshake in progress. The returned receiver resolves if the handshake is evicted to make room for a
+    /// newer one. Drop the receiver when the handshake ends.
     pub(super) fn begin(&self, from: IpAddr) -> oneshot::Receiver<()> {
         let mut state = self.state.lock();
         state.pending.retain(|(_, sender)| !sender.is_closed());

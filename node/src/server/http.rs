@@ -107,8 +107,9 @@ impl HttpServer {
         Self { window_bytes, ..self }
     }
 
-    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) use for received data.
-    /// Beyond `bytes_max`, the connections that use the most are closed. Set the flow-control window first.
+    /// Limits the total memory that a [`PublicListener`](super::PublicListener)'s connections use for received data.
+    /// When usage exceeds `bytes_max`, the connections that use the most memory are closed. Set the flow-control window
+    /// before calling this method.
     #[must_use]
     pub fn with_inbound_limit(self, bytes_max: usize) -> Self {
         Self { inbound: Some(InboundBudget::new(bytes_max, self.window_bytes as usize)), ..self }

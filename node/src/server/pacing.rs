@@ -97,7 +97,7 @@ impl Drop for Slice {
 /// A response body that yields its next slice only when earlier ones have been sent.
 pub(super) struct PacedBody {
     inner: Body,
-    /// The remainder of the inner body's current frame.
+    /// The bytes of the wrapped HTTP body's current frame that have not been yielded yet.
     rest: Bytes,
     window: Arc<Window>,
     pacer: Pacer,

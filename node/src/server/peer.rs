@@ -138,8 +138,8 @@ impl Handler for GuardedPeerListener {
     }
 }
 
-/// Counts a refused connection. Logs a warning only if `suppressed` is `Some`, in which case it holds the number of
-/// warnings skipped since the last one.
+/// Counts a refused connection, and logs a warning if `suppressed` is `Some`. The value in `suppressed` is the number
+/// of warnings that were skipped since the last one was logged.
 fn report_refusal(from: SocketAddr, reason: &str, suppressed: Option<u64>) {
     metrics::counter!("tamga_peer_connections_refused_total").increment(1);
     if let Some(suppressed) = suppressed {
@@ -147,7 +147,7 @@ fn report_refusal(from: SocketAddr, reason: &str, suppressed: Option<u64>) {
     }
 }
 
-/// Limits warnings about refused connections, so that strangers cannot fill the log.
+/// Rate-limits warnings about refused connections, so that unauthenticated clients cannot flood the log.
 #[derive(Debug, Default)]
 struct WarningLimit {
     period_start: Option<Instant>,

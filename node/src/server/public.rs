@@ -22,7 +22,7 @@ const TLS_NEEDED: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\
     Content-Length: 63\r\n\r\nThis port speaks TLS only. Use https:// with the same address.\n";
 
-/// The maximum number of encrypted bytes buffered for a slow reader, which is one TLS record.
+/// The maximum number of encrypted bytes to buffer for a slow reader. The limit is the size of one TLS record.
 const TLS_BUFFER_BYTES: usize = 16 * 1024;
 
 /// The client's IP address. It is stored in the extensions of every public request.

@@ -37,7 +37,7 @@ pub struct Config {
     pub genesis: PathBuf,
     /// Folder of the node's secret keys and its TLS certificate, as `tamga-node keygen` writes it.
     pub keys_dir: PathBuf,
-    /// Where the node listens.
+    /// The addresses on which the node listens.
     pub listen: Listen,
     /// Settings of the public listener.
     #[serde(default)]
@@ -48,11 +48,11 @@ pub struct Config {
     /// Timeouts and sizes for the node's core (everything behind its listeners). Omitted values keep their defaults.
     #[serde(default)]
     pub tuning: CoreTuning,
-    /// The cluster epoch. Only a node that joins a recovered cluster needs it (docs/guides/operations.md), because
-    /// existing nodes already know it.
+    /// The cluster epoch. Set this only on a new node that joins a recovered cluster (docs/guides/operations.md).
+    /// Existing nodes already know the epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_epoch: Option<u32>,
-    /// How the node logs.
+    /// The node's logging settings.
     #[serde(default)]
     pub log: Log,
     /// The outside witnesses to ask for cosignatures on published checkpoints, if any.
@@ -125,8 +125,8 @@ pub struct Limits {
     /// The rate limit for public HTTP requests from one address (for IPv6, one /64), in cost units per second. A Merkle
     /// tile or a checkpoint costs 1, a proof 5 and a page 10.
     ///
-    /// Use 0 behind a proxy, where all readers share one address. That disables this limit and the per-address shares
-    /// of the memory for readers.
+    /// Set it to 0 behind a proxy, where all readers share one address. Zero disables both the rate limit and the
+    /// per-address quotas on the memory used to serve readers.
     pub cost_per_second: u32,
     /// The number of rate-limit cost units that one client address may save up for a burst of requests.
     pub cost_burst: u32,
@@ -204,8 +204,8 @@ pub struct CoreTuning {
     /// Raft: the maximum total size of the log entries kept after compaction, in bytes. The stricter of this limit and
     /// `log_entries_kept` applies.
     pub log_bytes_kept: Option<u64>,
-    /// The free disk space to keep for the ledger and outbox, in bytes. Below it, submissions are refused. Below half
-    /// of it, Raft entries from the leader are refused too.
+    /// The disk space to keep free for the ledger and outbox, in bytes. If less than this is free, the node refuses
+    /// submissions. If less than half as much is free, it also refuses Raft entries from the leader.
     pub ledger_reserve_bytes: Option<u64>,
     /// The software version that the node announces, for rehearsing an upgrade. Defaults to the real version.
     pub announced_software: Option<String>,
@@ -357,7 +357,7 @@ pub enum ConfigError {
     },
 }
 
-/// Reads a configuration file, which an editor may have saved with a byte order mark, CR LF or as UTF-16.
+/// Reads a configuration file. Accepts UTF-16, a byte order mark and CR LF line endings, which some editors produce.
 fn read_text(disk: &dyn Disk, path: &Path) -> Result<String, ConfigError> {
     let bytes =
         disk.read(path, CONFIG_BYTES_MAX).map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
@@ -424,8 +424,8 @@ impl Config {
         })
     }
 
-    /// Returns a warning if the system's limit of `open_files` is too low for the configured number of public
-    /// connections.
+    /// Returns a warning if `open_files`, the system's limit on open files, is too low for the configured number of
+    /// public connections.
     #[must_use]
     pub fn short_of_files(&self, open_files: u64) -> Option<Remark> {
         let stated = self.limits.public_connections_max;

@@ -221,8 +221,9 @@ pub fn signing_key(entropy: &dyn Entropy) -> SigningKey {
     SigningKey::from_bytes(&Zeroizing::new(random_bytes::<32>(entropy)))
 }
 
-/// Builds the trust policy for the genesis record. Any of an organisation's cosigners can sign for it. The quorum is
-/// the smallest for which any two quorums overlap enough (3 of 3, 4 of 5, 5 of 7).
+/// Builds the trust policy for the genesis record. An organisation can cosign with any one of its cosigner keys. Uses
+/// the smallest quorum size that stops two conflicting histories from both reaching a quorum: 3 of 3, 4 of 5, or 5 of 7
+/// organisations.
 ///
 /// # Errors
 /// [`ProvisionError::Name`] or [`ProvisionError::CosignerName`] for an invalid name, or [`ProvisionError::Policy`] if
@@ -231,8 +232,8 @@ pub fn trust_policy(organisations: &[Organisation]) -> Result<String, ProvisionE
     trust_policy_of(organisations, smallest_intersecting_k(organisations.len()))
 }
 
-/// Like [`trust_policy`], but with a quorum of `k` organisations. The genesis record is rejected if two such quorums
-/// overlap too little.
+/// Like [`trust_policy`], but with a quorum of `k` organisations. The genesis record is rejected if `k` is so small
+/// that two quorums could have too few organisations in common.
 ///
 /// # Errors
 /// The same as for [`trust_policy`].

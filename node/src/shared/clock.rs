@@ -42,8 +42,8 @@ pub(crate) struct Clocks {
     off_ms: AtomicI64,
     /// Whether this node's clock differed greatly from the cluster's time at the last comparison.
     far_off: AtomicBool,
-    /// The Raft term and the instant at which batch timestamps started to lag far behind the cluster's time. `None` if
-    /// the latest batch did not lag.
+    /// When batch timestamps began to lag far behind the cluster's time, as (Raft term, instant). `None` if the latest
+    /// batch's timestamp did not lag.
     behind: Mutex<Option<(u64, Instant)>>,
 }
 
@@ -94,7 +94,7 @@ fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> T
     Time { now_ms, agreed: agree > 1 }
 }
 
-/// The other nodes' clocks, as they have announced them. The roster implements this.
+/// Provides the clock readings that the other nodes have announced. The roster implements this trait.
 pub(crate) trait PeerClocks: std::fmt::Debug + Send + Sync {
     /// Estimates the current time on each other node that has reported its clock recently, in ms since the Unix epoch.
     fn peer_clocks_ms(&self) -> Vec<u64>;
@@ -126,8 +126,8 @@ impl TimeKeeper {
         time_by(clocks, || self.ledger.state.read().time_ms(), self.context.tuning.skew_withhold_ms)
     }
 
-    /// Returns `own_ms`, a reading of this node's clock, or the cluster's time if the reading is far from it. Do not
-    /// call this while the judging state is locked.
+    /// Corrects `own_ms`, a reading of this node's clock. Returns the cluster's time if `own_ms` is far from it, and
+    /// `own_ms` otherwise. Do not call this while the judging state is locked.
     pub(crate) fn corrected_ms(&self, own_ms: u64) -> u64 {
         let cluster_ms = self.cluster_time(own_ms).now_ms;
         if own_ms.abs_diff(cluster_ms) > self.context.tuning.skew_withhold_ms { cluster_ms } else { own_ms }
@@ -145,8 +145,8 @@ impl TimeKeeper {
         }
     }
 
-    /// Returns the time to use for judging submissions. This is normally the node's own clock, but the cluster's time
-    /// is used if the two are far apart. Do not call this while the judging state is locked.
+    /// Returns the time to use for judging submissions. Uses the node's own clock, unless it is far from the cluster's
+    /// time, in which case the cluster's time is used. Do not call this while the judging state is locked.
     pub(crate) fn now_ms(&self) -> u64 {
         self.corrected_ms(self.context.now_ms())
     }
@@ -154,8 +154,8 @@ impl TimeKeeper {
     /// Returns the time from which a promise's deadline is calculated. It is never earlier than the cluster's time. Do
     /// not call this while the judging state is locked.
     ///
-    /// A promise backdated by a slow clock could be broken as soon as it is made: a checkpoint without the record may
-    /// already have been cosigned after its deadline and published.
+    /// With a slow clock, the deadline could already be in the past. The promise would then be broken as soon as it is
+    /// made, if a checkpoint without the record had been cosigned after that deadline and published.
     pub(crate) fn promised_ms(&self) -> u64 {
         let own_ms = self.context.now_ms();
         let time = self.cluster_time(own_ms);
@@ -164,8 +164,8 @@ impl TimeKeeper {
         if time.agreed { now_ms } else { now_ms.max(self.ledger.state.read().time_ms()) }
     }
 
-    /// Returns the timestamp for this node's next batch. Returns `None` if its clock is too far from the cluster's time
-    /// for it to lead.
+    /// Returns the timestamp for this node's next batch. Returns `None` if the node's clock is so far from the
+    /// cluster's time that the node must not act as leader.
     pub(crate) fn batch_time_ms(&self) -> Option<u64> {
         let own_ms = self.context.now_ms();
         if self.clocks.far_off.load(Ordering::Relaxed) || self.is_far(own_ms, self.cluster_time(own_ms)) {
@@ -226,8 +226,8 @@ impl TimeKeeper {
     ///
     /// There are two exceptions. First, a wrong clock may have pushed the ledger time into the future. A batch may
     /// repeat that time, because rules version 1 freezes the ledger time until the clocks catch up. Second, a batch may
-    /// be late because the leader was waiting for a quorum. This is tolerated only for as long as a leader is allowed
-    /// to delay a record.
+    /// be late because the leader was waiting for a quorum. Such lateness is tolerated only for as long as a leader is
+    /// allowed to delay a record.
     pub(crate) fn check_time(&self, term: u64, payload: &[u8]) -> Result<(), String> {
         // A batch without a time is void, which apply will report.
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return Ok(()) };

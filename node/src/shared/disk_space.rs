@@ -49,7 +49,8 @@ pub(crate) struct SpaceGauge {
 }
 
 impl SpaceGauge {
-    /// Deducts a record of `bytes` from the outbox's write budget and returns whether it fits.
+    /// Deducts a record's size (`bytes`) from the outbox's write budget, and returns whether there is room for the
+    /// record.
     pub(crate) fn take(&self, bytes: usize) -> bool {
         let bytes = i64::try_from(bytes as u64 + OUTBOX_OVERHEAD_BYTES).unwrap_or(i64::MAX);
         !self.is_low() && self.budget.fetch_sub(bytes, Ordering::Relaxed) >= bytes

@@ -9,8 +9,8 @@ use tamga_ledger::submission::{KeyRing, KeySource, RandomnessSource};
 
 use super::lock::Lock;
 
-/// A cache of signers' public keys. It locks the judging state only during a lookup, so that the much slower signature
-/// verification (about thirty times as long) never blocks a writer.
+/// A cache of signers' public keys. It locks the judging state only while looking up a key. Signature verification
+/// takes about thirty times as long as a lookup, and runs without the lock so that it never blocks a writer.
 ///
 /// Cached keys never go stale, because keys are never removed and a key's id is its hash. Each key is cached together
 /// with its decoded curve point.

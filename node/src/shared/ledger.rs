@@ -64,7 +64,7 @@ impl std::fmt::Debug for Ledger {
 pub(crate) enum RecordStatus {
     Absent,
     Judged(Judgement),
-    /// The ledger holds another record whose id shares its first half with the requested id. The rules treat the
+    /// The ledger holds another record whose id matches the requested id in its first half. The rules treat the
     /// requested record as a duplicate, so it can never enter the ledger.
     Collides,
 }
@@ -89,7 +89,7 @@ impl Ledger {
     }
 
     /// Looks up a record's leaf index by the first 16 bytes of `id`. Returns `None` if the entry has been judged but is
-    /// not stored yet. In that case, waiting callers get the verdict from the task that is applying it.
+    /// not stored yet. In that case, waiting callers get the verdict from the task that is applying the record.
     pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())

@@ -19,8 +19,8 @@ const PAUSES_MAX: u32 = 4;
 /// Decides whether the next batch should wait for more records.
 #[derive(Debug)]
 pub(crate) struct AdaptiveLinger {
-    /// The batch size, in records, that indicates a burst of traffic. A batch stops waiting for more records once twice
-    /// this many are queued.
+    /// The batch size, in records, that indicates a burst of traffic. The wait for more records ends when the queue
+    /// reaches twice this size.
     large: usize,
     last_large: Option<Instant>,
 }

@@ -27,18 +27,18 @@ use tokio::time::{Instant, sleep_until};
 
 use super::verify::SubmissionDigest;
 
-/// The maximum number of submitted cell proofs that a node may have verified but not yet applied to the ledger.
+/// The limit on how many submitted cell proofs a node holds that are verified but not yet applied to the ledger.
 pub(crate) const SLOTS: usize = 4;
 /// The number of recent proofs whose results are kept. It is large enough for all proofs that have been admitted but
 /// not yet applied.
 const RECENT_MAX: usize = 48;
 /// The number of threads that verify cell proofs that are already in the Raft log.
 const SEQUENCED_THREADS: usize = 2;
-/// The maximum pause that the verifying thread takes after a cell proof. Longer pauses would delay proofs from entering
-/// the ledger. The nodes that promised those proofs would then suspect the leader of withholding them.
+/// The maximum pause that the verifying thread takes after a cell proof. Longer pauses would keep proofs out of the
+/// ledger for so long that the nodes that promised them would suspect the leader of withholding them.
 const REST_MAX: Duration = Duration::from_millis(100);
-/// The maximum number of cell proofs that are verified as one batch. Larger batches gain little, and would hold up an
-/// identification for longer.
+/// The maximum number of cell proofs that are verified as one batch. A larger batch would be only slightly more
+/// efficient, and could delay a voter identification for longer.
 const BATCH_MAX: usize = 4;
 /// Cell proofs are verified in batches only after this much time has passed without a voter identification.
 const QUIET_MIN: Duration = Duration::from_secs(10);
@@ -61,11 +61,11 @@ pub(crate) struct ProofVerifier {
     /// Recently seen cell proofs, keyed by digest. Clones of an [`Authentic`] share one verification result, so a proof
     /// in this list is not verified twice.
     recent: Mutex<VecDeque<(SubmissionDigest, Arc<Authentic>)>>,
-    /// The time at which the verifying thread may resume. It pauses after checking a cell proof that is not in the Raft
-    /// log yet. The lock is held during a verification.
+    /// The time at which the verifying thread may resume. The thread pauses after checking a cell proof that is not in
+    /// the Raft log yet. This mutex is held for the whole of each verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
-    /// The cell proofs that are waiting to be verified, in order of arrival. Each is waiting for the lock on
-    /// `rests_until`.
+    /// The cell proofs that are waiting to be verified, in order of arrival. A proof waits here until its task acquires
+    /// the `rests_until` lock.
     waiting: Mutex<Vec<Arc<Authentic>>>,
     sequenced_threads: Semaphore,
     identifications: AtomicU64,
@@ -110,7 +110,8 @@ impl ProofVerifier {
     /// Verifies a cell proof that is not in the Raft log yet, and returns whether it is valid. Such proofs are verified
     /// on one thread, in order of arrival.
     ///
-    /// Call this from a task that no client can cancel. Otherwise the next proof would start while this one still runs.
+    /// Call this from a task that no client can cancel. Otherwise a cancellation would let the next verification start
+    /// while this one is still running.
     pub(crate) async fn verify_unsequenced(&self, proof: Arc<Authentic>) -> bool {
         if let Some(is_valid) = cached_result(&proof) {
             return is_valid;

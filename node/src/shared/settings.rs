@@ -66,9 +66,10 @@ pub struct NodeSigners {
     pub cosigner: NodeSigner,
     /// The log key, which signs published checkpoints in the ledger's name.
     pub log: NodeSigner,
-    /// The key that signs promises, refusals and answers to inquiries: thousands of signatures per second at peak.
+    /// The key that signs promises, refusals and answers to inquiries. At peak load, it signs thousands of times per
+    /// second.
     pub promise: NodeSigner,
-    /// The key that signs batches of records. It makes up to a few dozen signatures per second.
+    /// The key that signs batches of records. It signs at most a few dozen times per second.
     pub batch: NodeSigner,
     /// Additional keys of this node that the organisations have registered or are about to register.
     pub other: OtherKeys,
@@ -149,8 +150,8 @@ pub struct Tuning {
     /// Whether this node, as leader, updates Raft membership to follow governance decisions. Only single-node tests
     /// disable this.
     pub reconcile: bool,
-    /// Whether this node holds off cosigning until its peers have reported the latest checkpoint that they saw it sign.
-    /// Only single-node tests disable this.
+    /// Whether this node delays cosigning until its peers have reported the latest checkpoint that they have seen with
+    /// its signature. Only single-node tests turn this off.
     pub recall: bool,
     /// The time within which a promised record will be covered by a published checkpoint.
     pub promise_deadline: Duration,
@@ -166,8 +167,8 @@ pub struct Tuning {
     pub admissions_max: usize,
     /// How long to wait for a forwarded record to be applied to the ledger before forwarding it again.
     pub reforward_after: Duration,
-    /// How long the leader may omit a record that this node has promised, while adding other records to the ledger.
-    /// After this time, the node blocks the leader.
+    /// How long the leader may keep adding other records to the ledger while leaving out one that this node has
+    /// promised. If it does so for longer, this node blocks it.
     pub starve_after: Duration,
     /// How long this node keeps blocking a leader that has withheld an accepted record.
     pub shun_for: Duration,
@@ -272,7 +273,7 @@ pub struct CoreDeps {
     pub disk: Arc<dyn Disk>,
     /// Wall clock.
     pub clock: Arc<dyn Clock>,
-    /// Randomness.
+    /// The source of randomness.
     pub entropy: Arc<dyn Entropy>,
     /// Runs blocking or CPU-heavy work.
     pub blocking: Arc<dyn BlockingExecutor>,

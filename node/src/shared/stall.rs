@@ -21,8 +21,8 @@ pub enum Stall {
 }
 
 impl Stall {
-    /// Returns whether this stall makes the node unfit to be the leader. A lost quorum does not, because it does not
-    /// indicate a problem on this node.
+    /// Returns whether this stall makes the node unfit to be the leader. Returns `false` for a lost quorum, which does
+    /// not indicate a problem on this node.
     pub(crate) fn rules_out_leading(self) -> bool {
         self != Self::NoQuorum && !planted::is("stalled-leader-stays")
     }

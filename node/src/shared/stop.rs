@@ -27,7 +27,7 @@ impl Stopper {
 }
 
 impl Stop {
-    /// Wraps a watch channel. The signal fires when its value becomes true or its sender is dropped.
+    /// Wraps a watch channel. The stop signal fires when the channel's value becomes true or the sender is dropped.
     pub(crate) const fn from_watch(signal: watch::Receiver<bool>) -> Self {
         Self(signal)
     }

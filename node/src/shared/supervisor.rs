@@ -30,7 +30,7 @@ use tokio::time::{Instant, sleep};
 
 use super::stop::Stop;
 
-/// The initial delay before a failed non-essential task restarts. It doubles with each failure.
+/// The initial delay before a failed non-essential task restarts. The delay doubles with each failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// The maximum delay before a failed task restarts. After a task has run this long without failing, the delay resets.
 const PAUSE_MAX: Duration = Duration::from_secs(300);

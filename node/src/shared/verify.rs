@@ -25,15 +25,16 @@ use super::context::Context;
 use super::ledger::Ledger;
 use super::proofs::{ProofVerifier, is_cell_proof};
 
-/// The maximum total size of the Raft payloads that are decoded and verified in advance. Further ones are verified when
-/// they are applied.
+/// The maximum total size of the Raft payloads that are decoded and verified in advance. Payloads beyond this limit are
+/// verified when they are applied.
 const AHEAD_BYTES_MAX: usize = 32 << 20;
 /// The number of submissions that one task verifies.
 const ITEMS_A_TASK: usize = 16;
 /// The number of submissions that each verification task handles when a large batch is split up. Verifying more
 /// signatures together makes each one cheaper.
 const ITEMS_TOGETHER: usize = 256;
-/// A batch with at least this many submissions counts as large.
+/// The minimum number of submissions for which a batch is split into tasks by `ITEMS_TOGETHER` instead of
+/// `ITEMS_A_TASK`.
 const LARGE: usize = 64;
 /// The maximum number of threads that verify one batch.
 const TASKS_MAX: usize = 4;
@@ -60,8 +61,8 @@ pub(crate) struct PreparedBatches(Mutex<PreparedState>);
 struct PreparedState {
     ahead: BTreeMap<u64, PendingPreparation>,
     bytes: usize,
-    /// The sizes of the unapplied Raft payloads, by log index. `backlog_bytes` removes those that have since been
-    /// applied.
+    /// The sizes of the unapplied Raft payloads, by log index. An applied payload stays in the map until the next call
+    /// to `backlog_bytes`.
     backlog: BTreeMap<u64, usize>,
 }
 
@@ -107,8 +108,8 @@ impl PreparedBatches {
         Some(send)
     }
 
-    /// Waits until the batch at exactly this log position has been prepared, and returns it. Returns `None` if its
-    /// preparation was never started. Discards the results for all earlier positions.
+    /// Waits until the batch at exactly this Raft log position has been prepared, and returns it. Returns `None` if its
+    /// preparation never started. Any batches prepared for earlier positions are discarded.
     async fn take(&self, position: LogPosition) -> Option<PreparedBatch> {
         let slot = {
             let mut inner = self.lock();
@@ -268,9 +269,9 @@ impl VerifiedCache {
         self.0.lock()
     }
 
-    /// Returns whether the node can accept this submission without checking it again. That requires the submission to
-    /// be cached as authentic. A submission that could reveal vote counts is always checked again, to protect ballot
-    /// secrecy.
+    /// Returns whether the node can accept this submission without checking it again. This is only possible if the
+    /// cache shows that the submission has already been authenticated. A submission that could reveal vote counts is
+    /// always checked again, to protect ballot secrecy.
     pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }

@@ -13,8 +13,8 @@ pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>
 
 /// A subscription to one record's verdict.
 ///
-/// Dropping it cancels the subscription, for example when a connection reset aborts the request. Without this, the
-/// subscription would leak if the record were never applied.
+/// Dropping it cancels the subscription, for example when a connection reset aborts the request. Otherwise a
+/// subscription to a record that is never applied would leak.
 #[derive(Debug)]
 pub(crate) struct VerdictWaiter<'a> {
     waiters: &'a Waiters,
@@ -38,8 +38,8 @@ impl Drop for VerdictWaiter<'_> {
 }
 
 impl Waiters {
-    /// Registers for the verdict on `id`. Check the ledger *afterwards*, because only records applied from now on are
-    /// reported.
+    /// Subscribes to the verdict on record `id`. Only records that are applied after this call are reported, so look
+    /// for an existing verdict in the ledger *after* subscribing.
     pub(crate) fn register(&self, id: RecordId) -> VerdictWaiter<'_> {
         let (send, verdict) = oneshot::channel();
         self.0.lock().entry(id).or_default().push(send);

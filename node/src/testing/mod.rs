@@ -64,7 +64,8 @@ pub fn secrets(node: u32) -> NodeSecrets {
     NodeSecrets { cosigner: key(2, node), log: key(4, node), promise: key(5, node), batch: key(6, node) }
 }
 
-/// Returns the secrets of a node that replaces an organisation's first node. It cosigns with the standby key.
+/// Returns the secret keys of a node that replaces an organisation's first node. The new node cosigns with the
+/// organisation's standby key.
 #[must_use]
 pub fn successor_secrets(node: u32, organisation: u32) -> NodeSecrets {
     NodeSecrets { cosigner: standby_key(organisation), ..secrets(node) }

@@ -60,7 +60,7 @@ pub enum ViewStoreError {
 
 /// Stores a single view: the public figures at one ledger size. All methods block.
 pub trait ViewStore: Debug + Send + Sync + 'static {
-    /// Replaces the stored view. It is durable when this returns.
+    /// Replaces the stored view. The new view is durable by the time the call returns.
     ///
     /// # Errors
     /// [`ViewStoreError`] if the view cannot be written or synced.

@@ -55,8 +55,8 @@ const WITNESSES_MAX: usize = 16;
 const RETRY: Duration = Duration::from_secs(15);
 /// How long to wait for all log keys to sign a checkpoint before sending it to a witness anyway.
 const LOG_SIGNED_WITHIN: Duration = Duration::from_secs(2);
-/// The maximum number of requests per attempt when a witness keeps answering HTTP 409 (Conflict). A second 409 means
-/// that another node is submitting a checkpoint of this ledger at the same time.
+/// The maximum number of requests in one attempt to get a cosignature from a witness that keeps answering HTTP 409
+/// (Conflict). A second 409 means that another node is submitting a checkpoint of this ledger at the same time.
 const FOLLOWED_MAX: usize = 3;
 
 /// An error in the configuration of witnesses.
@@ -78,7 +78,7 @@ pub struct WitnessStanding {
     pub cosigned_size: u64,
     /// When the witness last cosigned, in ms since the Unix epoch.
     pub cosigned_ms: u64,
-    /// The latest error, if there has been one since the last success.
+    /// Why the witness did not cosign when it was last asked, or `None` if it did.
     pub hindrance: Option<String>,
     /// Whether the witness has reported a conflicting history of this log.
     pub contradiction: bool,

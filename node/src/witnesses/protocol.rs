@@ -73,7 +73,8 @@ impl Refusal {
     }
 }
 
-/// Decodes a response. `size` is the checkpoint's size and `old` the previous size stated in the request.
+/// Decodes a witness's response. `size` is the size of the submitted checkpoint, and `old` is the size of the previous
+/// checkpoint as stated in the request.
 pub(super) fn read(
     status: u16,
     content_type: &str,

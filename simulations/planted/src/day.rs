@@ -45,8 +45,8 @@ pub(crate) enum Lie {
     OtherTally,
     /// A forgery planted in the election day that runs under rules version 4.
     Version4(Forgery),
-    /// A vote is counted for the wrong candidate. The ledger's rules cannot detect this variant or those listed after
-    /// it.
+    /// A vote is counted for the wrong candidate. The ledger's rules cannot detect this error, or any of the errors
+    /// listed below.
     SwappedVotes,
     BelowZero,
     NobodyThere,
@@ -165,9 +165,9 @@ impl Day {
         }
     }
 
-    /// Appends a record and returns whether it was falsified. This happens if `lie` is the error that this run still
-    /// has to plant. In that case, `change` modifies the body, and the record bypasses the rules and is accepted
-    /// without flags.
+    /// Appends a record, falsifying it if `lie` is the error that this run still has to plant. A falsified record has
+    /// its body modified by `change`, bypasses the rules and is accepted without flags. Returns whether the record was
+    /// falsified.
     fn append_or_falsify<B: Body>(
         &mut self,
         lie: Lie,
@@ -482,8 +482,8 @@ impl Day {
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// Appends a stage seal. If this run plants the error `lie`, the seal is first falsified with `change`. The result
-    /// is then `None`, because the election cannot continue after a false seal.
+    /// Appends a stage seal. If this run plants the error `lie`, the seal is first falsified with `change`. In that
+    /// case the method returns `None`, because the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());

@@ -42,7 +42,8 @@ pub enum Due {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Method {
     Lie(Lie),
-    /// Modifies the files of the honest copy, and returns the leaf that the audit must name, if any.
+    /// A function that plants an error by modifying a copy of the honest ledger's files. It returns the leaf index that
+    /// an audit must report, if any.
     Files(fn(&HonestLedger<'_>, &mut RandomStream, &mut Files) -> Option<u64>),
 }
 

@@ -4,7 +4,8 @@
 pub(crate) struct RandomStream(blake3::OutputReader);
 
 impl RandomStream {
-    /// Derives the stream for one purpose, so that a change in one stream does not shift the others.
+    /// Derives an independent random stream for `purpose`, so that drawing more values for one purpose does not affect
+    /// the others.
     pub(crate) fn new(seed: &str, purpose: &str) -> Self {
         Self(blake3::Hasher::new().update(purpose.as_bytes()).update(b"\n").update(seed.as_bytes()).finalize_xof())
     }
@@ -15,7 +16,7 @@ impl RandomStream {
         bytes
     }
 
-    /// Returns a number below `limit`.
+    /// Returns a random number less than `limit`.
     pub(crate) fn below(&mut self, limit: u64) -> u64 {
         let mut bytes = [0; 8];
         self.0.fill(&mut bytes);

@@ -16,7 +16,7 @@ pub struct Set {
     seed: String,
     /// The genesis digest that auditors pin. It is the same for all copies.
     pub genesis: String,
-    /// The files of the honest copy.
+    /// The files of the correct ledger, which has no planted error.
     pub honest: Files,
     /// The copies of the ledger that have planted errors, sorted by copy number.
     pub copies: Vec<PlantedCopy>,
@@ -29,7 +29,7 @@ pub struct PlantedCopy {
     pub error: &'static Error,
     /// The leaf index that an audit must report. If the error is undetectable, this is the leaf where it was planted.
     pub leaf: Option<u64>,
-    /// The files of the copy.
+    /// The files of the ledger copy that contains the planted error.
     pub files: Files,
 }
 

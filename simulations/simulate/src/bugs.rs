@@ -11,7 +11,7 @@ pub struct Bug {
     pub name: &'static str,
     /// A description of the faulty behaviour.
     pub what: &'static str,
-    /// The simulator must detect the bug with one of the seeds from 1 to this value.
+    /// The highest seed to try. At least one seed from 1 to this value must make the simulator detect the bug.
     pub seeds: u64,
 }
 

@@ -221,7 +221,7 @@ impl Node {
         lock(&self.0.process)
     }
 
-    /// Returns the running core, if there is one.
+    /// Returns the node's core, or `None` if it is not running.
     #[must_use]
     pub fn core(&self) -> Option<Arc<Core>> {
         self.process().core.clone()

@@ -12,7 +12,7 @@ use tamga_ledger::ids::RecordId;
 use crate::cluster::Ask;
 use crate::world::World;
 
-/// The time within which a verdict is guaranteed, in ms. The device gives up after that.
+/// The time within which a verdict is guaranteed, in ms. A simulated device waits no longer than this.
 pub(crate) const VERDICT_WITHIN_MS: u64 = 10_000;
 const VOTER_EVERY_MS: u64 = 1_000;
 /// How long the device waits for one node before it also tries the next, in ms. This allows for the node's two-second
@@ -53,8 +53,8 @@ impl Device {
         self.open.is_empty()
     }
 
-    /// Exempts the outstanding submissions from the verdict deadline when a new fault begins. They have already used
-    /// part of their time, so no choice of timeouts could guarantee them a timely verdict.
+    /// Exempts the outstanding submissions from the verdict deadline when a new fault begins. These submissions have
+    /// already used up some of the allowed time, so no timeout settings could guarantee that they meet the deadline.
     pub(crate) fn excuse_open_submissions(&mut self) {
         self.open.iter_mut().for_each(|submission| submission.promised = false);
     }

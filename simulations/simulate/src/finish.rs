@@ -83,7 +83,8 @@ impl World<'_> {
         organisations.len() >= smallest_intersecting_k(self.plan.nodes as usize)
     }
 
-    /// Returns whether all nodes are ready and have the same ledger, and every promised record is in it and published.
+    /// Returns whether all nodes are ready, their ledgers are identical, and every promised record has been recorded
+    /// and published.
     fn has_converged(&self) -> bool {
         self.unmet_conditions().next().is_none()
     }

@@ -128,8 +128,8 @@ impl Faults {
         }
     }
 
-    /// Adds membership changes to the plan. It replaces some nodes, usually including the `damaged` one. If no node is
-    /// damaged, it may also demote a node temporarily.
+    /// Adds membership changes to the plan. The changes replace some nodes, usually including the `damaged` one. If no
+    /// node is damaged, they may also demote a node temporarily.
     fn membership(&mut self, damaged: Option<u32>) {
         let count = self.times(2) as usize;
         let mut leaving = self.rng.some_of(&self.nodes, count);
@@ -291,8 +291,8 @@ impl Faults {
         }
     }
 
-    /// Adds disk damage to one node and returns its id. A single node is always a minority, so the others can still
-    /// publish.
+    /// Schedules disk damage on one node and returns that node's id. A single node is always a minority, so the other
+    /// nodes can still publish checkpoints.
     ///
     /// Lost and misdirected writes are never injected into the Raft log, because consensus assumes that synced data is
     /// durable. A replica that silently lost such data would forget its votes and acknowledgements, and no replica

@@ -34,7 +34,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(20);
 const WINDOW_BYTES: u32 = 16 << 20;
 /// How long it takes to discover that a peer is unreachable.
 const UNREACHABLE: Duration = Duration::from_millis(100);
-/// The size of the largest message that can be duplicated.
+/// The size, in bytes, of the largest message that the simulated network may duplicate.
 const TWICE_BYTES_MAX: usize = 1 << 20;
 
 /// Returns a node's host name in the simulated network.

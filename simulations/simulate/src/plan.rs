@@ -44,9 +44,9 @@ pub struct NetworkPlan {
     pub loss_per_million: u64,
     /// The number of calls that are delivered twice, per thousand calls.
     pub twice_permille: u64,
-    /// The number of calls per thousand that arrive late, and therefore out of order.
+    /// How many calls in every thousand arrive late, and therefore out of order.
     pub late_permille: u64,
-    /// The maximum delay of a late call, in ms.
+    /// The maximum delay of a network call that arrives late, in ms.
     pub late_ms_max: u64,
 }
 
@@ -176,7 +176,8 @@ pub enum Fault {
         /// The node that is destroyed.
         node: u32,
     },
-    /// The disk is lost, and the node is restarted under its old id with an empty disk. It must refuse to take part.
+    /// The disk is lost, and the node is restarted under its old id with an empty disk. The node must then refuse to
+    /// take part in consensus.
     Wipe {
         /// The node whose disk is wiped.
         node: u32,
@@ -256,14 +257,14 @@ pub enum Fault {
     },
     /// A firewall drops the connections between a node and its peers. Devices can still reach the node.
     ///
-    /// Unlike [`Fault::OneWay`], it filters by which side opened the connection. Calls in the permitted direction
-    /// therefore still get their replies.
+    /// Unlike [`Fault::OneWay`], this fault blocks traffic according to which side opened the connection. Calls in the
+    /// permitted direction therefore still get their replies.
     Firewall {
         /// The node behind the firewall.
         node: Target,
         /// The connections that are dropped.
         drops: Direction,
-        /// The number of peers that the firewall does not block. The peers with the highest ids are chosen.
+        /// The number of peers that the firewall does not block. The unblocked peers are those with the highest ids.
         #[serde(default)]
         spared: u32,
         /// The duration of the fault, in ms.

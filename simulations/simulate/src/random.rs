@@ -1,6 +1,7 @@
 //! A small random number generator for plans and workloads.
 
-/// A SplitMix64 generator. Each purpose has its own stream, so an extra draw in one does not shift the others.
+/// A SplitMix64 generator. Each use of randomness has its own stream, so drawing an extra number from one stream does
+/// not affect the others.
 #[derive(Debug, Clone)]
 pub struct SplitMix(u64);
 
@@ -29,7 +30,7 @@ impl SplitMix {
         if high <= low { low } else { low + self.any() % (high - low + 1) }
     }
 
-    /// Like [`between`](Self::between), but uniform in the exponent, so small numbers are much more likely.
+    /// Like [`between`](Self::between), but roughly log-uniform, so small numbers are much more likely.
     pub fn between_skewed(&mut self, low: u64, high: u64) -> u64 {
         let span = high.saturating_sub(low) + 1;
         let bits = 64 - span.leading_zeros();

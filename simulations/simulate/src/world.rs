@@ -43,8 +43,7 @@ const START_SPREAD_MS: u64 = 300;
 /// How long a failing process takes to exit, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// The chance, per thousand, that a link recovers from a random failure. The chance applies each time a message is
-/// sent.
+/// The probability, in thousandths, that a randomly failed link recovers each time a message is sent.
 const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
@@ -360,8 +359,8 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Checks that a node's process had a valid reason to exit. Either its disk must be damaged, or a disk fault must
-    /// have been injected since the process started.
+    /// Checks that a node's process had a valid reason to exit. The only valid reasons are a damaged disk, and a disk
+    /// fault injected since the process started.
     fn excuse(&self, node: u32, ended: &ProcessExit) -> Result<(), Failure> {
         let why = match ended {
             ProcessExit::NotStarted(why) => format!("n{node} did not start: {why}"),

@@ -19,7 +19,7 @@ pub struct ExposedBallots {
     pub units: BTreeSet<UnitId>,
     /// The votes by ballot position, or empty if the attack learned something about the votes but not the full counts.
     pub counts: Vec<u64>,
-    /// The number of ballots.
+    /// The number of ballots that the attack exposed.
     pub papers: u64,
 }
 
@@ -92,8 +92,8 @@ fn subtract(
     })
 }
 
-/// Recovers the counts of cells that have one or two ballots and were committed without a blinding factor. It looks
-/// each commitment up in a table of all possible ones.
+/// Recovers the counts of cells that have one or two ballots and were committed without a blinding factor. Each cell's
+/// commitment is looked up in a precomputed table of all possible commitments.
 fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);

@@ -225,8 +225,8 @@ impl AttackerKnowledge {
         self.add_statement(basis, opening.constituency, units, &opening.counts, Some(opening.blinding.0));
     }
 
-    /// Reads a holder's published sums of shares, and computes each total for which enough holders have published
-    /// theirs.
+    /// Reads a holder's published sums of shares, and computes a constituency's total once enough holders have
+    /// published their sums.
     fn read_release(&mut self, record: &Record) {
         for constituency in self.shares.read_sums(record) {
             let units = self.covered_units(Basis::Hand, constituency);

@@ -20,7 +20,7 @@ pub struct Truth {
     pub tags: Vec<Tag>,
 }
 
-/// The score of an attack.
+/// Measures how well a simulated attack on the secrecy of the vote succeeded.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Report {
     /// The number of admitted voters that the attacker saw.
@@ -62,8 +62,8 @@ impl fmt::Display for Report {
     }
 }
 
-/// Scores the attack's claims against the truth. Also searches `bytes` for voter tags, none of which should appear
-/// there.
+/// Scores the attacker's claims against the ground truth. Also searches `bytes` for leaked voter tags; there should be
+/// none.
 #[must_use]
 pub fn score<'b>(
     seen: &AttackerKnowledge,

@@ -21,7 +21,8 @@ pub enum BinaryError {
     Missing(PathBuf),
 }
 
-/// Returns the path of `tamga-node` next to the running executable. Under cargo, it is built first in the same profile.
+/// Returns the path of `tamga-node` next to the running executable. When run through cargo, this first builds
+/// `tamga-node` in the current profile.
 ///
 /// # Errors
 /// Fails if the program cannot be built or does not exist.
@@ -53,7 +54,7 @@ pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, Binary
     if binary.is_file() { Ok(binary) } else { Err(BinaryError::Missing(binary)) }
 }
 
-/// The cargo arguments that give every library the features that it has in `cargo test --workspace`.
+/// The cargo arguments that build every library with the same features as `cargo test --workspace` does.
 const TEST_SELECTION: [&str; 3] = ["--workspace", "--features", "tamga-platform/planted-bugs"];
 
 /// The prefixes of the environment variables that cargo sets for a program that it runs.

@@ -144,8 +144,9 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts a node that joins an existing cluster, and appends it to `nodes`. It is given the addresses of `peers`.
-    /// The other nodes learn of it only from the organisations' decision and from the address that it announces.
+    /// Starts a node that joins an existing cluster, and appends it to `nodes`. The new node is given the addresses of
+    /// `peers`. The other nodes learn about the new node only from the governance decision that adds it, and from the
+    /// address that it announces.
     ///
     /// # Errors
     /// Fails if the node's files cannot be written or its process cannot be started.

@@ -25,8 +25,8 @@ const PLAN_DELAY_MS: u64 = 1_000;
 const PLAN_DELAY_MS_MAX: u64 = 64_000;
 
 impl Day {
-    /// Audits every constituency whose outcome is decided in `state`. The sample of units is computed from the audited
-    /// ledger state that `office`, one of the holders, keeps.
+    /// Audits every constituency whose outcome is decided in `state`. `office` is one of the holders, and its audited
+    /// ledger state is used to compute the sample of units.
     pub(super) async fn audit_paper(
         &self,
         state: &State,

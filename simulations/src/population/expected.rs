@@ -35,8 +35,8 @@ impl Population {
     /// Like [`expected`](Self::expected), but accounts for voters who were identified at two stations at once.
     /// `race_winners` maps each such voter to the station that admitted them.
     ///
-    /// The outcome of a race cannot be predicted from the seed. It changes the counts of stations that publish their
-    /// visitors' ballots.
+    /// The outcome of a race cannot be predicted from the seed. The outcome matters because it affects the counts at
+    /// stations that publish their visitors' votes.
     pub(crate) fn expected_after_races(
         &self,
         cell_papers_min: u64,

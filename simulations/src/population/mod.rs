@@ -237,7 +237,8 @@ impl Population {
     }
 }
 
-/// Returns the proportion of voters before 20:00 who vote remotely, in parts per million. All later voters are remote.
+/// Returns the proportion of votes cast before 20:00 that are remote, in parts per million. All votes cast after 20:00
+/// are remote.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)

@@ -32,8 +32,8 @@ use std::time::Instant;
 use tamga_device::DeliveryError;
 use tamga_ledger::state::UnitState;
 
-/// The mean roll size, as a multiple of the number of records per device. The smallest roll is a third of the mean, so
-/// this factor leaves even the smallest station with a voter for each of its records.
+/// The mean roll size, as a multiple of the number of records per device. The smallest roll is a third of the mean
+/// size, so this factor gives even the smallest station at least as many voters as records.
 const ROLL_TO_SMALLEST: u64 = 4;
 
 /// Measures what happens when devices reconnect at once after an outage. Builds and starts real nodes on loopback.

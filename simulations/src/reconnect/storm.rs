@@ -45,7 +45,7 @@ pub(super) struct StormResults {
 /// The results of one device's delivery.
 #[derive(Default)]
 struct Delivery {
-    /// The time until the first receipt arrived. All the device's records had verdicts by then.
+    /// How long the device waited for its first receipt. By the time it arrived, all the device's records had verdicts.
     judged: Option<Duration>,
     delivered: Duration,
     acknowledged: u64,

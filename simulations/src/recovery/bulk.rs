@@ -35,8 +35,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 
-/// The ratio of voters on the roll to the number of ledger entries to generate. It is slightly above 1, so that some
-/// voters are left over.
+/// The number of voters to put on the roll per generated ledger entry. It is slightly above 1, so that some voters have
+/// not been identified yet when generation ends.
 const SPARE: f64 = 1.01;
 /// The number of stations whose identifications are built in parallel.
 const STATIONS_TOGETHER: u32 = 64;
@@ -46,7 +46,7 @@ const BATCHES_WAITING: usize = 64;
 const LOG_ENTRIES: u64 = 8;
 /// The time limit for electing a leader and committing its first entry.
 const WITHIN: Duration = Duration::from_secs(60);
-/// The time limit for the nodes to judge all records. A slow machine needs about a minute per million.
+/// The time limit for the nodes to judge all records. A slow machine takes about a minute per million records.
 pub(super) const JUDGED_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// A running cluster that has judged a bulk-loaded ledger, and the timings of that load.
@@ -274,7 +274,7 @@ fn write(
     Ok(written)
 }
 
-/// Builds an identification for every voter on a station's roll, at that station.
+/// Builds the records with which a station identifies every voter on its own roll.
 fn identify_station(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryError> {
     let world = &day.world;
     let Some(desk) = world.desk(station) else { return Ok(Vec::new()) };

@@ -100,8 +100,8 @@ pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> Result<Vec<DeviceCli
     test_bed.cluster.nodes.iter().filter(at).map(client).collect()
 }
 
-/// Builds identifications of voters at their home stations. After the last voter it starts over; those records are
-/// rejected, but a rejection also counts as a verdict.
+/// Builds identifications of voters at their home stations. After the last voter it wraps around to the first. The
+/// ledger rejects the repeated identifications, which is harmless because a rejection also counts as a verdict.
 async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
     let mut records = Vec::new();
     let world = &test_bed.day.world;

@@ -13,7 +13,7 @@ pub struct Report {
     pub release: bool,
     /// The time from a SIGKILL of the leader to the first acknowledged write.
     pub failover: Option<Failover>,
-    /// The time that it took to build the large ledger.
+    /// The timings and size of the large ledger that was bulk-loaded for this run.
     pub bulk: Option<Bulk>,
     /// The time from starting a node's process until it is ready.
     pub restart: Option<Restart>,
@@ -48,7 +48,7 @@ impl Failover {
 pub struct Bulk {
     /// The number of entries written.
     pub entries: u64,
-    /// The time to build, sign and replicate the log, in seconds.
+    /// The time taken to build, sign and replicate the Raft log, in seconds.
     pub log_s: f64,
     /// The time that three nodes took to judge and publish the bulk-loaded records, in seconds.
     pub judged_s: f64,
@@ -61,7 +61,7 @@ pub struct Bulk {
 pub struct Restart {
     /// The number of entries in the ledger.
     pub entries: u64,
-    /// The number of restarts of each kind: after a clean shutdown, and after SIGKILL.
+    /// The number of restarts after a clean shutdown. The same number of restarts follow a SIGKILL.
     pub restarts: u32,
     /// The median restart time after a clean shutdown, in ms.
     pub after_end_p50_ms: f64,

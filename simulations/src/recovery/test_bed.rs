@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The default number of organisations. Each runs one node.
 pub(super) const NODES: u32 = 3;
 const SEED: u64 = 2025;
-/// The interval between checks of a condition.
+/// How often to poll while waiting for a condition to become true.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;

@@ -44,7 +44,7 @@ pub struct Idle {
 pub struct Row {
     /// The system that was measured: `tamga` or `etcd`.
     pub system: &'static str,
-    /// The number of clients in a closed loop, or `None` for an open loop.
+    /// The number of concurrent clients in a closed-loop load test, or `None` if records are sent at a fixed rate.
     pub in_flight: Option<u32>,
     /// The fixed submission rate, in records per second. It is `None` if clients wait for each answer before they send
     /// again.

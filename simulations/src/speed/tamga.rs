@@ -14,8 +14,8 @@ use tamga_ledger::submission::Submission;
 
 /// The smallest election scale that the benchmark uses.
 const SCALE_MIN: f64 = 0.002;
-/// The length of each of the simulated day's eight intervals. It is long enough that the polls stay open throughout any
-/// measurement.
+/// The length of each of the eight periods into which the simulated voting day is divided. The periods are long enough
+/// to keep the polls open throughout any measurement.
 const INTERVAL: Duration = Duration::from_secs(1_800);
 const WITHIN: Duration = Duration::from_secs(60);
 
@@ -27,7 +27,7 @@ pub(super) struct StoppedCluster {
 }
 
 /// The voters who have not voted yet, in reverse order of arrival. Consecutive voters use different stations, because
-/// the ledger tolerates only slight reordering of one device's records.
+/// the ledger only accepts a device's records if they arrive roughly in order.
 type RemainingVoters = Vec<Visit>;
 
 impl StoppedCluster {

@@ -53,8 +53,8 @@ impl Truth {
         sum
     }
 
-    /// Checks the ledger's winners against the true votes. Each must still win when the unopened ballots are included.
-    /// If no ballots remain unopened, the result must also be conclusive.
+    /// Checks the ledger's winners against the true votes. Each winner must still win when the ballots in unopened
+    /// cells are included. If no ballots remain unopened, the result must also be conclusive.
     fn compare_winners(
         &self,
         world: &World,
@@ -107,8 +107,8 @@ impl Truth {
 
 /// Returns the ballot positions of all candidates who could win, depending on how ties are decided by lot.
 ///
-/// The seats that follow a tied seat are allocated too. Because of the limit on winners of the same sex, a later seat
-/// may go to the same candidate however the lot falls.
+/// Allocation continues past a tied seat, because the gender quota may give a later seat to the same candidate whoever
+/// wins the tie.
 fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
     match seats(&constituency.candidates, counts, places, same_sex_max) {
         Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),

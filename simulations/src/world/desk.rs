@@ -119,7 +119,7 @@ impl Desk {
         counters.scanned += u32::from(self.has_scanner);
     }
 
-    /// Builds the scanner's batch, which commits to the ballots scanned since the previous one.
+    /// Builds the scanner's next ballot batch, which commits to the ballots scanned since the previous batch.
     ///
     /// # Errors
     /// Returns [`WorldError::Counting`] if the batch cannot be built.

@@ -147,8 +147,8 @@ impl World {
         self.trust.election().rules_version >= 4
     }
 
-    /// Locks and returns a map from each voter who was identified at two stations at once to the station that admitted
-    /// them.
+    /// Locks and returns the winners of identification races. For each voter who tried to vote at two stations at once,
+    /// the map holds the station that admitted them.
     pub(crate) fn race_winners(&self) -> MutexGuard<'_, BTreeMap<Voter, u32>> {
         self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }

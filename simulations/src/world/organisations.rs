@@ -12,7 +12,7 @@ use tamga_ledger::summary::compute_territorial_table;
 use tamga_ledger::tally::results_digest;
 use tamga_ledger::tree::TreeHead;
 
-/// The number of holders. Each is provided by a different organisation, and the first by the commission.
+/// The number of holders. Each holder belongs to a different organisation. The first belongs to the commission.
 pub const HOLDERS: usize = 3;
 /// The number of holders needed to open a total.
 pub const THRESHOLD: u8 = 2;

@@ -12,7 +12,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::PaperAudit;
 use tamga_ledger::submission::Submission;
 
-/// The number of dice that are rolled for the seed.
+/// The number of dice that are rolled to seed the paper audit's random sample.
 const DICE: u64 = 20;
 
 /// The contents of the sealed bag that holds a station's ballots.

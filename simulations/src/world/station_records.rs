@@ -61,8 +61,8 @@ impl World {
         Ok(self.scribe.ballot_batch(&self.keys.scanner(desk.unit.station), desk.unit, &batch)?)
     }
 
-    /// Builds the final report, which follows the last batch. It carries the salted digest of the machine protocol, if
-    /// any.
+    /// Builds a unit's final report, which follows its last ballot batch. If there is a machine protocol, the report
+    /// includes its salted digest.
     ///
     /// # Errors
     /// Returns [`WorldError::Author`] if the record cannot be built.

@@ -230,8 +230,8 @@ impl World {
         world
     }
 
-    /// Submits a record. With the `shelved` feature, a copy of the state that is flushed to its on-disk index also
-    /// judges the record, so that every test of a rule also tests the index.
+    /// Submits a record. With the `shelved` feature, the record is also judged against a copy of the state that has
+    /// been flushed to its on-disk index. That way, every test of a rule also tests the index.
     pub fn try_submit(&mut self, submission: &Submission) -> Outcome {
         let election = self.state.election_id();
         let authentic = match authenticate(&submission.to_bytes(), &election, &self.state) {

@@ -108,7 +108,7 @@ impl World {
         self.sign_proof_body(unit, keys, &body, &proven.ciphertexts)
     }
 
-    /// Signs a CellProof record with the given body and confidential body, which need not be valid.
+    /// Signs a CellProof record with the given public and confidential bodies. Neither body has to be valid.
     pub fn sign_proof_body(
         &mut self,
         unit: UnitId,

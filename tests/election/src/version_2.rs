@@ -46,7 +46,7 @@ impl World {
         world
     }
 
-    /// Returns a world in which the roll is sealed and the given stations are open.
+    /// Returns a test ledger under rules version 2, in which the roll is sealed and the given stations are open.
     pub fn open_2(stations: &[u32]) -> Self {
         Self::open_under(2, stations)
     }

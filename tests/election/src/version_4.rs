@@ -168,7 +168,8 @@ impl World {
         world
     }
 
-    /// Submits a record signed by these organisations. The first is its author, and number 1 is the commission.
+    /// Submits a record signed by these organisations. The first one listed is the record's author. Organisation 1 is
+    /// the commission.
     pub fn by_organisations<B: Body>(&mut self, organisations: &[u32], scope: Scope, body: &B) -> Verdict {
         let keys: Vec<SigningKey> = organisations.iter().copied().map(record_key).collect();
         self.record(scope, &keys.iter().collect::<Vec<_>>(), body)
@@ -186,7 +187,7 @@ impl World {
         self.by_members_of(unit, &bodies::phase(phase, list_total, counters, id(&member_key(unit.station, 1))))
     }
 
-    /// Identifies voters at `station`. `numbers` gives their positions on the roll of their `home` station.
+    /// Identifies voters at `station`. `numbers` is the range of voter numbers to take from the roll of station `home`.
     pub fn admit(&mut self, station: u32, home: u32, numbers: std::ops::Range<u32>) {
         for number in numbers {
             assert_eq!(self.identify(station, home, voter(home, number)), Verdict::Accepted(vec![]));
@@ -195,8 +196,8 @@ impl World {
 
     /// Closes a station with correct counters, advancing the clock to closing time if necessary.
     ///
-    /// If the station has a working scanner, it first submits a single batch. `ballots` gives the number of ballots for
-    /// each constituency, and all of them are for the first candidate.
+    /// If the station has a working scanner, a single ballot batch is submitted first. `ballots` gives the number of
+    /// ballots for each constituency. Every ballot is a vote for the first candidate.
     pub fn close_4(&mut self, station: u32, ballots: [u64; 2]) {
         self.time_ms = self.time_ms.max(CLOSES_MS);
         if self.state.has_working_scanner(unit(station)) {
@@ -209,7 +210,8 @@ impl World {
         assert_eq!(self.report(unit(station), Phase::Close, self.true_counters(station)), Verdict::Accepted(vec![]));
     }
 
-    /// Returns correct phase report counters for a station's first unit, computed from the ledger's state.
+    /// Returns the counters that a station's first unit should give in a phase report, computed from the ledger's
+    /// state.
     pub fn true_counters(&self, station: u32) -> Counters {
         let recorded = self.state.unit(unit(station)).unwrap();
         Counters {

@@ -42,11 +42,11 @@ const PATIENCE: DeviceOptions = DeviceOptions {
 /// One operation, with details that help to debug a failure.
 #[derive(Debug, Clone)]
 pub struct RecordedOperation {
-    /// The operation, its result and its logical start and end, which the linearizability checker reads.
+    /// The input for the linearizability checker: the operation, its result, and its logical start and end times.
     pub span: Span,
     /// The node that was asked.
     pub node: u32,
-    /// When the operation began, relative to the start of the simulated clients.
+    /// When the operation began, measured from the moment that the simulated clients started.
     pub at: Duration,
     /// The operation's duration.
     pub took: Duration,
@@ -156,8 +156,8 @@ impl Crowd {
         .await;
     }
 
-    /// Lets all clients finish, then resubmits every record once more through another node. Each must now get its
-    /// verdict.
+    /// Waits for all clients to finish, then resubmits every record through another node. Each resubmission must return
+    /// a verdict.
     ///
     /// # Panics
     /// If a worker panicked, or a record gets no verdict.
@@ -318,8 +318,8 @@ impl CrowdState {
     }
 }
 
-/// Picks the two stations that a voter visits. There are three options: the voter's home station, a station in the
-/// other constituency, and the station that serves only remote voters.
+/// Picks the two stations that a voter visits, out of these three: the voter's home station, a station in the other
+/// constituency, and the station that serves only remote voters.
 fn stations_of(voter: Voter, draw: usize) -> [u32; 2] {
     let away = if voter.home <= 2 { 3 } else { 1 } + voter.number % 2;
     [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + draw) % 3]

@@ -33,7 +33,7 @@ pub enum AdmissionAnswer {
 pub enum Act {
     /// A record was submitted or resubmitted.
     Identify(RecordNumber, Option<AdmissionAnswer>),
-    /// A linearizable read asked whether the voter has been admitted.
+    /// A linearizable read of whether the voter has been admitted, with the answer if the client received one.
     Read(Option<bool>),
 }
 

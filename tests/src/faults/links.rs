@@ -41,7 +41,7 @@ pub const FOUL: Link = Link {
 /// Packet statistics. A test that injects packet loss uses them to check that packets really were lost.
 #[derive(Debug, Default)]
 pub struct PacketCounters {
-    /// Packets that passed, including duplicated and reordered ones.
+    /// The number of packets that were delivered, including duplicated and reordered ones.
     pub passed: AtomicU64,
     /// Packets that were dropped because their link was cut.
     pub cut: AtomicU64,

@@ -16,7 +16,7 @@ use tokio_tun::Tun;
 
 /// The address prefix of the test network. It is reserved for benchmarking (RFC 2544) and is never routed.
 const NETWORK: [u8; 3] = [198, 18, 0];
-/// A size larger than any packet on our interfaces.
+/// An upper bound on the size of a packet on the test network's interfaces, in bytes.
 const PACKET_BYTES_MAX: usize = 65_536;
 
 /// Returns a node's address on the switch's network.

@@ -136,7 +136,7 @@ pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Markup {
 /// The axes of a chart of 15-minute bins.
 #[derive(Debug, Clone)]
 pub(super) struct TimeAxes {
-    /// The bins that are shown, as multiples of [`BIN_MS`].
+    /// The time range that the chart shows, in units of [`BIN_MS`].
     bins: Range<u64>,
     /// The maximum of the vertical axis. It is a multiple of 20.
     top: u64,
@@ -147,8 +147,8 @@ pub(super) struct TimeAxes {
 pub(super) type Series = (&'static str, Vec<(u64, f64)>);
 
 impl TimeAxes {
-    /// The maximum number of time bins. They span two days, which is enough to cover home voting and the stations
-    /// abroad.
+    /// The maximum number of time bins. This many bins span two days, which is enough to cover home voting and the
+    /// stations abroad.
     const BINS_MAX: usize = 192;
 
     /// Fits the axes to the bins' start times, which must be in ascending order. If they span more than two days, the
@@ -168,8 +168,8 @@ impl TimeAxes {
         self.bins.contains(&(start_ms / BIN_MS))
     }
 
-    /// Draws each series in order, and then the limit as a dashed line. `labels_max` is the approximate maximum number
-    /// of labels on the time axis.
+    /// Draws each series in order, followed by a dashed horizontal line at `self.limit`. `labels_max` is the
+    /// approximate maximum number of labels on the time axis.
     pub(super) fn draw(&self, series: &[Series], description: &str, labels_max: u64) -> Markup {
         let width = self.bins.end - self.bins.start;
         let step = (width / 4).div_ceil(labels_max - 1) * 4;

@@ -22,7 +22,7 @@ const NAMED_MAX: usize = 24;
 const IDS_MAX: usize = 12;
 
 impl Analysis {
-    /// Returns the report in all three languages. It opens in `default`.
+    /// Returns the report as an HTML page in all three languages. The page initially shows the `default` language.
     #[must_use]
     pub fn to_html(&self, default: Language) -> String {
         let sections = Sections::new(self);

@@ -20,7 +20,7 @@ use tamga_words::{Language, say};
 const PANELS_MAX: usize = 30;
 /// The maximum number of candidates shown for one constituency in the quick count.
 const SHARES_MAX: usize = 20;
-/// The maximum number of desks that get a chart of their own.
+/// The maximum number of individual charts in the section on the fastest identification desks.
 const DESKS_MAX: usize = 6;
 
 /// Renders the charts of one analysis.
@@ -95,7 +95,8 @@ impl<'a> Sections<'a> {
         charts.unwrap_or_default()
     }
 
-    /// Returns the charted candidate's name, or a generic label if there are several constituencies.
+    /// Returns the name of the candidate whose vote share the charts show, or a generic label if there are several
+    /// constituencies.
     fn candidate(&self, language: Language) -> String {
         let only = (self.dataset.constituencies.len() == 1).then(|| self.dataset.charted_label(0, language));
         only.flatten().unwrap_or_else(|| language.say("the charted candidate in each constituency").to_owned())

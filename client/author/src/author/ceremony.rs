@@ -164,7 +164,8 @@ impl Review {
 /// Checks a genesis draft against the signer's own cards and definition parts, and summarises it.
 ///
 /// # Errors
-/// Returns [`CeremonyError`] if the draft does not match them or is invalid. It must not be signed in that case.
+/// Returns [`CeremonyError`] if the draft is invalid or does not match the cards and definition parts. Do not sign the
+/// draft in that case.
 pub fn review(
     draft: &GenesisDraft,
     cards: &[OrganisationCard],

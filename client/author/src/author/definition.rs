@@ -11,8 +11,8 @@ use tamga_ledger::kinds::{Body as _, Constituency, DefinitionPart, Form, Majorit
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 
-/// The maximum size of the content of one definition record, in bytes. The record header, one signer and the other
-/// fields take less than 1 KiB.
+/// The maximum size of the content of one definition record, in bytes. The rest of the record (its header, one signer
+/// and the other fields) adds less than 1 KiB.
 pub const PART_CONTENT_BYTES_MAX: usize = 55 * 1024;
 
 /// The inputs for an election definition: constituencies, stations, forms and the seat rule.

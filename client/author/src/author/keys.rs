@@ -40,8 +40,8 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
 /// Extends a key registration request with the extra record kinds that rules version 4 requires. For example, a key
 /// that signs protocols must also be allowed to sign cell proofs.
 ///
-/// A request is made offline, without knowing the election's rules. Its proof of possession does not cover the kinds,
-/// so whoever drafts the registration adds them.
+/// A request is made offline, without knowing the election's rules. The request's proof of possession does not cover
+/// the list of record kinds, so the list can be extended when the registration is drafted.
 #[must_use]
 pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
     let companions: &[(Kind, Kind)] = match HolderClass::from_number(grant.class) {
@@ -140,7 +140,7 @@ impl Grant {
     }
 
     /// Completes the registration request with proof that its owner has the secret key. Call this on the owner's
-    /// device, so that the secret key never leaves it.
+    /// device, so that the secret key never has to be copied elsewhere.
     #[must_use]
     pub fn possess(self, election: &ElectionId, holder: &SigningKey) -> KeyGrant {
         let key = sign::public_key(holder);
@@ -188,9 +188,9 @@ impl RecordBuilder {
             .collect()
     }
 
-    /// Like [`register_keys`](Self::register_keys), for rules version 4. The first of `signers` is the key of the
-    /// commission or of a territorial commission, and the second is another organisation's. Each grant is extended by
-    /// [`with_version_4_kinds`].
+    /// Like [`register_keys`](Self::register_keys), for rules version 4. `signers` holds the key of the commission or
+    /// of a territorial commission, followed by another organisation's key. [`with_version_4_kinds`] adds to each key's
+    /// registration the extra record kinds that version 4 requires.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

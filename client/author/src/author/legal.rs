@@ -9,7 +9,8 @@ use tamga_ledger::kinds::{Case, LegalAct};
 use tamga_ledger::record::Scope;
 
 impl RecordBuilder {
-    /// Drafts a legal act about `scope`, for these organisations' record keys to sign. The first key is the author.
+    /// Drafts a legal act about `scope`, to be signed with the record keys in `organisations`. The first key is the
+    /// record's author.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].
@@ -17,8 +18,8 @@ impl RecordBuilder {
         self.draft(scope, organisations, act)
     }
 
-    /// Drafts a step in a case (a complaint or incident) about `scope`, for one key to sign: an organisation's, a
-    /// member's or an observer's.
+    /// Drafts a step in a case (a complaint or incident) about `scope`. It has a single signer: an organisation, a
+    /// member or an observer.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

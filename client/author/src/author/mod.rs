@@ -99,7 +99,7 @@ impl RecordBuilder {
         &self.election
     }
 
-    /// Makes this author's sequence numbers continue after `last_used`. Has no effect if the builder has already
+    /// Continues the sequence numbers of `author`'s records after `last_used`. Has no effect if the builder has already
     /// reached a higher number.
     pub fn resume(&self, author: KeyId, last_used: u64) {
         let mut sequences = self.sequences.lock().unwrap_or_else(PoisonError::into_inner);

@@ -66,8 +66,9 @@ pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     Digest(tree.root().to_bytes())
 }
 
-/// An unmet prerequisite for sealing a stage, such as a missing protocol. Some prerequisites are mandatory, and the
-/// ledger rejects the seal if they are unmet. The others do not block the seal, but can no longer be met after it.
+/// Something that should be done before a stage is sealed but has not been, such as filing a protocol. Some of these
+/// steps are mandatory, and the ledger rejects the seal without them. The others do not block the seal, but can no
+/// longer be done once the stage is sealed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
@@ -109,7 +110,7 @@ pub enum Lack {
     },
     /// Some units' hand protocols are missing or excluded from the totals.
     Protocols {
-        /// The units whose hand protocol is missing or excluded.
+        /// The units whose hand protocol is missing or is excluded from the totals.
         units: Vec<UnitId>,
     },
     /// Some units are still awaiting a recount.
@@ -130,8 +131,8 @@ pub enum Lack {
 }
 
 impl Lack {
-    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. If it does not, the ledger
-    /// accepts the seal anyway, and the prerequisite can no longer be met afterwards.
+    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. If `false`, the seal is
+    /// accepted, but sealing makes it impossible to meet the prerequisite later.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(

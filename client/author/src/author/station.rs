@@ -48,8 +48,8 @@ pub fn balance_phase(list_total: u32, counters: Counters) -> StationPhase {
     StationPhase { list_total, counters, ..phase(Phase::Balance) }
 }
 
-/// Builds the report that the mobile box has left ([`Phase::BoxOut`]) or returned ([`Phase::BoxIn`]) with these
-/// physical seals.
+/// Builds a phase report stating that the mobile box has left ([`Phase::BoxOut`]) or returned ([`Phase::BoxIn`]).
+/// `seals` lists the box's physical seals.
 #[must_use]
 pub fn box_phase(direction: Phase, seals: Vec<String>) -> StationPhase {
     StationPhase { seals, ..phase(direction) }

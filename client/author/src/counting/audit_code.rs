@@ -48,11 +48,11 @@ impl AuditCode {
         Zeroizing::new(Zeroizing::new(groups).join(" "))
     }
 
-    /// Computes the commitment to `counts` for `constituency`. It matches the one in the unit's hand protocol if these
-    /// are the hidden counts.
+    /// Computes the commitment to `counts` for `constituency`. The result equals the commitment in the unit's hand
+    /// protocol if `counts` are the same as the hidden cell's counts.
     ///
     /// # Errors
-    /// [`CountingError`] if the counts are too large or too many.
+    /// [`CountingError`] if a count is too large or there are too many counts.
     pub fn commit(&self, constituency: u32, counts: &[u64]) -> Result<Commitment, CountingError> {
         let all = CountsByConstituency::from([(constituency, counts.to_vec())]);
         let purpose = (BlindingPurpose::Protocol, protocol_number(self.unit, ProtocolBasis::Hand, &all));

@@ -82,7 +82,8 @@ impl BatchBuilder {
     /// Creates a builder with no batches. The seed must not be shared with another unit; see [`UnitSeed`].
     ///
     /// # Errors
-    /// [`CountingError::Counts`] if a ballot has too many positions, which a valid definition rules out.
+    /// [`CountingError::Counts`] if a constituency has too many ballot positions. This cannot happen with a valid
+    /// definition.
     pub fn new(seed: UnitSeed, definition: &Definition) -> Result<Self, CountingError> {
         let sum = |constituency: &tamga_ledger::kinds::Constituency| {
             let number = constituency.number;
@@ -148,8 +149,8 @@ impl BatchBuilder {
 
     /// Returns the opening (counts and blinding factor) of one constituency's total, or `None` before the first batch.
     ///
-    /// A unit may only publish the opening for its own constituency. The others go to the commission's
-    /// [`super::Aggregator`].
+    /// A unit may only publish the opening for its own constituency. Openings for other constituencies go to the
+    /// commission's [`super::Aggregator`].
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<Opening> {
         let sum = self.sums.iter().find(|sum| sum.constituency == constituency)?;
@@ -172,7 +173,8 @@ mod tests {
     use super::*;
 
     /// Checks the derivation of a unit's seed against an independent implementation of FORMAT.md §11. The derivation
-    /// must not change, because later versions have to be able to recreate a unit's lost part file.
+    /// must not change, because later software versions must still be able to recreate a unit's lost part (its file of
+    /// secret counts).
     #[test]
     fn the_seed_of_a_units_batches_is_that_of_the_format() {
         let of = |election, station, unit| {

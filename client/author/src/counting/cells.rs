@@ -95,8 +95,8 @@ fn commit_hand_cell(
 /// Derives, from a hand protocol's counts, the number that [`commit_cells`] mixes into the protocol's blinding factors.
 ///
 /// Different counts give different numbers, so two cells only share a blinding factor if they are identical. Anyone
-/// with the unit's seed and the paper counts can recompute the number to open the national totals, even if nothing was
-/// saved when the protocol was drafted.
+/// with the unit's seed and the counts on paper can recompute this number. The national totals can therefore be opened
+/// even if nothing was saved when the protocol was drafted.
 #[must_use]
 pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");
@@ -112,8 +112,8 @@ pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByCons
     u64::from_be_bytes(number)
 }
 
-/// Builds the commitment for one cell's counts, or for zeros if none are `given`. The blinding factor derives from
-/// `seed`, `purpose`, `number` and `constituency`.
+/// Builds the commitment to one cell's counts. If `given` is `None`, all counts are zero. The blinding factor is
+/// derived from `seed`, `purpose`, `number` and `constituency`.
 pub(super) fn commit_cell(
     seed: &UnitSeed,
     (purpose, number): (BlindingPurpose, u64),

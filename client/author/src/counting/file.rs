@@ -147,8 +147,8 @@ impl CountsReader {
         if self.heading.constituency_first { 0 } else { 1 }
     }
 
-    /// Returns whether a row is a heading. In a heading, the batch and constituency cells hold text or are empty. The
-    /// candidates' columns may still hold the numbers 1, 2, 3 as labels.
+    /// Returns whether a row is a header row, meaning that its batch and constituency cells hold text or are empty. The
+    /// candidates' columns may be labelled with numbers, such as 1, 2, 3.
     fn is_heading(&self, row: &Row<'_>) -> bool {
         let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
         let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|index| !row.text(*index).is_empty()).collect();

@@ -73,7 +73,7 @@ fn extract(suite: &[u8], salt: &[u8], label: &[u8], from: &[u8]) -> Secret {
     mac(salt, &labelled)
 }
 
-/// Runs one round of HKDF-Expand, which gives 32 bytes. The caller must use only the first `length`.
+/// Runs one round of HKDF-Expand, which produces 32 bytes. The caller must use only the first `length` bytes.
 fn expand(suite: &[u8], secret: &Secret, label: &[u8], context: &[u8], length: u8) -> Secret {
     mac(&**secret, &[&[0, length], &b"HPKE-v1"[..], suite, label, context, &[1]].concat())
 }

@@ -101,7 +101,7 @@ pub enum CountingError {
         /// The number of positions on the ballot: one for each candidate, plus "against all" and "invalid".
         due: usize,
     },
-    /// The counts are too large.
+    /// A constituency's vote counts are too large.
     #[error("constituency {constituency}: {error}")]
     Counts {
         /// The constituency's number.
@@ -120,7 +120,7 @@ pub enum CountingError {
     Mixed {
         /// The constituency of the counts being added.
         found: u32,
-        /// Whether the counts being added come from the machine or the hand count.
+        /// Whether the counts being added come from the machine count or the hand count.
         found_basis: Basis,
         /// The constituency that the running total belongs to.
         due: u32,

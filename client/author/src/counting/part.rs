@@ -33,7 +33,7 @@ pub struct Part {
     pub unit: UnitId,
     /// Whether the counts come from scanner batches or from a hand protocol.
     pub basis: Basis,
-    /// The number of batches included, or 0 for a hand protocol.
+    /// The number of ballot batches that the counts include, or 0 if they come from a hand protocol.
     pub batches: u32,
     /// Whether the counts are final: they include the last batch, or come from a hand protocol.
     pub complete: bool,
@@ -150,8 +150,8 @@ impl Part {
         self.openings.iter().find(|opening| opening.constituency == constituency)
     }
 
-    /// Returns whether no more ballot batches can follow. This is true once the unit's last batch is included. It is
-    /// also true if the commission closed the unit and voting was sealed without a last batch.
+    /// Returns whether this part is complete, which it is once it includes the unit's last ballot batch. It is also
+    /// complete if the commission closed the unit and voting was sealed without a last batch.
     #[must_use]
     pub fn is_whole(&self, state: &State) -> bool {
         let ended = |unit: &UnitState| !unit.batches_complete && state.last_batch_is_in(unit);

@@ -423,7 +423,7 @@ impl<'d, 't> Section<'d, 't> {
         Some(Title { ky: ky?, ru: ru?, en: en? })
     }
 
-    /// Reports a problem for each key in this section that was never read, and so is unknown.
+    /// Reports every key in this section that was never read as an unknown key.
     pub fn finish(&self) {
         let read_keys = self.read_keys.borrow();
         for key in self.keys() {

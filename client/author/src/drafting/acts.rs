@@ -65,8 +65,8 @@ pub fn extension_end_ms(definition: &Definition, station: u32, until: TypedTime)
     Err(DraftError::ExtensionOutOfRange { station, closes_ms, until_ms })
 }
 
-/// Converts `time` to the Unix time in milliseconds at which a legal act takes effect. Zero means that it takes effect
-/// as soon as it is recorded. A time without a date refers to today.
+/// Converts `time` to the Unix time in milliseconds at which a legal act takes effect. A result of 0 means that the act
+/// takes effect as soon as it is recorded. A time without a date refers to today.
 ///
 /// # Errors
 /// Returns [`DraftError::ImplausibleDate`] if the time is more than 400 days from election day.

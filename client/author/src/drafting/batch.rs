@@ -33,7 +33,7 @@ pub struct BatchInput<'a> {
 /// if the batch is already in the ledger.
 pub struct NextBatch {
     /// The secret counts and blinding factors that open the unit's cells. Save them before anyone signs the batch,
-    /// because it cannot be opened without them.
+    /// because the batch's commitments cannot be opened without them.
     pub part: Part,
     /// The record's body.
     pub body: BallotBatch,

@@ -37,7 +37,7 @@ pub enum DraftError {
     LastBatchRecorded,
     /// This batch is already in the ledger.
     BatchRecorded {
-        /// The batch's number.
+        /// The number of the ballot batch that is already in the ledger.
         number: u32,
         /// The number of the unit's next batch.
         next: u64,
@@ -80,7 +80,7 @@ pub enum DraftError {
     },
     /// There are so few ballots that their counts could reveal how individuals voted.
     TooFewBallots {
-        /// The number of ballots.
+        /// The number of ballots that the counts cover.
         ballots: u64,
         /// The minimum number of ballots for which vote counts may be published.
         minimum: u64,
@@ -94,7 +94,7 @@ pub enum DraftError {
     },
     /// Two of a unit's members are listed as chair, or two as secretary.
     RepeatedRole {
-        /// The name of the repeated role.
+        /// The role (chair or secretary) that two members are listed in.
         name: &'static str,
     },
     /// The ledger already has this act.
@@ -144,7 +144,7 @@ pub enum DraftError {
     VoterOnTwoRolls {
         /// The station that adds the voter.
         station: u32,
-        /// The station that still lists the voter.
+        /// The station whose roll still lists the voter.
         other: u32,
     },
 }
@@ -374,7 +374,7 @@ fn join<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// Lists the first ten items, followed by the total if there are more.
+/// Formats the first ten items as a list. If there are more, it appends the total number of items.
 pub(super) fn abbreviate<T: ToString>(items: &[T]) -> String {
     if items.len() > 10 { format!("{}, … ({})", join(&items[..10]), items.len()) } else { join(items) }
 }

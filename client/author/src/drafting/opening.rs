@@ -60,7 +60,7 @@ pub struct TotalBuilder<'a> {
 }
 
 impl<'a> TotalBuilder<'a> {
-    /// Starts an empty total.
+    /// Starts an empty total of a constituency's hidden cells.
     ///
     /// # Errors
     /// Returns [`DraftError::WouldBeRejected`] if the total cannot be opened yet. The error lists any units whose
@@ -90,7 +90,8 @@ impl<'a> TotalBuilder<'a> {
     /// Adds a unit's part (its secret counts), or returns `false` if the unit is annulled. `path` names the part in
     /// error messages.
     ///
-    /// A unit may have encrypted its part twice. One valid copy is enough, and later ones are ignored.
+    /// A unit may have supplied more than one encrypted copy of its part. The first valid copy is used, and later ones
+    /// are ignored.
     ///
     /// # Errors
     /// Fails if the part does not open the unit's cell. More parts can still be added afterwards, unless the error is
@@ -127,7 +128,8 @@ impl<'a> TotalBuilder<'a> {
     /// Checks that secret counts were given for every unit that the total must cover.
     ///
     /// # Errors
-    /// Returns [`DraftError::PartsMissing`]. It omits the units for which [`add`](Self::add) has already failed.
+    /// Returns [`DraftError::PartsMissing`] if any are missing. The error does not list the units for which
+    /// [`add`](Self::add) has already failed.
     pub fn check_none_missing(&self) -> Result<(), DraftError> {
         // A unit that the commission closed before its first batch has committed nothing, so it needs no part.
         let empty = commitment::sum(&[]);
@@ -151,9 +153,8 @@ impl<'a> TotalBuilder<'a> {
         Ok(opening.body())
     }
 
-    /// Returns the number of ballots by which the machine and hand totals differ, if that number is small enough to
-    /// endanger ballot secrecy. Comparing the two totals would then reveal how those few ballots were marked. Always
-    /// returns `None` when building a hand total.
+    /// Returns the number of ballots by which the machine and hand totals differ, but only if there are so few that
+    /// comparing the two totals would reveal how they were marked. Always returns `None` when building a hand total.
     #[must_use]
     pub fn exposed_ballots(&self) -> Option<u64> {
         let Self { state, constituency, .. } = *self;

@@ -103,8 +103,8 @@ pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
     )
 }
 
-/// Returns a dummy record with the same signers as `record` but none of its content. That is enough to reserve a
-/// sequence number.
+/// Returns a dummy record with the same signers as `record` but none of its content. Such a record is enough to reserve
+/// a sequence number.
 fn placeholder(record: &Record) -> Record {
     let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
     Record {
@@ -118,7 +118,8 @@ fn placeholder(record: &Record) -> Record {
 }
 
 /// Builds the preview of an embargoed record. `answer` is the node's reply to an empty placeholder that was sent
-/// instead of the record. Keeps the reserved sequence number and replaces the verdict with an embargo rejection.
+/// instead of the record. The preview keeps the sequence number from that reply, but replaces its verdict with an
+/// embargo rejection.
 fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
     let code = Refusal::Embargo.number();
     let name = Some(Refusal::Embargo.slug().to_owned());
@@ -127,8 +128,8 @@ fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
 
 /// Returns the version of a draft that may be sent to a node, with a batch's commitments blanked out.
 ///
-/// A batch that is already in the ledger may be rebuilt from different counts. Two commitments with the same blinding
-/// factor reveal the difference between their counts, down to a single vote.
+/// A user might redraft a batch that is already in the ledger, but with different counts. The old and new commitments
+/// would share a blinding factor, and so reveal the exact difference between the counts.
 fn redact_for_preview(record: &Record) -> Result<Cow<'_, Record>, DraftError> {
     if record.kind != Kind::BallotBatch as u16 {
         return Ok(Cow::Borrowed(record));

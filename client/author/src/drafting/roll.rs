@@ -32,9 +32,9 @@ pub fn diff_rolls(
     changes
 }
 
-/// Checks that no added voter remains on another roll. The ledger checks this too, but it would only reject the
-/// addition after applying the removals. Each change's `removed` must be sorted, as it is in the output of
-/// [`diff_rolls`].
+/// Checks that no voter who is added to a roll remains on another roll. The ledger checks this too, but by the time it
+/// rejected the addition, the removals would already have been applied. Each change's `removed` list must be sorted, as
+/// it is in the output of [`diff_rolls`].
 ///
 /// # Errors
 /// Returns [`DraftError::VoterOnTwoRolls`] for the first such voter.

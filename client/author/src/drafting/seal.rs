@@ -43,7 +43,7 @@ pub fn draft_stage_seal(
     builder.draft(Scope::Election, signers, &seal)
 }
 
-/// Checks that these `signers` may seal a stage at `now_ms`. It always succeeds before rules version 4. Use
+/// Checks that these `signers` may seal a stage at `now_ms`. Under rules versions 1 to 3, the check always passes. Use
 /// [`lacking`](crate::author::lacking) to check for missing records.
 ///
 /// # Errors

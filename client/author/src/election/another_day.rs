@@ -12,9 +12,9 @@ pub struct AnotherDay {
     /// The day of voting.
     pub day: Date,
     /// The opening and closing times (such as `08:00`) for all stations, including those abroad, in the definition's
-    /// time zone. The embargo then ends at closing time.
+    /// time zone. If these are set, the embargo ends at closing time.
     ///
-    /// If `None`, each station keeps its hours and the embargo moves with the day.
+    /// If `None`, each station keeps its hours and the end of the embargo shifts along with the date.
     pub hours: Option<(String, String)>,
 }
 

@@ -23,7 +23,7 @@ pub(super) struct Extras {
     without_scanner: BTreeSet<UnitId>,
     /// The order in which each constituency's candidates were registered, as one rank per ballot position.
     registrations: BTreeMap<u32, Vec<WithLocation<Option<u64>>>>,
-    /// Whether some candidate's rank in the order of registration could not be read.
+    /// Whether any candidate's registration rank (first to register, second, and so on) failed to parse.
     lacks_registrations: bool,
 }
 
@@ -70,8 +70,8 @@ impl Extras {
         }
     }
 
-    /// Reads a candidate's rank in the order in which the candidates were registered. It is only kept for candidates on
-    /// the ballot.
+    /// Reads a candidate's rank in the order in which the candidates were registered. The rank is only stored for
+    /// candidates who are on the ballot.
     pub(super) fn read_registration(&mut self, section: &Section<'_, '_>, constituency: u32, is_on_ballot: bool) {
         self.note_use(section, "registration");
         let value = section.number("registration", 1..=u64::from(u32::MAX)).map(|number| number.value);

@@ -56,7 +56,7 @@ impl Law {
     }
 
     /// Returns whether a candidate needs a majority to win. `stated` is the majority setting in the election file's
-    /// `[rules]` section. It only applies to a first round.
+    /// `[rules]` section. That setting is ignored in a second round.
     pub(super) fn needs_majority(&self, stated: bool) -> bool {
         match self.choices.round {
             Round::First => stated,
@@ -147,8 +147,8 @@ impl Law {
     }
 }
 
-/// Returns why the protocol line that `base` names cannot be used to compute a majority, a vote share or the turnout.
-/// Returns `None` if it can, or if `base` is not a line.
+/// Checks that the protocol line named by `base` can be used to compute a majority, a vote share or the turnout, and
+/// returns an error message if not. Returns `None` if the line is usable or `base` does not name a line.
 fn line_error(base: &Base, constituencies: usize, forms: &[FormFile]) -> Option<String> {
     let Base::Line(code) = base else { return None };
     if constituencies > 1 {

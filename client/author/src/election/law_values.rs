@@ -52,7 +52,7 @@ pub(super) fn format_base(base: &Base) -> String {
     }
 }
 
-/// Parses a fraction between 0 and 1, such as `1/3`. `none` gives 0/0.
+/// Parses a fraction between 0 and 1, such as `1/3`, as (numerator, denominator). The text `none` gives `(0, 0)`.
 pub(super) fn parse_fraction(text: &str) -> Option<(u32, u32)> {
     if text == NONE {
         return Some((0, 0));

@@ -20,7 +20,7 @@ use tamga_ledger::record::SIGNERS_MAX;
 
 /// The prefix of a rehearsal's origin (the ledger's name in its checkpoints).
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
-/// The maximum number of files that a definition may include. The same limit applies to its forms.
+/// An election definition may include at most this many files and at most this many protocol forms.
 const FILES_MAX: usize = 64;
 /// The maximum number of times of day at which turnout is announced.
 const HOURS_MAX: usize = 64;
@@ -38,7 +38,7 @@ pub(super) struct MainFile {
     pub(super) same_sex_max: Option<FileLocation>,
     /// The location of the setting that requires a majority, or `None` if no majority is required.
     pub(super) majority: Option<FileLocation>,
-    /// The first round, if this election is a second round.
+    /// Identifies the first round that this election follows. `None` unless this election is a second round.
     pub(super) follows: Option<Follows>,
     /// The name of the file that lists a second round's carried keys, and where that name appears in the main file.
     pub(super) carried_keys: Option<(String, FileLocation)>,
@@ -133,7 +133,8 @@ fn is_same_form(one: &FormFile, other: &FormFile) -> bool {
     (&one.form.code, one.form.version) == (&other.form.code, other.form.version)
 }
 
-/// Reads the title. A rehearsal must be marked as one in every language, and a real election must not be.
+/// Reads the election's title. In each language, the title must start with the rehearsal marker if and only if the
+/// election is a rehearsal.
 fn read_title(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<Title> {
     let title = file.title_due("title", TITLE_BYTES_MAX)?;
     let place = file.keys().into_iter().find(|key| key.value == "title").map_or_else(|| file.span(), |key| key.span);

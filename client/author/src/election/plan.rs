@@ -116,7 +116,7 @@ impl ElectionPlan {
         &self.definition
     }
 
-    /// Returns the first round, if this election is a second round.
+    /// Returns the reference to the first round that this election follows, or `None` if it is not a second round.
     #[must_use]
     pub const fn follows(&self) -> Option<&Follows> {
         self.follows.as_ref()

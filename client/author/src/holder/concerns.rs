@@ -40,13 +40,13 @@ pub enum Concern {
         acts: Vec<u64>,
     },
     /// The constituency's total has already been released once. After a second release, anyone could subtract one total
-    /// from the other.
+    /// from the other to learn about the votes in the cells that differ.
     SecondRelease {
         /// The constituency whose total of hidden cells is being released for a second time.
         constituency: u32,
-        /// The units that are in the second release but not in the first.
+        /// The units whose hidden cells are in the second release but not in the first.
         added: Vec<UnitId>,
-        /// The units that are in the first release but not in the second.
+        /// The units whose hidden cells are in the first release but not in the second.
         removed: Vec<UnitId>,
         /// The units whose counts differ between the first and the second release.
         corrected: Vec<UnitId>,

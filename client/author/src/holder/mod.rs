@@ -127,8 +127,8 @@ impl Holder {
         by_signing_key.filter(|_| by_share_key == by_signing_key).ok_or(ShareHolderError::NotAHolder)
     }
 
-    /// Runs the key test: decrypts and checks a test share, and returns the signed record that reports success. The
-    /// Roll seal needs one from every holder.
+    /// Runs the key test: decrypts and checks a test share, and returns the signed record that reports success. Every
+    /// holder must submit this record before the Roll seal.
     ///
     /// # Errors
     /// [`ShareHolderError`] if the test fails or the statement cannot be signed.

@@ -13,7 +13,7 @@ use tamga_ledger::remote::ReleaseSet;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::submission::Submission;
 
-/// The maximum total size of the items in one Release record. It leaves room for the record's header.
+/// The maximum total size of the items in one Release record. The limit leaves room for the record's header.
 const ITEMS_BYTES_MAX: usize = 48 << 10;
 /// An upper bound on the size of one item in a Release record, not counting its summed share.
 const ITEM_OVERHEAD_BYTES: usize = 48;
@@ -61,7 +61,7 @@ pub struct TotalStatus {
     /// How far the holders have progressed towards opening this constituency's total.
     #[serde(flatten)]
     pub stage: TotalStage,
-    /// The number of ballots in the latest opened total, or 0.
+    /// The number of ballots in the most recently opened total, or 0 if no total has been opened.
     pub opened_ballots: u64,
 }
 
@@ -83,8 +83,8 @@ pub enum TotalStage {
         /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
-    /// Together with the earlier releases in the holder's journal, this release of hidden cells would reveal more than
-    /// is allowed.
+    /// This release of hidden cells would reveal too much when combined with the earlier releases in the holder's
+    /// journal.
     JournalConflict,
     /// This holder is about to submit a record that helps to open the total.
     Submitting,
@@ -232,7 +232,8 @@ impl Holder {
         }
     }
 
-    /// Signs one Release record for each kind of planned step, or several if the steps do not fit into one record.
+    /// Groups the planned steps by kind (sum, approve or propose), and signs one Release record for each group. A group
+    /// that does not fit into one record is split across several.
     fn sign_steps(
         &self,
         builder: &RecordBuilder,

@@ -12,8 +12,8 @@ use tamga_tables::read::places_of;
 pub(super) struct Columns {
     /// The number of cells in a full row.
     pub(super) width: usize,
-    /// The minimum number of cells in a row. It can be less than the table's width, because some programs omit trailing
-    /// empty cells.
+    /// The minimum number of cells that a row must have. The minimum can be less than the table's width, because some
+    /// programs omit trailing empty cells.
     pub(super) due: usize,
     /// The column names, which are empty if the table has no header.
     pub(super) names: Vec<String>,
@@ -23,7 +23,8 @@ pub(super) struct Columns {
     pub(super) candidates: Option<Vec<usize>>,
     pub(super) against_all: Option<usize>,
     pub(super) invalid: Option<usize>,
-    /// The rules for skipping rows: a column and the texts to match in it.
+    /// The rules for skipping rows. Each rule is a column index and the values in that column that cause a row to be
+    /// skipped.
     pub(super) skip: Vec<(usize, Vec<String>)>,
 }
 

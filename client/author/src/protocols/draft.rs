@@ -9,8 +9,8 @@ use tamga_tables::read::{Encoding, Format, Table, TableError, plain};
 const COLUMNS_LISTED_MAX: usize = 300;
 
 /// Detects a table's file format and drafts a column mapping for `form`. The draft lists the table's columns in
-/// comments, and maps each form line to an empty string (`""`). If a form line's title exactly matches a column
-/// heading, it is mapped to that column instead.
+/// comments. Each form line is mapped to the column whose heading exactly matches the line's title, or to an empty
+/// string (`""`) if there is no such column.
 ///
 /// # Errors
 /// [`TableError`] if the file cannot be read as a table.

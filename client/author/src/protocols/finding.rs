@@ -68,7 +68,7 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Returns the machine-readable code.
+    /// Returns the fault's machine-readable code, such as `too-long`.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
@@ -140,8 +140,8 @@ pub struct CheckReport {
     pub empty: u64,
     /// The number of rows that are totals of other rows. They are also listed in `notices`.
     pub sums: u64,
-    /// The number of malformed rows. Control relations are still checked for any figures in these rows that could be
-    /// read.
+    /// The number of malformed rows. Any readable figures in these rows are still checked against the control
+    /// relations.
     pub malformed: u64,
     /// The number of rows in which every figure could be read.
     pub accepted: u64,

@@ -32,7 +32,7 @@ pub enum MalformedReason {
     },
     /// A figure is missing.
     Empty,
-    /// No figure is above zero, so the form was not filled in.
+    /// The protocol has no figure greater than zero, which means that the form was not filled in.
     Blank,
     /// A figure is negative. Holds the cell's text.
     Negative(String),

@@ -38,7 +38,7 @@ impl Neighbours {
     }
 
     /// Returns whether the row's votes seem to be shifted by one column, judging by the other stations in its
-    /// constituency. If not, adds them to the constituency's totals.
+    /// constituency. Votes that do not seem shifted are added to the constituency's totals.
     pub(super) fn is_shifted(&mut self, votes: &[u64]) -> bool {
         if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
             self.votes.clear();
@@ -75,8 +75,9 @@ impl Votes {
         false
     }
 
-    /// Returns the L1 distance between a row's vote shares and the constituency's, multiplied by both vote totals. It
-    /// is 0 if the shares are equal. It is twice the product of the totals if no candidate has votes in both.
+    /// Returns the L1 distance between a row's vote shares and the constituency's, multiplied by the row's total votes
+    /// and by the constituency's. The result ranges from 0, if the shares are equal, to twice the product of the two
+    /// totals, if no candidate has votes in both the row and the constituency's totals.
     fn distance(&self, votes: &[u64], total: u64, from: impl Fn(usize) -> usize) -> u128 {
         let all = u128::from(self.votes.iter().sum::<u64>());
         let apart = |(index, sum): (usize, &u64)| {

@@ -23,7 +23,8 @@ pub enum Unlikely {
     NothingCast,
     /// At least 3% of the ballots are invalid.
     Invalid,
-    /// Two figures on the protocol should be nearly equal, but differ by at least 2%, or by at least 15.
+    /// Two figures on the protocol should be nearly equal, but their difference is at least 15, or at least 2% of the
+    /// larger figure.
     Apart {
         /// The control relation that compares the two figures.
         relation: String,
@@ -31,7 +32,8 @@ pub enum Unlikely {
     /// The row's votes seem to be in the wrong columns: they resemble other stations' votes only if shifted by one
     /// column.
     Neighbour,
-    /// The protocol violates a relation, but would satisfy all of them if two lines were swapped.
+    /// The protocol violates a control relation, but would satisfy every relation if the figures on two of its lines
+    /// were swapped.
     Exchanged {
         /// The code of one of the two form lines that seem to be swapped.
         one: String,

@@ -7,14 +7,14 @@ use tamga_tables::read::{Row, plain};
 
 /// The maximum number of protocols that [`read`](super::read) keeps.
 pub const KEPT_ROWS_MAX: usize = 250_000;
-/// The maximum number of figures that [`read`](super::read) keeps, over all protocols.
+/// The maximum total number of figures that [`read`](super::read) keeps across all protocols.
 pub const KEPT_FIGURES_MAX: usize = 20_000_000;
 
 /// The protocols that were read from a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProtocolTable {
-    /// The heading of each candidate's column. The headings are empty if the table has no header.
+    /// The heading of each candidate's column. If the table has no header row, each heading is an empty string.
     pub candidates: Vec<String>,
     /// For each line of the form, whether the table has a column for it.
     pub has_line: Vec<bool>,
@@ -41,7 +41,8 @@ pub struct ProtocolRow {
     /// The row's figures, or the first reason why they cannot be used. The figures remain usable if the row merely
     /// repeats an earlier station.
     ///
-    /// The figures are the form's lines, the candidates, "against all" and invalid ballots. Unmapped ones are 0.
+    /// The list holds the values of the form's lines, the candidates' votes, the votes "against all" and the invalid
+    /// ballots. A figure that is not mapped to a column is 0.
     pub figures: Result<Vec<u64>, FaultKind>,
 }
 

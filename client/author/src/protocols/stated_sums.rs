@@ -4,8 +4,8 @@ use super::finding::RowLocation;
 use super::notice::Unlikely;
 use tamga_tables::read::{OwnedRow, Position, Row, Totals};
 
-/// The maximum number of rows without a station number that are set aside as possible totals. Later ones are checked as
-/// protocols immediately.
+/// The maximum number of rows without a station number that are set aside as possible totals. Once the limit is
+/// reached, further such rows are immediately checked as protocols.
 const HELD_MAX: usize = 1_000;
 /// The maximum number of figures to store from rows that are labelled as totals. The stored figures are later checked
 /// against the actual sums.
@@ -35,8 +35,8 @@ impl StatedSums {
         self.largest = figures.iter().flatten().copied().fold(self.largest, u64::max);
     }
 
-    /// Returns whether a row has a figure more than about 1.5 times the largest one in any protocol so far, which
-    /// suggests that the row is a total.
+    /// Returns whether any of a row's figures is more than about 1.5 times the largest figure seen in a protocol so
+    /// far. Such a row is probably a total.
     pub(super) fn exceeds_protocols(&self, figures: &[Option<u64>]) -> bool {
         figures.iter().flatten().any(|figure| figure / 3 > self.largest / 2)
     }
@@ -46,8 +46,8 @@ impl StatedSums {
         self.totals.mark();
     }
 
-    /// Stores a row that is known to be a total, to be verified later. Returns `false` if the limit on stored totals
-    /// has been reached.
+    /// Stores a row of totals so that it can be verified later. Returns `false` if the limit on stored rows has been
+    /// reached.
     pub(super) fn add_named(&mut self, place: RowLocation, figures: &[Option<u64>]) -> bool {
         let has_capacity = self.named.len() * figures.len().max(16) < FIGURES_MAX;
         if has_capacity {

@@ -3,8 +3,7 @@
 /// The running totals of each column over a group of table rows.
 #[derive(Debug, Default)]
 struct Sum {
-    /// The sum of each column. An entry is `None` if any row had no figure in that column, and is then left out of
-    /// comparisons.
+    /// The sum of each column. A sum is `None` if any row had no figure in that column. Such columns are not compared.
     figures: Vec<Option<u64>>,
     rows: u64,
 }
@@ -20,7 +19,8 @@ impl Sum {
     }
 
     /// Returns whether a row's figures equal these column sums. Only columns that have both a figure and a sum are
-    /// compared. They must make up more than half of the columns, and must not all be zero.
+    /// compared. A match requires that more than half of all columns are compared, and that at least one of those sums
+    /// is non-zero.
     fn matches(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
         let count = known.clone().count();

@@ -53,8 +53,8 @@ pub struct ImportedRoll {
 }
 
 impl ImportedRoll {
-    /// Imports a table of voters. If `known` is given, a voter at a station that is not in it is an error. `progress`
-    /// receives the number of lines and bytes read.
+    /// Imports a table of voters. If `known` is given, every voter's station must be listed in it. `progress` receives
+    /// the number of lines and bytes read.
     ///
     /// # Errors
     /// [`RollFileError`] if the table is unreadable or has invalid lines, which are reported by number. Nothing is

@@ -50,7 +50,8 @@ pub fn revoked_keys(record: &Record) -> Vec<KeyId> {
     KeyRevocation::from_record(record).map(|revocation| revocation.keys).unwrap_or_default()
 }
 
-/// Returns the new keys of an accepted replacement. `find` looks up an old key, whose validity the new key inherits.
+/// Returns the new keys in an accepted `KeyReplacement` record. Each new key inherits the class, scope and validity
+/// period of the key that it replaces. `find` looks up a replaced key by its id.
 pub(crate) fn replacement_keys<'k>(
     record: &Record,
     find: impl Fn(&KeyId) -> Option<&'k RegisteredKey>,
@@ -93,8 +94,8 @@ impl RevokedKeys {
     /// Adds the key revocations from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
     /// `progress` receives the number of entries scanned so far and the total.
     ///
-    /// Track the returned leaf separately for each source. Otherwise a record that one source withholds would be
-    /// skipped in all the others.
+    /// Track the returned leaf index separately for each source. Otherwise, if one source withheld a revocation, the
+    /// caller would skip past it in every other source too.
     ///
     /// # Errors
     /// [`VerifyError`], if the source cannot be read or a proof fails.

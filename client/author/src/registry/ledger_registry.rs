@@ -35,8 +35,8 @@ struct FollowedState {
     keys: BTreeMap<KeyId, RegisteredKey>,
     has_carried_keys: bool,
     revoked: BTreeSet<KeyId>,
-    /// The leaf indexes of the records that have been applied, so that they are not verified again when another source
-    /// has them.
+    /// The leaf indexes of the records that have been applied. They are tracked so that a record is not verified again
+    /// when it is read from another source.
     applied: BTreeSet<u64>,
     amendments: u64,
     ledger_size: u64,
@@ -59,8 +59,7 @@ pub struct RegistrySummary {
     pub updated_ms: Option<u64>,
 }
 
-/// The numbers of voters whose entries differ between an imported roll and the ledger, with amendments taken into
-/// account.
+/// Counts of the voters on whom an imported roll and the ledger's rolls disagree, taking roll amendments into account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RollDifference {
@@ -97,8 +96,8 @@ impl LedgerRegistry {
     /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
     /// `progress` receives the number of entries scanned so far and the total.
     ///
-    /// Track the returned leaf separately for each source. Otherwise a record that one source withholds would be
-    /// skipped in all the others.
+    /// Track the returned leaf index separately for each source. With a shared index, a record that one source
+    /// withholds would never be read from the other sources either.
     ///
     /// # Errors
     /// [`VerifyError`] if the source cannot be read or a proof fails. Records that were already proven stay applied.

@@ -16,7 +16,7 @@ pub struct RollFault {
     pub what: RollFaultKind,
 }
 
-/// The kind of error in a line. It never holds the line's text, which may be a personal number.
+/// The kind of error found in a roll file. It never includes text from the file, which could contain a personal number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RollFaultKind {
     /// The file is empty.

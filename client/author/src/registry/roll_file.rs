@@ -43,7 +43,7 @@ pub enum RollFileError {
     /// The file cannot be read.
     #[error("the roll file cannot be read after line {line}: {error}")]
     Io {
-        /// The last line that was read completely.
+        /// The number of the last line that was read in full before the error.
         line: u64,
         /// The underlying error.
         error: io::Error,
@@ -81,7 +81,7 @@ pub struct RollColumns {
 /// A summary of which columns and rows of the roll table were read, for the user to review.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollRead {
-    /// The number and heading of the column that holds the voters' personal numbers.
+    /// The position and heading of the column that holds the voters' personal numbers.
     pub pin: (usize, String),
     /// The position and heading of the column that holds station numbers.
     pub station: (usize, String),
@@ -133,8 +133,8 @@ pub struct RollFile<R> {
     /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
-    /// The checker that detects defective rows, such as hidden ones. It is `None` before the heading and after the last
-    /// row.
+    /// The checker that detects defective rows, such as hidden ones. It is `None` until the heading has been read, and
+    /// again after the last row.
     screen: Option<Screen>,
     /// The columns that the user has chosen to ignore.
     ignored: Vec<String>,
@@ -184,8 +184,8 @@ impl<R: Read> RollFile<R> {
         self.table.as_ref().map_or(0, Table::read_bytes)
     }
 
-    /// Detects the file format and finds the columns of personal numbers and stations. An error here ends the
-    /// iteration, because it affects every row.
+    /// Detects the file format and finds the columns of personal numbers and stations. If this fails, no rows are read,
+    /// because the error would affect all of them.
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
         let mut table = match Table::open(reader, &self.format) {
             Ok(table) => table,
@@ -343,7 +343,7 @@ pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(usize
     }
 }
 
-/// Converts the `TableError` for a file that cannot be read or is not a table into the roll's error types.
+/// Converts an error from reading a table. An empty table becomes a `RollFault`, and any other error a `RollFileError`.
 fn table_error<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
     match error {
         TableError::Read { line, error } => Err(RollFileError::Io { line, error }),

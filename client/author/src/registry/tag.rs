@@ -69,7 +69,7 @@ impl RegistryKey {
 }
 
 impl CommissionKey {
-    /// Computes the second step of a voter's tag, from the `blinded` hash that the registry's key produced.
+    /// Computes a voter's tag from `blinded`, the intermediate hash that was made with the registry's tag key.
     #[must_use]
     pub fn tag(&self, election: &ElectionId, blinded: &[u8; 32]) -> Tag {
         Tag(keyed_hash(&self.0, COMMISSION_DOMAIN, election, blinded))
@@ -80,8 +80,8 @@ fn keyed_hash(key: &[u8; 32], domain: &[u8], election: &ElectionId, value: &[u8]
     *blake3::Hasher::new_keyed(key).update(domain).update(election.as_ref()).update(value).finalize().as_bytes()
 }
 
-/// Both tag keys of an election: the registry's and the commission's. One party may hold both only in special cases,
-/// such as a rehearsal or a physically sealed device at the registry.
+/// Both tag keys of an election: the registry's and the commission's. The two keys may be kept together only in special
+/// cases, such as in a rehearsal or on a physically sealed device at the registry.
 #[derive(Debug, Clone)]
 pub struct TagKeys {
     election: ElectionId,

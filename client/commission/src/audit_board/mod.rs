@@ -37,10 +37,10 @@ pub trait BoardLedger: Send + Sync {
     /// Fails if the ledger cannot be read, or does not pass its audit.
     fn read(&self, language: Language) -> Result<State, String>;
 
-    /// Signs a count with all `keys`, submits it, and waits a while for its publication.
+    /// Signs a count with all `keys`, submits it, and waits a limited time for it to be published.
     ///
     /// # Errors
-    /// Fails unless a node has answered that the count is accepted.
+    /// Fails unless a node confirms that the count was accepted.
     fn submit(
         &self,
         unit: UnitId,
@@ -58,8 +58,8 @@ pub struct BoardMember {
     pub key: KeyFile,
 }
 
-/// Returns the board's routes, to be mounted behind the guard of a [`tamga_station::pages::kit::LocalServer`]. `state`
-/// is what `ledger` last returned.
+/// Returns the routes for the audit board's pages. Mount them behind the access check of a
+/// [`tamga_station::pages::kit::LocalServer`]. `state` is the judging state most recently read from `ledger`.
 pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>) -> Router {
     let board = Board { ledger, members, view: Mutex::new(Arc::new(AuditView::new(state))), signed: Mutex::default() };
     Router::new()

@@ -12,7 +12,7 @@ use tamga_words::{Language, say};
 /// A unit's paper ballots for one constituency.
 pub(super) struct Pile<'a> {
     pub(super) constituency: &'a Constituency,
-    /// The commitment that the ballots must match, or `None` if the protocol shows their counts.
+    /// The commitment that the counted ballots must match, or `None` if the protocol publishes the vote counts.
     pub(super) commitment: Option<Digest>,
 }
 
@@ -63,7 +63,8 @@ pub(super) struct CountSheet<'a> {
 /// A board's figures, checked and ready to be signed.
 pub(super) struct BoardEntry {
     pub(super) count: AuditCount,
-    /// The counts of each pile, including the hidden ones. Empty unless the ballots are intact.
+    /// The vote counts for each pile of ballots, including piles whose counts are hidden. Empty unless the ballots are
+    /// intact.
     pub(super) piles: Vec<Vec<u64>>,
 }
 
@@ -155,7 +156,7 @@ impl<'a> CountSheet<'a> {
         code
     }
 
-    /// Rejects a pile's counts if it has so few ballots that publishing them would reveal individual votes.
+    /// Rejects the counts for a pile of ballots if the pile is so small that its counts would reveal individual votes.
     fn check_publishable(&self, pile: &Pile<'_>, counts: &[u64], form: &mut FormData, language: Language) {
         let minimum = self.state.election().map_or(0, |election| u64::from(election.cell_papers_min));
         if counts.iter().sum::<u64>() < minimum {

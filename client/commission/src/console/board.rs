@@ -9,7 +9,8 @@ use tamga_ledger::state::{Legal, State, UnitStatus};
 use tamga_ledger::verdict::Verdict;
 use tamga_words::Language;
 
-/// A station is considered out of contact after this long without a heartbeat. Stations send one every 30 seconds.
+/// A station is considered out of contact after this long without a heartbeat. Stations send a heartbeat every 30
+/// seconds.
 const SILENCE_MS_MAX: u64 = 120_000;
 
 /// A problem at a station that needs the commission's attention. The variants are ordered from most to least serious.
@@ -28,7 +29,7 @@ pub(super) enum Problem {
 }
 
 impl Problem {
-    /// Returns the name that the board's filter uses.
+    /// Returns this value's identifier in the status board's filter, such as `not-opened`.
     pub(super) const fn slug(self) -> &'static str {
         match self {
             Self::NotEnrolled => "not-enrolled",
@@ -64,7 +65,7 @@ impl Problem {
 pub(super) struct BoardRow<'a> {
     pub(super) station: &'a Station,
     pub(super) problems: BTreeSet<Problem>,
-    /// The status of the polling room.
+    /// The status of the station's main unit, as opposed to its mobile boxes.
     pub(super) status: UnitStatus,
     /// Whether the result includes a hand protocol from each of the station's units that must file one.
     pub(super) is_counted: bool,
@@ -74,7 +75,8 @@ pub(super) struct BoardRow<'a> {
     pub(super) live: Option<&'a StationStatus>,
 }
 
-/// Returns the stations whose polling room has an unrevoked device key and enough unrevoked member keys for a quorum.
+/// Returns the stations whose main unit (not a mobile box) has an unrevoked device key and enough unrevoked member keys
+/// for a quorum.
 pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     let mut members: BTreeMap<u32, u32> = BTreeMap::new();
     let mut with_device = BTreeSet::new();

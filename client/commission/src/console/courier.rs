@@ -27,7 +27,8 @@ const ROUND_EVERY: Duration = Duration::from_secs(2);
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 /// The maximum number of messages that the console fetches from the enrolment service in one poll.
 const LETTERS_MAX: usize = 64;
-/// The maximum number of open queue items per signer that can be added through messages from another console.
+/// The maximum number of open queue items that messages from other consoles may create, counted separately for each
+/// signer.
 pub(super) const SIGNER_ITEMS_MAX: usize = 2 * RECORDS_MAX;
 
 /// The outcomes of recent attempts to deliver the queue's items.

@@ -55,7 +55,7 @@ use tamga_platform::entropy::Entropy;
 use tamga_verify::source::Source;
 use tokio::sync::Notify;
 
-/// Creates a client for the election's current nodes. It is called inside the Tokio runtime.
+/// Creates a client for the election's current nodes. The callback runs inside the Tokio runtime.
 pub type ConnectToNodes = Box<dyn Fn(&Trust) -> Result<DeviceClient, Message> + Send + Sync>;
 
 /// The settings and dependencies of a [`Console`].
@@ -69,7 +69,7 @@ pub struct ConsolePlan {
     /// The enrolment service. Without it, the status board has no phone numbers or heartbeats, and drafts must be
     /// exchanged as files.
     pub service: Option<ServiceClient>,
-    /// The keys that can sign on this machine. The first one determines whose console this is.
+    /// The keys that can sign on this machine. The owner of the first key is treated as the owner of the console.
     pub keys: Vec<KeyFile>,
     /// The folder for the queue and for the documents of acts and cases. It is created if it is missing.
     pub folder: PathBuf,
@@ -97,7 +97,8 @@ pub struct Console {
 }
 
 impl Console {
-    /// Opens the console's folder. It needs no connection: the ledger is read by [`run`](Self::run).
+    /// Opens the console's folder. This works offline, because the ledger is not read until [`run`](Self::run) is
+    /// called.
     ///
     /// # Errors
     /// Fails if the folder cannot be read, is in use by another console, or holds a damaged queue file.

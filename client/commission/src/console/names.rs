@@ -68,7 +68,8 @@ pub(super) fn act(definition: &Definition, recorded: &RecordedAct, language: Lan
     if *scope == Scope::Election { name } else { format!("{name}, {}", place(definition, *scope, language)) }
 }
 
-/// Names the place for which a key is registered. A territorial commission's scope holds the number of its territory.
+/// Returns the name of the place for which a key is registered. For a territorial commission's key, the number in
+/// `scope` identifies a territory rather than a constituency.
 pub(super) fn key_place(definition: &Definition, class: HolderClass, scope: Scope, language: Language) -> String {
     match (class, scope) {
         (HolderClass::Territorial, Scope::Constituency(number)) => territory(definition, number, language),

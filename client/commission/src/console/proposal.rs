@@ -19,7 +19,7 @@ pub(super) enum Objection {
     Refused(Refusal),
     /// The record could not enter the ledger at all, for example because a signer is unknown.
     Invalid,
-    /// The same act is already recorded. The ledger would accept a second copy.
+    /// The same legal act is already recorded. The ledger itself would not reject the duplicate.
     RepeatedAct,
 }
 

@@ -23,7 +23,7 @@ const EXTENSION: &str = ".item";
 pub(super) const ITEM_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of records in one item of the console's signing queue.
 pub(super) const RECORDS_MAX: usize = 120;
-/// The kinds of record that the console can describe. It accepts no others, so that nobody signs blindly.
+/// The kinds of record that the console can describe. The console accepts no other kinds, so that nobody signs blindly.
 const KINDS: [Kind; 12] = [
     Kind::Key,
     Kind::KeyRevocation,
@@ -66,7 +66,7 @@ pub(super) enum QueueError {
 /// Invariant: every signature in it has been verified.
 #[derive(Debug, Clone)]
 pub(super) struct QueueItem {
-    /// The BLAKE3 digest of the drafts' file, which is the same on every signer's machine.
+    /// The BLAKE3 digest of the file that holds the drafts. The digest is the same on every signer's machine.
     pub(super) id: Digest,
     pub(super) set: DraftSet,
     /// Each signer's signatures, one for each draft.

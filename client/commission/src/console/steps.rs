@@ -12,21 +12,21 @@ use tamga_ledger::tally::tally_at;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
 
-/// One step of the election.
+/// One step in running the election, as listed in the console.
 pub(super) struct Step {
     pub(super) id: &'static str,
     pub(super) title: &'static str,
     pub(super) is_done: bool,
     /// The step's unmet prerequisites. The list is empty if the step is done or can be taken now.
     pub(super) blockers: Vec<String>,
-    /// The console's page for this step.
+    /// The URL path of the console page on which this step is carried out, if there is one.
     pub(super) path: Option<&'static str>,
     /// The command that performs this step, if the step is done outside the console.
     pub(super) command: Option<&'static str>,
 }
 
 impl Step {
-    /// Creates a step, which counts as done if `blockers` is empty.
+    /// Creates one step in running the election. The step counts as done if it has no unmet prerequisites (`blockers`).
     fn new(id: &'static str, title: &'static str, blockers: impl IntoIterator<Item = String>) -> Self {
         let blockers: Vec<String> = blockers.into_iter().collect();
         Self { id, title, is_done: blockers.is_empty(), blockers, path: None, command: None }
@@ -73,8 +73,7 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
     blockers
 }
 
-/// Describes the unmet prerequisites that do not prevent `stage` from being sealed, but can no longer be met
-/// afterwards.
+/// Describes the outstanding tasks that can no longer be done once `stage` is sealed. They do not block the seal.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
     lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
@@ -176,8 +175,8 @@ impl Planner<'_> {
         steps
     }
 
-    /// Describes the protocols that are still outstanding. Note that stations can start submitting protocols before the
-    /// Voting seal.
+    /// Describes the hand protocols and recounts that are still outstanding. Stations can start submitting protocols
+    /// before the Voting seal.
     fn missing_protocols(self) -> Vec<String> {
         let Self { state, now_ms, language } = self;
         let tally = tally_at(state, now_ms);
@@ -191,8 +190,8 @@ impl Planner<'_> {
         missing.iter().chain(&recounts).map(|lack| describe_prerequisite(lack, language)).collect()
     }
 
-    /// Describes each unmet prerequisite of a stage seal for which `select` returns true. A missing earlier seal is
-    /// always reported.
+    /// Describes the unmet prerequisites for sealing `stage`, filtered by `select`. A missing seal for an earlier stage
+    /// is always included.
     fn describe(self, stage: Stage, select: impl Fn(&Lack) -> bool) -> Vec<String> {
         let lacks = lacking(stage, self.state, self.now_ms);
         let selected = lacks.iter().filter(|lack| matches!(lack, Lack::Stage { .. }) || select(lack));

@@ -82,8 +82,8 @@ fn grant_path(folder: &Path, party_id: &str) -> PathBuf {
     folder.join("access").join(party_id)
 }
 
-/// Writes a new access file for `party` to `out`, and withdraws the party's earlier one. `folder` is the folder of a
-/// service that has been started at least once; it may be running.
+/// Writes a new access file for `party` to `out`, and revokes the party's previous access file. `folder` is the
+/// enrolment service's folder. The service must have been started at least once, and may still be running.
 ///
 /// # Errors
 /// Returns the outer error if a file cannot be read or written, and the inner error if the party is unknown.

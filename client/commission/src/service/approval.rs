@@ -39,7 +39,7 @@ pub struct PendingRequest {
 pub struct RequestRow {
     /// The member's row in the commission's table of appointed members.
     pub appointed: Option<Appointee>,
-    /// The member's name in the request, or `None` if the request does not include this member.
+    /// The member's name as given in the enrolment request, or `None` if the request omits this member.
     pub name: Option<String>,
     /// The fingerprint of the member's key.
     pub fingerprint: Option<String>,
@@ -56,7 +56,8 @@ impl RequestRow {
 }
 
 impl PendingRequest {
-    /// Matches the request's members by name against the table of appointed members. Those not in the table come last.
+    /// Matches the members in the enrolment request against the table of appointed members, by name. Members who are
+    /// not in the table are listed last.
     #[must_use]
     pub fn rows(&self) -> Vec<RequestRow> {
         let row = |appointed: Option<&Appointee>, member: Option<&RequestedMember>| RequestRow {
@@ -141,7 +142,7 @@ pub enum ApprovalProblem {
 pub struct Approval {
     /// The stations whose requests were approved, in the order in which their form codes were typed.
     pub stations: Vec<u32>,
-    /// For each form code that the user entered and that was not approved, the reason why.
+    /// The reason for each entered form code that could not be approved.
     pub problems: Vec<ApprovalProblem>,
     /// The bodies of the Key records to submit. Each record has election-wide scope. One computer's keys are never
     /// split across two records.
@@ -150,7 +151,7 @@ pub struct Approval {
     pub replacements: Vec<(Scope, KeyReplacement)>,
 }
 
-/// Approves the requests whose form codes are in `typed`, one per line.
+/// Approves the enrolment requests whose form codes appear in `typed`, which has one code per line.
 ///
 /// `is_queued` returns whether a key is in a record that is already awaiting signatures. Before rules version 4 there
 /// is no replacement record, so new keys are only added, and the old ones must be revoked separately.

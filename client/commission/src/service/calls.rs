@@ -35,8 +35,8 @@ pub struct Board {
     pub stations: Vec<StationStatus>,
 }
 
-/// One station's row on the console's status board. It describes the polling room's computer, not those of mobile
-/// boxes.
+/// One station's row on the console's status board. It only covers the computer in the polling room, and not the
+/// computers used with mobile boxes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StationStatus {
     /// The station's number.
@@ -70,6 +70,6 @@ pub enum EnrolmentState {
 pub struct Contact {
     /// When the heartbeat arrived, by the service's clock, in Unix milliseconds.
     pub at_ms: u64,
-    /// The station's report.
+    /// The heartbeat that the station sent.
     pub heartbeat: Heartbeat,
 }

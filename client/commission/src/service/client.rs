@@ -42,7 +42,7 @@ impl ServiceClient {
         self.access.party.clone()
     }
 
-    /// Returns the territory, if the party is a territorial commission.
+    /// Returns the territory's number if this client acts for a territorial commission.
     #[must_use]
     pub const fn territory(&self) -> Option<u32> {
         if let Party::Territory(number) = self.access.party { Some(number) } else { None }
@@ -63,8 +63,8 @@ impl ServiceClient {
         self.call(&CommissionCall::ImportMembers(table.clone())).await
     }
 
-    /// Returns the enrolment sheet for `station`. If that is `None`, returns a sheet for every station that has
-    /// appointed members and has not used its enrolment code yet.
+    /// Returns the enrolment sheet for `station`. If `station` is `None`, returns a sheet for every station whose
+    /// members have been appointed and whose enrolment code is still unused.
     pub async fn sheets(&self, station: Option<u32>) -> Result<Vec<Sheet>, EnrolmentError> {
         self.call(&CommissionCall::Sheets(station)).await
     }
@@ -85,13 +85,13 @@ impl ServiceClient {
         self.call(&CommissionCall::UploadRequest(request.ok_or(Rejection::RequestInvalid)?)).await
     }
 
-    /// Returns the file that completes the enrolment of a station without a connection.
+    /// Returns the answer file with which an offline station completes its enrolment.
     pub async fn answer_file(&self, station: u32) -> Result<Vec<u8>, EnrolmentError> {
         Ok(self.call::<AnswerFile>(&CommissionCall::AnswerFile(station)).await?.to_bytes())
     }
 
-    /// Sends a message to another party through the enrolment service. The service keeps it only in memory, so resend
-    /// it until it takes effect. Duplicates are delivered only once.
+    /// Sends a message to another party through the enrolment service. The service keeps messages only in memory, so
+    /// the caller should resend the message until it has had its effect. Duplicates are delivered only once.
     pub async fn send_letter(&self, to: &Party, bytes: &[u8]) -> Result<(), EnrolmentError> {
         if bytes.len() > LETTER_BYTES_MAX {
             return Err(Rejection::MailboxFull.into());
@@ -99,7 +99,8 @@ impl ServiceClient {
         self.call(&CommissionCall::SendLetter(to.clone(), HexBytes(bytes.to_vec()))).await
     }
 
-    /// Removes and returns the oldest message for this party. Its sender is not authenticated.
+    /// Removes and returns the oldest message that the enrolment service holds for this client. The message's sender is
+    /// not authenticated.
     pub async fn take_letter(&self) -> Result<Option<Vec<u8>>, EnrolmentError> {
         Ok(self.call::<Option<HexBytes>>(&CommissionCall::TakeLetter).await?.map(|letter| letter.0))
     }

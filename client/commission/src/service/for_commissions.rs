@@ -37,9 +37,9 @@ impl StationFile {
         })
     }
 
-    /// Returns the valid device key and members' keys that `request` would replace: those that this service has
-    /// enrolled for the unit, and those that a second round carries over. Leaving a carried key valid would give its
-    /// owner two signatures towards a quorum.
+    /// Returns the still-valid device key and member keys that `request` would replace. These are the keys that this
+    /// service has enrolled for the unit, and any keys carried over from the first round. If a carried key stayed valid
+    /// alongside its replacement, its owner would count twice towards a quorum.
     fn superseded_keys(&self, request: &EnrolmentRequest, keys: &KeyIndex) -> (Option<KeyId>, Vec<KeyId>) {
         let unit = request.unit();
         let is_dropped = |key: &PublicKey| request.keys().all(|own| own != *key);

@@ -90,8 +90,8 @@ impl EnrolmentService {
         if signer == request.card.record_key { Ok(request) } else { Err(Rejection::RequestInvalid) }
     }
 
-    /// Checks a request's enrolment code, and returns its generation (the number of reissues before it). A registered
-    /// computer may keep using an earlier code.
+    /// Checks a request's enrolment code, and returns the code's generation, which goes up by one each time the
+    /// station's code is reissued. A registered computer may keep using an earlier code.
     fn check_code(&self, request: &EnrolmentRequest, store: &Store) -> Result<u32, Rejection> {
         let unit = request.unit();
         let file = store.station(unit.station);
@@ -108,7 +108,8 @@ impl EnrolmentService {
         self.check_unit(unit, store).map(|()| generation)
     }
 
-    /// Saves a request, unless the station already has `waiting_max` other unregistered computers.
+    /// Saves an enrolment request, unless `waiting_max` other computers at the station are already awaiting
+    /// registration.
     pub(super) fn enrol(&self, request: EnrolmentRequest, waiting_max: usize) -> Result<(), Rejection> {
         // The proofs of possession are verified only for someone who has the code, and without holding the lock.
         self.check_code(&request, &self.store.lock())?;

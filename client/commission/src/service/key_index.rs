@@ -31,7 +31,8 @@ struct IndexedKey {
 #[derive(Default)]
 pub(super) struct KeyIndex {
     keys: BTreeMap<KeyId, IndexedKey>,
-    /// The keys that a second round carries over from the first, by role. They have no receipts.
+    /// The keys that a second round carries over from the first, by role and scope. Carried keys have no registration
+    /// receipts.
     carried: BTreeMap<(HolderClass, Scope), Vec<KeyId>>,
     revoked: BTreeSet<KeyId>,
     registry_keys: Vec<PublicKey>,

@@ -6,7 +6,7 @@ use tamga_author::election::import::STATION_HEADINGS;
 use tamga_station::enrolment::{MEMBERS_MAX, NAME_BYTES_MAX, Role, Seat};
 use tamga_tables::read::{Column, Format, Noun, Record, Table, TableError, is_one_of, plain, same, words};
 
-/// The maximum size of a table's file.
+/// The maximum size, in bytes, of a file that holds the table of appointed members.
 pub const TABLE_BYTES_MAX: usize = 32 << 20;
 /// The maximum number of members in one table. Kyrgyzstan has about 29,000.
 const ROWS_MAX: usize = 60_000;
@@ -28,7 +28,8 @@ const PHONE: usize = 2;
 const NAME: usize = 3;
 const NAME_PARTS: [usize; 3] = [4, 5, 6];
 
-/// The words that identify each role. A deputy's title also contains the word for chair, so it is tried first.
+/// The words that identify each role. The deputy's words are tried first, because a deputy's title also contains the
+/// word for "chair".
 const ROLE_WORDS: [(Role, &[&str]); 4] = [
     (Role::Deputy, &["зам*", "орун*", "deputy", "vice"]),
     (Role::Chair, &["председ*", "пред", "төра*", "тора*", "chair*"]),

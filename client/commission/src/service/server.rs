@@ -49,7 +49,8 @@ const CONNECTION_WITHIN: Duration = Duration::from_secs(120);
 /// How long open connections may take to finish at shutdown.
 const DRAIN_WITHIN: Duration = Duration::from_secs(5);
 const HEADER_BYTES_MAX: usize = 16 << 10;
-/// The maximum size of a commission's call. It is read only after the caller's token has been verified.
+/// The maximum size, in bytes, of a request from the commission. The request body is read only after the caller's token
+/// has been verified.
 const COMMISSION_CALL_BYTES_MAX: usize = 32 << 20;
 
 /// The settings and dependencies of the enrolment service.
@@ -114,8 +115,9 @@ impl EnrolmentService {
 
     /// Opens the service's folder, and creates its keys and the central commission's access file on first use.
     ///
-    /// # Errors [`EnrolmentError`] if the definition is incomplete, or if the folder is in use, is unreadable or
-    /// belongs to another election.
+    /// # Errors
+    /// [`EnrolmentError`] if the definition is incomplete, or if the folder is in use, is unreadable or belongs to
+    /// another election.
     pub fn open(plan: ServicePlan, election: ElectionData) -> Result<Self, EnrolmentError> {
         let ServicePlan { folder, address, addresses, disk, clock, entropy } = plan;
         let verified = election.verify(&election.id).map_err(|_| EnrolmentError::DefinitionMissing)?;

@@ -31,7 +31,7 @@ pub struct Sheet {
     pub members: Vec<Appointee>,
 }
 
-/// Renders the sheets, each on a page of its own when printed.
+/// Renders the enrolment sheets so that each one prints on a separate page.
 #[must_use]
 pub fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
     html! { @for sheet in sheets { (render_sheet(sheet, language)) } }

@@ -72,7 +72,8 @@ const fn groups(language: Language) -> [(&'static str, &'static [&'static str]);
     ]
 }
 
-/// Sets the top-level help template. This does not affect the commands themselves, shell completions or man pages.
+/// Sets a top-level help template that lists the commands in groups. This does not affect the commands themselves,
+/// shell completions or man pages.
 fn with_grouped_help(command: clap::Command, language: Language) -> clap::Command {
     let header = *command.get_styles().get_header();
     let heading = |text: &str| format!("{header}{text}{header:#}\n");

@@ -151,9 +151,9 @@ impl RegistryClient {
     }
 }
 
-/// Parses the registry's response. Only status 200 with a JSON object that has a `voter` key counts as success. A
-/// gateway may return an error with a success status. If that were read as "not on any roll", voters would be turned
-/// away.
+/// Parses the registry's response. Only status 200 with a JSON object that has a `voter` key counts as success. The
+/// check is strict because a gateway may return an error with a success status. Mistaking such an error for "not on any
+/// roll" would turn voters away.
 fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResponse>, RegistryError> {
     check_status(status, body)?;
     let mut reply: Map<String, Value> = serde_json::from_slice(body).map_err(unavailable)?;

@@ -54,8 +54,8 @@ impl<A: RegistryAdapter> AttestationService<A> {
 
     /// Returns the signed offline voter list for the device whose card is in `body`.
     ///
-    /// Anyone may request the list, such as the commission on behalf of an offline station. This is safe because the
-    /// card is signed with a registered device key, and only that device can decrypt the list.
+    /// Anyone may request the list. For example, the commission can fetch it for an offline station. This is safe
+    /// because the card is signed with a registered device key, and only that device can decrypt the list.
     pub(super) async fn seal_voter_list(
         &self,
         caller: Option<&StationCard>,

@@ -95,8 +95,8 @@ impl Attestor for RegistryFailover {
         self.instances.iter().any(|instance| instance.can_check_surnames())
     }
 
-    /// Asks the registry's instances one at a time until one answers. Asking in parallel would count a single wrong
-    /// guess several times.
+    /// Checks a voter's surname by asking the registry's instances one at a time until one answers. If they were asked
+    /// in parallel, one wrong surname would count as several failed attempts.
     fn check_surname<'a>(
         &'a self,
         number: &'a PersonalNumber,

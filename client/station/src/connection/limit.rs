@@ -7,15 +7,15 @@ use tamga_ledger::ids::RollLeaf;
 const MINUTE_MS: u64 = 60_000;
 /// The maximum number of wrong guesses that a device may make at one voter's surname.
 const MISSES_PER_VOTER_MAX: u8 = 3;
-/// The maximum number of wrong surname guesses per device since the server started. A busy desk makes a few dozen in a
-/// day.
+/// The maximum number of wrong surname guesses allowed per device, counted from server startup. A busy desk makes a few
+/// dozen wrong guesses a day.
 const MISSES_MAX: u32 = 300;
 
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
 pub(super) struct RequestBudget {
-    /// How much of the request budget is in use. One request costs `MINUTE_MS` units, so for a limit of N requests per
-    /// minute, the value drops by N every millisecond.
+    /// How much of the request budget is in use. Each request adds `MINUTE_MS` to this value. With a limit of N
+    /// requests per minute, the value decreases by N every millisecond.
     used: u64,
     updated_ms: u64,
 }

@@ -162,8 +162,8 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         self
     }
 
-    /// Sets whether unsigned requests are refused. This only affects a rehearsal server that has a list of device
-    /// cards; every other server always refuses them. Requests with an invalid signature are refused in any case.
+    /// Sets whether unsigned requests are refused. Only a rehearsal server with a list of device cards can accept
+    /// unsigned requests, so other servers ignore this setting. Requests with an invalid signature are always refused.
     #[must_use]
     pub const fn with_signatures_required(mut self, required: bool) -> Self {
         self.service.requires_signatures = required;

@@ -32,7 +32,7 @@ pub(super) struct AttestationService<A> {
     /// budget. An attacker who has stolen only a station's TLS key therefore cannot exhaust the budget for its signed
     /// requests.
     pub(super) budgets: Mutex<HashMap<(KeyId, RequestKind), RequestBudget>>,
-    /// The stations' voter lists, if the registry offers them and checks surnames.
+    /// The stations' voter lists. Only set if the registry serves these lists and checks voters' surnames.
     pub(super) directory: Option<Arc<VoterDirectory>>,
     /// The number of wrong surname guesses that each device has made.
     pub(super) guesses: Mutex<HashMap<KeyId, GuessLimit>>,
@@ -62,7 +62,7 @@ pub(super) enum Rejection {
         wait_s: u64,
     },
     Unavailable,
-    /// The registry has no voters' names, or no offline voter list for this station.
+    /// The registry does not store voters' names, or has no offline voter list for this station.
     NotOffered,
 }
 
@@ -81,8 +81,8 @@ impl Rejection {
 }
 
 impl IntoResponse for Rejection {
-    /// Builds the HTTP error response. Its text is fixed, because a parser's error message could contain the voter's
-    /// personal number, which a gateway might log.
+    /// Builds the HTTP error response. It uses a fixed message, because a parser's error could quote the voter's
+    /// personal number, and a gateway might log the response.
     fn into_response(self) -> Response {
         let forbidden = |reason: &'static str| (StatusCode::FORBIDDEN, reason).into_response();
         match self {
@@ -148,7 +148,7 @@ impl<A: RegistryAdapter> AttestationService<A> {
     }
 
     /// Returns the requesting device's key and unit. If the connection matches a device card, the card's key is used
-    /// instead of `claimed`. This makes revocation and rate limiting work for unsigned requests too.
+    /// instead of the key id in `claimed`. Revocation and rate limits therefore apply even to unsigned requests.
     pub(super) fn identify_device(
         &self,
         card: Option<&StationCard>,
@@ -169,8 +169,8 @@ impl<A: RegistryAdapter> AttestationService<A> {
         }
     }
 
-    /// Verifies the request's signature, and returns whether it has one. Fails if the signature is invalid or stale, or
-    /// is required but missing.
+    /// Verifies the request's signature, if any, and returns whether the request was signed. Fails if the signature is
+    /// invalid or stale, or is required but missing.
     pub(super) fn check_signature(
         &self,
         key: &PublicKey,

@@ -9,8 +9,8 @@ use http::HeaderMap;
 use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
 use tamga_ledger::sign;
 
-/// The header with a request's signing time, or with the registry's time in a 401 response. The value is in Unix
-/// milliseconds, in decimal.
+/// The name of the HTTP header that holds a timestamp in decimal Unix milliseconds. In a request, it is the time of
+/// signing. In a 401 response, it is the registry's current time.
 pub(super) const TIME_HEADER: &str = "tamga-time";
 /// The header with the Ed25519 signature, in hexadecimal.
 pub(super) const SIGNATURE_HEADER: &str = "tamga-signature";

@@ -15,8 +15,8 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 
-/// The maximum number of times that a protocol notice or cell proof is sent if nodes keep rejecting it. The first
-/// rejections are not final, because a node rejects a cell proof until it has applied the protocol.
+/// The maximum number of times that a protocol notice or cell proof is sent if nodes keep rejecting it. Retrying can
+/// help, because a node that has not yet applied a protocol rejects its cell proofs.
 const REJECTIONS_MAX: u8 = 5;
 
 /// A record that accompanies a protocol (a protocol notice or a cell proof), tracked from its draft to its verdict.

@@ -8,19 +8,19 @@ use crate::{Desk, Field, Figures, Sheet};
 use std::collections::BTreeMap;
 use tamga_words::{Language, say};
 
-/// A discrepancy between the hand count and one of three other figures: a form line, the number of ballots handed out,
-/// or the scanner's count.
+/// A discrepancy between the hand count and one of three other figures: a line of the protocol form, the number of
+/// ballots handed out, or the scanner's count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BallotRemark {
-    /// The number of other constituencies' ballots entered on the form differs from the sum of the votes entered for
-    /// those constituencies. The protocol contradicts itself, so it cannot be signed.
+    /// The form line for other constituencies' ballots does not equal the sum of the votes entered for those
+    /// constituencies. The protocol contradicts itself, so it cannot be signed.
     LineDiffers { field: Field, stated: u32, counted: u64 },
-    /// More ballots were counted than handed out. The figure may still be correct, so members can sign after confirming
-    /// it.
+    /// More ballots were counted than were handed out. The count may still be correct, so members can sign the protocol
+    /// once they have confirmed the count.
     AboveHandedOut { constituency: u32, counted: u64, handed_out: u32 },
     /// Fewer ballots were counted than handed out, for example because a voter took one home.
     BelowHandedOut { constituency: u32, counted: u64, handed_out: u32 },
-    /// The scanner's number of ballots differs from the hand count.
+    /// The scanner and the hand count disagree on the number of ballots.
     ScannerDiffers { constituency: u32, counted: u64, scanned: u64 },
 }
 
@@ -35,7 +35,7 @@ impl BallotRemark {
         matches!(self, Self::AboveHandedOut { .. } | Self::ScannerDiffers { .. })
     }
 
-    /// Returns the fields that members should check again.
+    /// Returns the protocol fields that the members should recheck because of this problem.
     pub(crate) fn fields(&self, sheet: &Sheet<'_>) -> Vec<Field> {
         let is_involved = |one: &Field| match *self {
             Self::LineDiffers { field, .. } => {

@@ -63,8 +63,9 @@ impl Desk {
         Ok(drafts)
     }
 
-    /// Signs and sends new cell proofs for the signed protocol. If some hidden cells lack a valid proof, only those are
-    /// proven. Otherwise all hidden cells are proven again, which a holder may request if its share is invalid.
+    /// Signs and sends new cell proofs for the signed protocol. If some hidden cells lack a valid proof, only those
+    /// cells are proven. Otherwise all hidden cells are proven again. A holder that received an invalid share may ask
+    /// for such a repeat.
     ///
     /// Does nothing while earlier proofs are pending, because the ledger accepts only a few proofs per cell.
     ///
@@ -112,8 +113,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Queues a protocol notice or cell proof for delivery, unless it is queued already. Returns the reason if the
-    /// nodes rejected it.
+    /// Queues a protocol notice or cell proof for delivery, unless it is queued already. If the nodes refused to take
+    /// the record, returns their reason.
     async fn send_attachment(&self, attachment: &Attachment) -> Result<Option<String>, DeskError> {
         let spooled = self.device().stages().into_iter().find(|waiting| waiting.record == attachment.id);
         match (spooled.map(|waiting| waiting.stage), attachment.submission()) {
@@ -139,8 +140,7 @@ impl Desk {
     }
 }
 
-/// Filters the hidden cells' `openings`, keeping those for which `is_wanted` returns `true` for the cell's proof
-/// status.
+/// Returns the `openings` of the hidden cells whose proof status satisfies `is_wanted`.
 fn select_openings(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
     let status =
         |opening: &Opening| count.cell_status(opening.constituency, &commit(&opening.counts, &opening.blinding));

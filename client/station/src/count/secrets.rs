@@ -41,8 +41,8 @@ fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
 }
 
 impl Desk {
-    /// Reads the list of holders from the station's folder. A damaged file is an error. If it were treated as missing,
-    /// the station would write its hidden cells' counts to disk unencrypted.
+    /// Reads the list of holders from the station's folder. Returns an error if the file is damaged, because treating
+    /// it as missing would make the station write its hidden cells' counts to disk unencrypted.
     pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
         let Some(bytes) = self.read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else { return Ok(None) };
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
@@ -112,15 +112,15 @@ impl Desk {
         Ok(None)
     }
 
-    /// Deletes the pending correction's secret file of counts and blinding factors. Called when the members abandon the
-    /// correction.
+    /// Deletes the secret file that holds the counts and blinding factors for a pending correction of the protocol.
+    /// Called when the members abandon the correction.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
         self.remove_if_present(CLEAR.next)?;
         self.remove_if_present(SEALED.next)
     }
 
-    /// Makes the correction's secret file of counts and blinding factors the current one, replacing the earlier
-    /// protocol's file. It is safe to call again after a crash.
+    /// Replaces the current protocol's secret file of counts and blinding factors with the file for the corrected
+    /// protocol. This function can safely be called again after a crash.
     pub(super) fn promote_next_part(&self) -> io::Result<()> {
         let files = self.disk().list(self.folder())?;
         for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {

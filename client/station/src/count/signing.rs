@@ -164,8 +164,8 @@ impl Desk {
         Ok(Some(outcome))
     }
 
-    /// Once the ledger has accepted a corrected protocol, switches to that protocol's secret file of counts and
-    /// blinding factors.
+    /// Makes a corrected protocol's part (its secret counts and blinding factors) the current one. Does nothing until
+    /// the ledger has accepted the correction.
     pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
         let journal = self.journal();

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 pub(crate) enum Confirmation {
     /// Compare this name, which comes from the station's own voter list, with the voter's identity document.
     Name(String),
-    /// Type the first letters of the surname, which the registry checks.
+    /// The clerk types the first letters of the voter's surname, and the registry checks them.
     Surname,
     /// The clerk retypes the voter's personal number, because there is no name to check it against.
     Retype,
@@ -40,7 +40,8 @@ impl Desk {
         self.voter_list()?.name_of(number).map(str::to_owned)
     }
 
-    /// Asks the registry whether the voter's surname begins with these letters. Returns `None` if it cannot be reached.
+    /// Asks the registry whether the voter's surname begins with the given letters. Returns `None` if the registry
+    /// cannot be reached.
     pub(crate) async fn check_surname(
         &self,
         number: &PersonalNumber,

@@ -95,8 +95,8 @@ impl Desk {
         Ok((record, self.submit_signed(&submission).await?))
     }
 
-    /// Advances the author's sequence number past any that have been used elsewhere. This is needed because members can
-    /// also sign records on other machines and on the command line.
+    /// Advances the author's sequence number past any numbers that were used elsewhere. Members can also sign records
+    /// on other machines and from the command line, which uses up numbers too.
     pub(crate) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
         if let Some(author) = signers.first().map(PublicKey::id) {
             let day = self.day();
@@ -193,8 +193,8 @@ impl Desk {
         failed.map_or(Ok(()), |error| Err(error.into()))
     }
 
-    /// Keeps delivering records to the nodes until the program exits. It also periodically fetches the unit's reports
-    /// that were not submitted from this machine.
+    /// Keeps delivering records to the nodes until the program exits. Also periodically fetches any of the unit's
+    /// reports that were not submitted from this machine.
     pub async fn keep_delivering(&self) {
         let mut read: Option<Instant> = None;
         loop {
@@ -208,8 +208,9 @@ impl Desk {
         }
     }
 
-    /// Returns the number of records that no node has accepted yet. The count includes a signed protocol that is held
-    /// back by the embargo or was rejected, and the cell proofs and scanner counts that have yet to be sent.
+    /// Returns the number of records that no node has accepted yet. This includes cell proofs and scanner counts that
+    /// are waiting to be sent. It also includes the signed protocol, if the protocol was rejected or is being held back
+    /// by the embargo.
     #[must_use]
     pub fn not_sent(&self) -> usize {
         let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());

@@ -40,7 +40,7 @@ impl ElectionData {
     /// Verifies the genesis entry and the definition against `pinned`.
     ///
     /// # Errors
-    /// [`EnrolmentError::AnswerInvalid`] if anything differs.
+    /// [`EnrolmentError::AnswerInvalid`] if either does not match the pinned genesis digest.
     pub fn verify(&self, pinned: &ElectionId) -> Result<VerifiedElection, EnrolmentError> {
         let verify = || {
             let trust = Trust::from_entry(&self.genesis.0, pinned).ok()?;
@@ -70,8 +70,8 @@ pub struct Addresses {
 }
 
 impl Addresses {
-    /// Removes each registry instance whose TLS key is not signed by one of `registry_keys`. Fails if this removes
-    /// every instance, so that a forged answer cannot replace working addresses.
+    /// Removes each registry server whose TLS key is not signed by one of `registry_keys`. Fails if all of them would
+    /// be removed, so that a forged answer from the enrolment service cannot replace working addresses.
     pub(super) fn without_unsigned_registries(
         mut self,
         election: &ElectionId,
@@ -90,7 +90,7 @@ pub struct Answer {
     pub addresses: Addresses,
     /// The organisations' governance decisions, with their proofs.
     pub history: HexBytes,
-    /// The receipts of the records that registered the station's keys and the registry's.
+    /// The receipts of the records that registered the station's keys and the registry's keys.
     pub receipts: Vec<HexBytes>,
     /// The election's data. It is only included for a computer that does not have it yet.
     pub election: Option<ElectionData>,

@@ -57,7 +57,7 @@ pub struct StationApp {
 }
 
 impl StationApp {
-    /// Locks the folder, reads its settings and listens on the loopback address. Needs no connection.
+    /// Locks the station's folder, reads the settings and listens on the loopback address. This works offline.
     ///
     /// # Errors
     /// [`EnrolmentError`] if the folder is in use or unreadable, or the port cannot be bound.
@@ -171,8 +171,8 @@ impl App {
         self.computer.server.mount(pages::setup_routes(&self));
     }
 
-    /// Returns the number of the next election on this computer, which numbers its elections from 1. Returns `None` if
-    /// the computer has no keys for the current election yet.
+    /// Returns the number that this computer will give to its next election. The first election on a computer is number
+    /// 1, and so on. Returns `None` if the computer has no keys for the current election yet.
     pub(super) fn next_election(&self) -> Option<NonZeroU32> {
         self.number.checked_add(1).filter(|_| !matches!(*self.stage(), Stage::New))
     }

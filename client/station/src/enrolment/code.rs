@@ -18,8 +18,8 @@ const SECRET: Range<usize> = 0..8;
 const SERVICE: Range<usize> = 8..16;
 const ELECTION: Range<usize> = 16..23;
 const CHECKSUM: Range<usize> = 23..CODE_BYTES;
-/// The length of a form code. Its 100 bits make it infeasible to generate keys that match an existing key form, even
-/// with thousands of stations to choose from.
+/// The number of characters in a form code. They encode 100 bits, so an attacker cannot feasibly generate keys that
+/// match the code on any of the thousands of stations' key forms.
 const FORM_CODE_DIGITS: usize = 20;
 const GROUP_DIGITS: usize = 5;
 
@@ -29,7 +29,7 @@ const GROUP_DIGITS: usize = 5;
 pub struct EnrolmentCode([u8; CODE_BYTES]);
 
 impl EnrolmentCode {
-    /// Creates a station's code for the service whose TLS key has the SHA-256 `service`.
+    /// Creates a station's enrolment code. `service` is the SHA-256 digest of the enrolment service's TLS key.
     #[must_use]
     pub fn new(secret: [u8; 8], station: u32, service: &Digest, election: &ElectionId) -> Self {
         let mut code = Self([0; CODE_BYTES]);
@@ -75,8 +75,8 @@ impl EnrolmentCode {
         blake3::Hash::from(self.prove(message).0) == proof.0
     }
 
-    /// Computes the hash that fills the byte range `part` of the enrolment code. It covers the code's preceding bytes
-    /// and `value`.
+    /// Computes the hash that fills the byte range `part` of the enrolment code. The hash input is the code's bytes
+    /// before that range, followed by `value`.
     fn hash_for(&self, part: &Range<usize>, value: &[u8]) -> [u8; 32] {
         blake3::derive_key("tamga 2025 enrolment code v1", &[&self.0[..part.start], value].concat())
     }
@@ -139,7 +139,8 @@ fn write_digits(f: &mut fmt::Formatter<'_>, digits: &[u8]) -> fmt::Result {
     f.write_str(&groups.join("-"))
 }
 
-/// Parses exactly `N` digits. The alphabet has no O, I or L, so those are read as the digits that they resemble.
+/// Parses exactly `N` digits of an enrolment code. Codes never contain O, I or L, so those letters are read as the
+/// digits that they resemble.
 fn parse_digits<const N: usize>(text: &str) -> Option<[u8; N]> {
     let digit = |letter: char| {
         let letter = match letter.to_ascii_uppercase() {

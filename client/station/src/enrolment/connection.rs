@@ -42,7 +42,7 @@ impl fmt::Debug for ServiceConnection {
 }
 
 impl ServiceConnection {
-    /// Creates a client for the service at `HOST:PORT`, whose TLS key must have this SHA-256.
+    /// Creates a client for the service at `HOST:PORT`, whose TLS key must have the SHA-256 digest `spki_sha256`.
     ///
     /// # Errors
     /// Fails if TLS 1.3 is unavailable, which cannot happen in a correct build.

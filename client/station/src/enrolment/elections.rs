@@ -17,7 +17,8 @@ const CURRENT_FILE: &str = "current-election";
 const CURRENT_BYTES_MAX: u64 = 64;
 
 impl Folder {
-    /// Reads which of this computer's elections the program should open. The elections are numbered from 1.
+    /// Reads the number of the election that the program should open. The elections stored on this computer are
+    /// numbered from 1.
     pub(super) fn read_current_election(&self) -> Result<NonZeroU32, EnrolmentError> {
         let Some(bytes) = self.read(CURRENT_FILE, CURRENT_BYTES_MAX)? else { return Ok(NonZeroU32::MIN) };
         String::from_utf8_lossy(&bytes).trim().parse().map_err(|_| self.damaged(CURRENT_FILE))

@@ -80,7 +80,7 @@ pub enum Rejection {
 #[error_code("enrolment")]
 #[non_exhaustive]
 pub enum EnrolmentError {
-    /// The service refused the call.
+    /// The enrolment service refused the request.
     #[error(transparent)]
     Rejected(#[from] Rejection),
     /// The service could not be reached, or did not answer in time.

@@ -70,7 +70,7 @@ pub(super) struct Member {
     pub(super) is_absent: bool,
     /// The key with which the member currently signs records.
     pub(super) current: Option<MemberKey>,
-    /// A key that is awaiting registration. Once registered, it replaces `current`.
+    /// The member's new key, while it awaits registration. Once registered, it replaces `current`.
     pub(super) pending: Option<MemberKey>,
 }
 
@@ -175,7 +175,7 @@ impl Folder {
         SigningKey::from_bytes(&Zeroizing::new(random_bytes(&*self.entropy)))
     }
 
-    /// Decrypts the device key with one member's passphrase, and verifies the settings with it.
+    /// Decrypts the device key with one member's passphrase, and uses that key to verify the settings file.
     pub(super) fn unlock(
         &self,
         file: &SettingsFile,
@@ -225,8 +225,9 @@ impl Folder {
     }
 }
 
-/// Encrypts or decrypts a device key with a pad that is derived from a member's key. The pad depends on the device's
-/// public key, so it never encrypts two different secrets, and that public key reveals any tampering.
+/// Encrypts or decrypts a device's secret key by XORing it with a pad derived from a member's key. The pad also depends
+/// on the device's public key, so the same pad never encrypts two different secrets. Tampering is detected because the
+/// decrypted key no longer matches the public key.
 fn apply_pad(secret: &[u8; 32], member: &SigningKey, device: &PublicKey) -> Zeroizing<[u8; 32]> {
     let material = Zeroizing::new([&member.as_bytes()[..], &device.0].concat());
     let pad = Zeroizing::new(blake3::derive_key("tamga 2025 station key wrap v1", &material));

@@ -44,7 +44,7 @@ pub enum StationCall {
 pub struct Welcome {
     /// The genesis entry and the definition.
     pub election: ElectionData,
-    /// The station's appointed members, in the order of the sheet.
+    /// The station's appointed members, in the order in which the enrolment sheet lists them.
     pub seats: Vec<Seat>,
 }
 
@@ -61,13 +61,13 @@ pub struct Seat {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// The chair.
+    /// The chair of the station's commission.
     Chair,
     /// The deputy chair.
     Deputy,
     /// The secretary.
     Secretary,
-    /// Any other member.
+    /// An ordinary member of the precinct commission.
     Member,
 }
 
@@ -110,7 +110,8 @@ pub enum Progress {
     Missing,
     /// The computer's key is not in the ledger yet.
     Waiting,
-    /// The computer's key is in the ledger. Holds the service's `Answer` if the computer requested it.
+    /// The computer's key is in the ledger. Holds the enrolment service's `Answer` (addresses and proofs) if the
+    /// computer asked for one.
     Registered(Option<Box<Answer>>),
 }
 
@@ -153,7 +154,7 @@ pub struct SignedMessage<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> SignedMessage<T> {
-    /// Signs `content` for one election.
+    /// Signs `content` with the device's key. The signature is only valid for `election`.
     #[must_use]
     pub fn new(content: &T, election: &ElectionId, device: &SigningKey) -> Self {
         let text = to_json(content);
@@ -178,7 +179,7 @@ fn signed_bytes(election: &ElectionId, text: &str) -> Vec<u8> {
     [DOMAIN, election.as_ref(), text.as_bytes()].concat()
 }
 
-/// Encodes one of this module's types. They have no map with non-string keys, so encoding cannot fail.
+/// Serialises an enrolment message as JSON. This cannot fail, because all maps in these messages have string keys.
 pub(super) fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }

@@ -17,7 +17,7 @@ const DOMAIN: &[u8] = b"tamga/registry-tls-key/v1\n";
 pub struct RegistryPin {
     /// The registry server's address, as `HOST:PORT`.
     pub address: String,
-    /// The SHA-256 of the instance's TLS key.
+    /// The SHA-256 hash of the registry server's TLS key.
     pub tls_key: Digest,
     signature: Signature,
 }

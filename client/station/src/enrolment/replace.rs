@@ -16,7 +16,8 @@ impl App {
     /// Signs and sends a record that replaces a member's current key with their pending key. `index` selects the
     /// member. Returns `None` if the member lacks either key.
     ///
-    /// The new key is used at once, even offline. Records are delivered in order, so the ledger learns of it first.
+    /// The new key is used at once, even offline. Records are delivered in order, so the ledger receives the
+    /// replacement before any record signed with the new key.
     pub(super) async fn replace_member(
         &self,
         desk: &Desk,

@@ -20,8 +20,8 @@ pub const NAME_BYTES_MAX: usize = 200;
 /// The maximum size of a station's call to the enrolment service, and of an enrolment request file.
 pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
-/// The public keys of one computer and of the members who sign on it. The request does not specify the keys'
-/// permissions. The approver derives those from the unit.
+/// An enrolment request: the public keys of one computer and of the members who sign on it. The request does not
+/// specify the keys' permissions. Whoever approves the request derives the permissions from the unit that it is for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EnrolmentRequest {
     /// The computer's unit and public keys.

@@ -69,7 +69,7 @@ impl Session {
         Self::new(folder, settings, key)
     }
 
-    /// Changes the settings and saves them. They stay unchanged if that fails.
+    /// Changes the settings and saves them. If saving fails, the settings stay unchanged.
     pub(super) fn update(&mut self, change: impl FnOnce(&mut Settings)) -> Result<(), EnrolmentError> {
         let mut settings = self.settings.clone();
         change(&mut settings);

@@ -64,7 +64,8 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
     }
 }
 
-/// Polls the enrolment service once. If the service lacks the latest revision of the enrolment request, sends it.
+/// Polls the enrolment service once. Also sends the latest revision of the enrolment request if the service does not
+/// have it.
 pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), EnrolmentError> {
     let Some(session) = app.session().filter(|session| session.is_sent()) else { return Ok(()) };
     let settings = &session.settings;

@@ -24,8 +24,8 @@ pub(super) enum BallotState {
     Unconfirmed,
     HandedOut,
     NotHandedOut,
-    /// The ballot's status can no longer be changed through this identification result. Either the voter has since been
-    /// identified again, or the members have signed a report that makes the status final.
+    /// It is too late to record whether a ballot was handed out for this identification. Either the voter has since
+    /// been identified again, or the members have signed a report that makes the ballot's status final.
     Superseded,
 }
 
@@ -36,7 +36,8 @@ pub(super) enum RequestOrigin {
     Device,
 }
 
-/// The desk's answer to one attempt to identify a voter, with an id and a label that distinguish it from other answers.
+/// The desk's answer to one attempt to identify a voter. Each answer has its own id and label, so that answers can be
+/// told apart.
 #[derive(Clone)]
 pub(super) struct LoggedAnswer {
     /// The answer's id. It is random, so that a browser page loaded before a restart cannot refer to an answer given
@@ -64,14 +65,14 @@ impl LoggedAnswer {
         self.subject.filter(|_| has_voted).map(|subject| subject.voter)
     }
 
-    /// Returns whether staff can still record, for this identification result, whether the voter received a ballot.
+    /// Returns `true` if staff can still record whether this identified voter received a ballot.
     pub(super) fn controls_ballot(&self) -> bool {
         matches!(self.state, BallotState::Unconfirmed | BallotState::HandedOut)
             && self.subject.is_some_and(|subject| subject.holds_ballot)
     }
 }
 
-/// The most recent answers, oldest first.
+/// The desk's most recent answers to identification requests, oldest first.
 #[derive(Default)]
 pub(super) struct AnswerLog {
     answers: VecDeque<LoggedAnswer>,
@@ -90,7 +91,7 @@ impl AnswerLog {
         self.answers.iter().find(|logged| logged.serial == self.newest_serial)
     }
 
-    /// Returns the id of the last answer about a voter that was sent to the identification device.
+    /// Returns the id of the most recent answer that the desk sent to the identification device about a voter.
     pub(super) fn last_for_device(&self) -> Option<String> {
         self.last_for_device.clone()
     }
@@ -161,8 +162,9 @@ impl PageState {
         }
     }
 
-    /// Records whether the voter in the desk's answer `id` received a ballot. Returns whether the stored status now
-    /// matches `handed_out`. Does nothing if the answer is unknown or its ballot status can no longer be changed.
+    /// Records whether a voter received a ballot. `id` identifies the desk's logged answer for that voter. Returns
+    /// whether the stored status now matches `handed_out`. Does nothing if `id` is unknown or the ballot status can no
+    /// longer be changed.
     pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
         // Wait for any identification in progress first: it may supersede this answer.
         let mut last_announced = self.desk().last_announced.lock().await;

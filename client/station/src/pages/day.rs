@@ -45,8 +45,8 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 
 /// Returns the current outcome of the last signed report, and whether to show it as a success.
 ///
-/// A report that was stored while offline may since have been delivered. If the ledger accepted it, this returns
-/// `None`, because the report then appears in the page's list of reports.
+/// A report that was stored while offline may since have been delivered. If the ledger has accepted such a report, the
+/// function returns `None`, because the page already shows it in the list of reports.
 fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bool, ReportOutcome)> {
     if outcome != ReportOutcome::Kept {
         return Some((outcome == ReportOutcome::Recorded(Vec::new()), outcome));
@@ -191,7 +191,8 @@ fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
     }
 }
 
-/// Describes a conflict that the commission must resolve.
+/// Describes a problem with a voter's identification that came to light after the connection was restored. The
+/// commission must resolve it.
 fn describe_conflict(conflict: &Conflict, language: Language) -> String {
     let time = time_in_words(conflict.at_ms);
     let leaf = conflict.leaf;

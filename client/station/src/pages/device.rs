@@ -110,8 +110,8 @@ struct ScannerReport {
     counts: CountsByConstituency,
 }
 
-/// Stores a scanner's final counts for the members to sign. Counts are refused before closing time, because the
-/// station's pages display them, and running totals would reveal each voter's choice.
+/// Stores a scanner's final counts for the members to sign. Counts sent before closing time are refused. The station's
+/// pages would display them, and watching the totals change would reveal each voter's choice.
 async fn scanner(State(site): State<Arc<PageState>>, Json(report): Json<ScannerReport>) -> Response {
     let desk = site.desk();
     let result = match desk.is_before_closing_time().await {

@@ -116,7 +116,7 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
     }
 }
 
-/// Renders reminders of what the members must handle themselves: printouts, and permanently rejected records.
+/// Renders reminders for the members to print their documents and to deal with any records that the ledger rejected.
 fn render_reminders(site: &PageState, language: Language) -> Markup {
     let desk = site.desk();
     let cases = desk.cases();

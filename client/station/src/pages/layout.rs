@@ -58,8 +58,8 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
     pages.into_iter().fold(layout, |layout, (path, title)| layout.link(path, title)).render(main)
 }
 
-/// Says whether all signed records have reached the ledger. One node's promise is not enough: if that node fails, this
-/// machine must resend the record.
+/// Renders a notice that says whether all signed records have reached the ledger. A record that only one node has
+/// promised does not count: if that node fails, this machine must resend the record.
 fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {

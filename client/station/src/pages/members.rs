@@ -106,7 +106,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 }
 
 /// Checks one member's passphrase. Returns an empty string if it is correct, and an error message otherwise. The page
-/// calls this as soon as a passphrase is typed, because a rejected form would clear every member's passphrase.
+/// calls this as soon as a passphrase is typed, because submitting the form with one wrong passphrase would make every
+/// member retype theirs.
 async fn check_passphrase(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,

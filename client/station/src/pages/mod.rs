@@ -84,7 +84,7 @@ type ExtraLink = (&'static str, fn(Language) -> &'static str);
 
 /// The state that the page handlers share.
 struct PageState {
-    /// The settings for the pages. Their member list is unused: the current one is in the `members` field.
+    /// The settings for the pages. The member list in these settings is not used. The current list is in `members`.
     plan: SitePlan,
     members: Mutex<Vec<SigningMember>>,
     /// Each member's role, paired with the path of their key file.
@@ -103,8 +103,8 @@ struct PageState {
 struct Notices {
     /// The last signed report and its outcome.
     signed: Option<(Phase, ReportOutcome)>,
-    /// The message to show after the protocol form was last submitted, if any. It lists the flags that the ledger
-    /// raised.
+    /// The message to show about the latest submission of the protocol form, if any. It lists the flags that the ledger
+    /// raised on the protocol.
     remark: Option<String>,
 }
 

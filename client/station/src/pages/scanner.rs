@@ -208,7 +208,7 @@ fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Opti
     (!form.has_errors()).then_some(counts)
 }
 
-/// Parses the uploaded file, and adds up its batches.
+/// Parses the uploaded file of scanner counts, and adds up the counts of all its ballot batches.
 fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
     let error = match form.file("file").map(|bytes| read_counts(bytes, site.desk().definition())) {
         None => language.say("Choose a file.").to_owned(),

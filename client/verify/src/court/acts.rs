@@ -10,8 +10,8 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
 use tamga_words::say;
 
-/// Describes an act in one sentence. `known` lists the acts that it may cancel or suspend, so that they can be named by
-/// their numbers.
+/// Describes a legal act in one sentence. If the act cancels or suspends another act, that act's number is looked up in
+/// `known`.
 pub(super) fn describe_act(
     act: &LegalAct,
     scope: Scope,

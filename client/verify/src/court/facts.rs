@@ -117,8 +117,8 @@ impl<'a> UnitCounts<'a> {
     }
 }
 
-/// The legal acts and vote counts that concern a court bundle's subject. They come from the audited ledger if there is
-/// one, because the bundle may be incomplete or out of date.
+/// The legal acts and vote counts that concern a court bundle's subject. They are taken from the ledger if it has been
+/// audited, because the bundle may be incomplete or out of date.
 pub(super) struct Facts<'a> {
     pub(super) subject: &'a Subject,
     pub(super) definition: &'a Definition,

@@ -10,7 +10,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Body as _, Constituency, Kind, LegalAct, Protocol, TotalOpening};
 use tamga_ledger::record::{Record, Scope};
 
-/// Describes a record with one line per figure. Returns `None` for kinds that have no description.
+/// Describes a record in text, putting each figure on its own line. Returns `None` for record kinds that have no
+/// description.
 pub(super) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
     if record.kind == Kind::LegalAct as u16 {
         return Some(describe_act(&LegalAct::from_bytes(&record.body).ok()?, record.scope, &[], definition, language));

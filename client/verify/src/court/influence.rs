@@ -16,7 +16,8 @@ pub(super) enum Answer {
     Yes,
     /// The station might change the outcome, depending on the votes on uncounted or recounted ballots.
     Possibly,
-    /// The outcome would be the same after an annulment, a reinstatement or any recount.
+    /// The outcome would stay the same if the station were annulled, reinstated or recounted, whatever the recount
+    /// found.
     No,
     /// It is not known whether the station can change the outcome, because the outcome is not certain yet.
     Undecided,

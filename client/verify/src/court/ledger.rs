@@ -23,7 +23,7 @@ use tamga_ledger::tally::{CertainResult, certain_result};
 pub struct LedgerFindings {
     /// The number of audited entries.
     pub(super) size: u64,
-    /// The time of the last audited entry, which determines the acts in force.
+    /// The time of the last audited entry. This time determines which legal acts are in force.
     pub(super) time_ms: u64,
     /// The entries that the court bundle omits, even though they concern its subject and are covered by its checkpoint.
     pub(super) omitted_entries: Vec<u64>,
@@ -56,7 +56,7 @@ pub struct LedgerFindings {
 
 impl LedgerFindings {
     /// Compares a verified bundle with the whole ledger. `state` must come from a successful audit of `ledger`.
-    /// `progress` receives the number of entry bundles read and their total.
+    /// `progress` receives the number of entry bundles read so far and the total number to read.
     ///
     /// # Errors
     /// Fails if the ledger cannot be read, or does not extend the bundle's last checkpoint.

@@ -255,8 +255,8 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
 /// Returns the serial numbers of the equipment involved in the requested entries. An item is involved if one of those
 /// entries names it or was signed with its key.
 ///
-/// The court bundle needs each item's full history, including any loss. Those records have other scopes, so a search by
-/// scope would miss them.
+/// The court bundle needs each item's full history, including any report that it was lost. The records in that history
+/// have other scopes than the requested entries, so a search by scope would miss them.
 fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {
@@ -303,8 +303,8 @@ impl BodyLookup<'_> {
 /// Returns a chain of checkpoints, each with a proof that it extends the previous one.
 ///
 /// The chain ends with the latest checkpoint. If the source has an archive, the chain also includes the earliest
-/// checkpoint that covers each requested record, for up to 32 records. If a whole station or constituency was
-/// requested, this is done only for its last entry.
+/// checkpoint that covers each requested record, for up to 32 records. For a request about a whole station or
+/// constituency, only the last requested entry gets such a checkpoint.
 fn checkpoints(ledger: &VerifiedSource<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
     let leaves: Vec<u64> = match subject {
         Subject::Records(_) => asked.iter().copied().take(32).collect(),

@@ -32,8 +32,8 @@ pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
     court_report(bundle, verified, None, Language::Ky)
 }
 
-/// Like [`court_page`], but adds the findings from an audit of the whole ledger, and starts with the summary in the
-/// language `first`.
+/// Like [`court_page`], but adds the findings from an audit of the whole ledger. `first` selects the language in which
+/// the summary appears first.
 #[must_use]
 pub fn court_report(
     bundle: &CourtBundle,

@@ -57,9 +57,9 @@ use tamga_tables::write::{Form, workbook};
 /// The current stage of a mirror update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpdateStep {
-    /// Fetching files.
+    /// The mirror is fetching the ledger's files.
     Fetching,
-    /// Auditing entries.
+    /// The mirror is auditing the ledger's entries.
     Auditing,
     /// The mirror is moving the new files into its public folder.
     Publishing,
@@ -111,7 +111,8 @@ fn first_finding(report: &Report) -> &str {
 }
 
 impl MirrorError {
-    /// Returns whether this error proves the source's data false, or only means that the check could not be completed.
+    /// Classifies this error: either it proves that the source's data is false, or it only means that the check could
+    /// not be completed.
     #[must_use]
     pub const fn weight(&self) -> FailureKind {
         match self {
@@ -331,8 +332,8 @@ impl Mirror {
         })
     }
 
-    /// Checks that the downloaded files extend the mirror's published files. The audit cannot catch a mismatch, because
-    /// it skips entries that it has already seen.
+    /// Checks that the downloaded files extend the mirror's published files. The audit would not detect changes to old
+    /// entries, because it skips entries that it has already seen.
     ///
     /// If the mirror's last bundle is partial, the new bundle must start with the same entries. An archived checkpoint
     /// may gain cosignatures but must not otherwise change. If the source has erased confidential bodies that the
@@ -373,8 +374,8 @@ impl Mirror {
         Ok(erased)
     }
 
-    /// Checks an archived checkpoint that was downloaded again. Its signatures may differ, but its text must still
-    /// match the ledger.
+    /// Checks an archived checkpoint that was downloaded again. The new copy may have different signatures, but its
+    /// text must still match the ledger.
     fn check_same_checkpoint(&self, ledger: &VerifiedSource<'_>, size: TreeSize) -> Result<(), MirrorError> {
         let resource = Resource::Archived(size);
         let Some(staged) = self.read_incoming(&resource)? else { return Ok(()) };

@@ -12,8 +12,8 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 
 impl Mirror {
-    /// Adds to the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
-    /// them, such as the archive index.
+    /// Copies into the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
+    /// the copied ones, such as the archive index.
     pub(super) fn publish_files(
         &self,
         ledger: &VerifiedSource<'_>,

@@ -11,8 +11,8 @@ pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
 /// Generates a mirror's human-readable pages from audited data.
 pub trait SiteGenerator {
-    /// Chooses the checkpoints for which the site needs a snapshot of the ledger's state. Returns their sizes in
-    /// ascending order, as a subset of `published`.
+    /// Chooses the checkpoints for which the site needs a snapshot of the ledger's state. Returns their sizes, taken
+    /// from `published`, in ascending order.
     ///
     /// This is called before `ledger` is audited. `before` is the mirror's current size, or `None` for a new mirror.
     ///
@@ -33,7 +33,8 @@ pub trait SiteGenerator {
         let _ = (ledger, state);
     }
 
-    /// Writes the pages and returns how many there are. The files they link to are already in place.
+    /// Writes the mirror's pages and returns the number of pages. This is called after the files that they link to have
+    /// been written.
     ///
     /// # Errors
     /// Fails if `put` fails or `ledger` cannot be read.
@@ -44,8 +45,8 @@ pub trait SiteGenerator {
     fn forget(&mut self) {}
 }
 
-/// The legacy site generator for mirrors, which produces only a minimal set of pages. Mirrors now publish the same full
-/// site as the nodes.
+/// The legacy site generator, which produces only a minimal set of pages for a mirror. It has been superseded by the
+/// generator that produces the same full site as the nodes.
 pub(super) struct PlainSite;
 
 impl SiteGenerator for PlainSite {

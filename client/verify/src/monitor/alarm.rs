@@ -54,8 +54,9 @@ impl AlarmKind {
         }
     }
 
-    /// Returns whether the alarm means that false data was served, as opposed to data that is late, old or missing. An
-    /// old checkpoint is not false, since one of several servers behind an address may lag.
+    /// Returns whether the alarm means that false data was served, as opposed to data that is late, old or missing. A
+    /// stale checkpoint does not count as false, because several servers may share one address and one of them may be
+    /// lagging.
     #[must_use]
     pub const fn is_lie(self) -> bool {
         matches!(self, Self::SplitView | Self::BrokenPromise | Self::Invalid | Self::FalseFiles | Self::Finding)

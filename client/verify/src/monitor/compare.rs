@@ -16,14 +16,14 @@ pub(super) enum CheckpointComparison {
     Extends,
     /// The checkpoints contradict each other.
     Contradicts(Claim),
-    /// The source's tiles do not match the larger checkpoint.
+    /// The source's tiles do not match the larger of the two checkpoints being compared.
     FalseFiles(String),
 }
 
 /// Compares two signed checkpoints of any sizes. `source` must have the tiles of the larger one.
 ///
 /// # Errors
-/// Fails if the source cannot supply the tiles, which says nothing about the checkpoints.
+/// Fails if the source cannot supply the tiles. Such a failure does not mean that the checkpoints conflict.
 pub(super) fn compare(
     one: &UnverifiedCheckpoint,
     other: &UnverifiedCheckpoint,
@@ -56,7 +56,7 @@ pub(super) fn compare(
 }
 
 /// Checks that the tree of size `new` extends a tree of size `old` whose root is `old_root`. Returns `None` if it does.
-/// Otherwise returns a proof that its root at size `old` is different.
+/// Otherwise returns a proof that the first `old` leaves of the new tree have a different root.
 fn find_conflict<H: TreeHash>(
     files: LedgerFiles<'_>,
     tree: Tree,

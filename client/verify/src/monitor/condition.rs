@@ -17,7 +17,8 @@ const PAUSE_MS: u64 = 900_000;
 const PAUSE_FACTOR: u64 = 3;
 
 impl Monitor {
-    /// Resets the alarm timers after a pause, since time without polling says nothing about sources or organisations.
+    /// Resets the alarm timers after a long gap in polling. The monitor observed nothing during the gap, so that time
+    /// must not count against any source or organisation.
     pub(super) fn reset_after_pause(&mut self, now_ms: u64) {
         let (before_ms, usual_ms) = self.last_poll;
         let passed_ms = now_ms.saturating_sub(before_ms);

@@ -240,7 +240,8 @@ impl Monitor {
         Ok(path)
     }
 
-    /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Only emits an event if its state changes.
+    /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Emits an event only if the alarm's state
+    /// changes.
     fn set(&mut self, kind: AlarmKind, about: &str, text: Option<String>, now_ms: u64, events: &mut Vec<Event>) {
         let key = (kind, about.to_owned());
         match text {
@@ -274,7 +275,7 @@ impl Monitor {
     }
 }
 
-/// Creates an alarm for a one-off incident, which is reported every time it occurs.
+/// Creates an alarm for an individual incident, as opposed to an ongoing condition. Every occurrence is reported.
 fn incident(kind: AlarmKind, about: &str, text: String, evidence: Option<PathBuf>, at_ms: u64) -> Event {
     Event::Alarm(Alarm { kind, about: about.to_owned(), text, evidence, at_ms })
 }

@@ -82,8 +82,8 @@ fn is_due(ledger: &VerifiedSource<'_>, promise: &Promise) -> bool {
     late.satisfied && late.organisations.iter().any(|name| Some(name.as_str()) == organisation)
 }
 
-/// Returns the ledger's entries as proof that it lacks `record`, or `None` if it contains the record. The entries are
-/// verified against the checkpoint.
+/// Returns the ledger's entries as proof that `record` is not among them, or `None` if the record is in the ledger. The
+/// entries are verified against the checkpoint.
 ///
 /// Like the rules, this compares only the first half of the record id. If two of an author's records share that half,
 /// the ledger can take only one, so the node is not to blame.

@@ -8,7 +8,8 @@ use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 
-/// Maximum number of checkpoints kept for direct comparison. Older sizes are checked with consistency proofs.
+/// Maximum number of checkpoints kept for direct comparison. Checkpoints older than these are checked with consistency
+/// proofs.
 const KNOWN_MAX: usize = 4_096;
 /// Maximum number of contradictions reported per process, since a malicious signer can produce any number of them.
 const ACCUSED_MAX: usize = 64;
@@ -103,8 +104,8 @@ impl Monitor {
         }
     }
 
-    /// Picks a source that serves the newest checkpoint. Prefers the source that served this checkpoint first. If a
-    /// source's entries could not be audited last time, that source is avoided.
+    /// Picks a source that serves the newest checkpoint. Prefers the source that served it first, but avoids a source
+    /// whose entries could not be audited on the previous attempt.
     fn source_of_newest<'a>(&self, sources: &'a [Box<dyn Source>], views: &[SourceView]) -> Option<&'a dyn Source> {
         let size = Some(self.size());
         let mut fitting: Vec<&Box<dyn Source>> =
@@ -197,8 +198,8 @@ impl Monitor {
         }
     }
 
-    /// Checks a source's checkpoint against the known checkpoint of the same size, or against `newest` if there is
-    /// none. If the check fails, the source's checkpoint must not be adopted.
+    /// Checks a source's checkpoint against a known checkpoint of the same size. If no such checkpoint is known, checks
+    /// it against `newest`. If the check fails, the source's checkpoint must not be adopted.
     fn compare_with(
         &mut self,
         newest: &VerifiedCheckpoint,
@@ -236,8 +237,8 @@ impl Monitor {
         }
     }
 
-    /// Checks a checkpoint that lacks a quorum. If any of the election's keys signed it, it can still prove a
-    /// contradiction.
+    /// Compares a checkpoint that lacks a quorum with the newest verified one. Even without a quorum, a conflicting
+    /// checkpoint is evidence of misbehaviour if any of the election's keys signed it.
     fn accuse_unpublished(
         &mut self,
         note: &[u8],

@@ -57,7 +57,7 @@ pub(super) struct MonitorState {
     pub(super) newest_from: String,
     /// The last checkpoint from each source, by source name.
     pub(super) last: BTreeMap<String, VerifiedCheckpoint>,
-    /// Promises that were kept or have already been reported, by the digest of their bytes.
+    /// Promises that were kept, or have already been reported as broken, keyed by the digest of their bytes.
     pub(super) settled: BTreeMap<String, String>,
 }
 

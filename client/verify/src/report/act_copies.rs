@@ -24,7 +24,7 @@ pub struct SurvivingCopy {
     /// For a legal act that was recorded more than once, the record id (in hexadecimal) of the copy that is still in
     /// force.
     pub record: String,
-    /// The leaf index of a duplicate record of the same legal act. That duplicate has been cancelled or suspended.
+    /// For a legal act that was recorded more than once, the leaf index of a copy that has been cancelled or suspended.
     pub set_aside_leaf: u64,
 }
 
@@ -34,7 +34,7 @@ fn identity(scope: Scope, act: &LegalAct, effect: &ActEffect) -> Vec<u8> {
     codec::encode(&(act.issuer, act.issuer_number, number, scope, effect))
 }
 
-/// Returns the first record in `acts` that records the same legal act as `act`.
+/// Returns the first entry in `acts` that describes the same legal act as `act`.
 #[must_use]
 pub fn earlier_copy<'a>(acts: &'a [RecordedAct], scope: Scope, act: &LegalAct) -> Option<&'a RecordedAct> {
     let wanted = identity(scope, act, &act.effect);

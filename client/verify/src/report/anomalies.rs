@@ -198,8 +198,8 @@ pub struct Anomalies {
     pub on_two_rolls: Vec<String>,
 }
 
-/// Builds the anomaly report from `entries`, which must be in ledger order. All findings are counted, but only the
-/// first `listed` of each kind are kept. `state` is the state after the last entry.
+/// Builds the anomaly report from `entries`, which must be in ledger order. All findings are counted, but the report
+/// keeps at most `listed` findings of each kind, starting with the earliest. `state` is the state after the last entry.
 ///
 /// Unreadable entries are skipped, because the audit reports them.
 pub fn anomalies<E: AsRef<[u8]>>(

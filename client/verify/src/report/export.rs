@@ -63,8 +63,8 @@ pub fn result_tables(
     TableBuilder { results, certain: None, definition, stamp, language }.tables()
 }
 
-/// Like [`result_tables`], but appends the tables of the certain result. From rules version 4, the table of candidates
-/// marks a winner as soon as their seat is certain, even if other seats are not.
+/// Like [`result_tables`], but appends the tables of the certain result. Under rules version 4 and later, the table of
+/// candidates marks a winner as soon as their seat is certain, even if other seats are not.
 #[must_use]
 pub fn all_result_tables(
     results: &ResultsView,
@@ -120,8 +120,8 @@ fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: 
     [is_elected, is_seated, advances].map(|holds| unless_open(is_known, holds))
 }
 
-/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the tally of rules versions 1 to
-/// 3.
+/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the tally (rules versions 1 to
+/// 3).
 fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
     let elected = row.elected();
     let round = row.standing.second_round.as_ref();
@@ -155,7 +155,7 @@ impl TableBuilder<'_> {
         self.certain.is_some_and(CertainView::is_official)
     }
 
-    /// Returns a constituency's certain result. Returns `None` under rules versions 1 to 3, because the result is then
+    /// Returns a constituency's certain result. Returns `None` under rules versions 1 to 3, where the certain result is
     /// only advisory.
     fn official(&self, number: u32) -> Option<&CertainResult> {
         self.certain?.official(number)

@@ -78,7 +78,8 @@ pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static st
     }
 }
 
-/// Like [`withheld_word`], for a ledger of rules version 4, where exceeding a capacity also blocks a protocol.
+/// Like [`withheld_word`], but worded for rules version 4, under which a protocol is also blocked if it exceeds a
+/// capacity.
 #[must_use]
 pub const fn withheld_word_v4(why: UnitWithheld, language: Language) -> &'static str {
     match why {

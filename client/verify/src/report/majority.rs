@@ -5,8 +5,8 @@ use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{ConstituencyResult, SecondRound};
 use tamga_words::say;
 
-/// Says who advances to a second round and why, or why the winner is elected. Returns `None` if the outcome is
-/// undetermined. Only call this for elections that require a majority.
+/// Explains either why the winner is elected, or who advances to a second round and why. Returns `None` if the outcome
+/// is undetermined. Only call this for elections that require a majority.
 #[must_use]
 pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, language: Language) -> Option<String> {
     let took_part = row.took_part();

@@ -45,7 +45,8 @@ fn title(title: &Title) -> Value {
     text(&[("ky", &title.ky), ("ru", &title.ru), ("en", &title.en)])
 }
 
-/// Builds a NIST text value for a name. Its language is marked as undetermined, because the ledger does not record it.
+/// Builds a NIST text value for a name. The language is marked as undetermined, because the ledger does not record
+/// which language a name is in.
 fn plain(name: &str) -> Value {
     text(&[("und", name)])
 }
@@ -83,8 +84,9 @@ pub fn nist_report(
     build_report(results, None, definition, election, stamp, made_ms)
 }
 
-/// Like [`nist_report`], but uses the certain result from rules version 4 onwards. The report then lists each winner
-/// whose seat is certain, and explains why any other seats are undecided. It also includes the territories.
+/// Like [`nist_report`], but uses the certain result if the ledger has rules version 4 or later. In that case the
+/// report lists each winner whose seat is certain, and explains why any other seats are undecided. The report also
+/// includes the territories.
 #[must_use]
 pub fn nist_report_with(
     results: &ResultsView,

@@ -66,7 +66,8 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     lines
 }
 
-/// Returns the note that labels a constituency's certain result as advisory. It applies under rules versions 1 to 3.
+/// Returns the note that labels a constituency's certain result as advisory. The note is used under rules versions 1 to
+/// 3.
 #[must_use]
 pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")

@@ -4,7 +4,8 @@ use serde::Serialize;
 use tamga_ledger::kinds::Topic;
 use tamga_ledger::state::State;
 
-/// The software that a node reports running. This cannot be proven; the node's organisation is accountable for it.
+/// The software that a node reports running. The report cannot be verified, but the node's organisation is accountable
+/// for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Program {

@@ -83,7 +83,8 @@ pub(crate) fn document(title: &str, first: Language, more_style: &'static str, s
     markup.into_string()
 }
 
-/// Renders an HTML page that has only a heading and a short text. `said` returns both in the given language.
+/// Renders an HTML page that has only a heading and a short text. The `said` callback returns the heading and the text
+/// for a language.
 #[must_use]
 pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (String, String)) -> String {
     sheet(&title.ky, |language| {

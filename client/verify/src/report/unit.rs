@@ -95,8 +95,8 @@ pub struct Version {
     pub qr: String,
     /// Whether the figures come from the scanner's count or the hand count.
     pub basis: Option<ProtocolBasis>,
-    /// Whether this is the protocol's current version. The current hand protocol is counted in the results, and the
-    /// current machine protocol is displayed. A legal act can override this.
+    /// Whether this is the protocol's current version. Unless a legal act says otherwise, the current hand protocol
+    /// counts towards the results, and the current machine protocol is only displayed.
     pub in_force: bool,
     /// The reason code for replacing an earlier version of the protocol (FORMAT.md §5), or 0 if no reason was given.
     pub explanation: u32,
@@ -145,7 +145,7 @@ impl Serialize for ProtocolFigure {
 pub struct FigureChange {
     /// The figure that changed.
     pub figure: ProtocolFigure,
-    /// The figure's value before the correction, or `None` if the earlier version did not show it.
+    /// The figure's value before the correction, or `None` if the earlier protocol did not show this figure.
     pub before: Option<u64>,
     /// The figure's value after the correction, or `None` if the corrected version does not show it.
     pub after: Option<u64>,
@@ -156,7 +156,7 @@ pub struct FigureChange {
 pub struct CountersignLine {
     /// The record's leaf index.
     pub leaf: u64,
-    /// The leaf index of the countersigned protocol, if that protocol was in force at the time.
+    /// The leaf index of the countersigned protocol, if that protocol was in force when it was countersigned.
     pub protocol: Option<u64>,
     /// The role that the countersigner's key is registered for, such as observer or member.
     pub by: HolderClass,
@@ -296,14 +296,14 @@ pub struct TableReport {
     pub leaf: u64,
     /// The summary table's record id.
     pub id: String,
-    /// The constituency, or `None` for a nationwide table.
+    /// The constituency that the summary table covers, or `None` if the table is nationwide.
     pub constituency: Option<u32>,
     /// The number of protocols and tables that the summary table adds up.
     pub sources: usize,
     /// Whether the summary table is correct: each total equals the sum of its sources, all sources are in force, and no
     /// unit is missing.
     pub holds: bool,
-    /// The details of any mismatches.
+    /// The details of any mismatches between the summary table and its sources.
     pub check: TableCheck,
 }
 

@@ -20,7 +20,7 @@ pub struct CheckpointListing {
 pub struct ArchivePage {
     /// Each checkpoint's size and signed text, in ascending order of size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
-    /// Sizes that the index lists but whose checkpoints are missing.
+    /// The tree sizes of checkpoints that are listed in the archive's index but missing from the source.
     pub missing: Vec<TreeSize>,
 }
 

@@ -218,7 +218,7 @@ struct FileCounts {
     bytes: u64,
     /// The number of files that did not need downloading because they were already present.
     kept: u64,
-    /// The number of files that the source withholds, possibly only for now.
+    /// The number of files that the source withholds. They may become available later.
     withheld: u64,
 }
 
@@ -235,8 +235,8 @@ impl FileCounts {
 }
 
 impl Downloader<'_> {
-    /// Returns the number of entries in the existing copy, if there is one. Fails if the copy has more entries than the
-    /// source, whose size is `there`.
+    /// Returns the number of entries in the existing copy, if there is one. Fails if the copy has more than `there`
+    /// entries, which is the size of the source's ledger.
     fn refuse_shrinking(&self, there: TreeSize) -> Result<Option<TreeSize>, DownloadError> {
         let path = self.folder.join(Resource::Checkpoint.to_string());
         let Ok(note) = self.disk.read(&path, Resource::Checkpoint.bytes_max() as u64) else { return Ok(None) };
@@ -246,8 +246,9 @@ impl Downloader<'_> {
         }
     }
 
-    /// Fetches an entry bundle and checks it against its hash tiles. On a mismatch the tiles are fetched again, because
-    /// they may be the damaged files. The check is skipped if the download builds on a base copy.
+    /// Fetches an entry bundle and checks it against its hash tiles. On a mismatch, the tiles are fetched again,
+    /// because the damage may be in them rather than in the bundle. The check is skipped if the download extends an
+    /// existing copy (`base`).
     fn copy_entries(&self, path: TilePath) -> Result<FileCounts, DownloadError> {
         let mut taken = self.copy_file(Resource::Entries(path))?;
         let is_plain = self.base.is_none() && path.width() == TileWidth::Full;
@@ -280,8 +281,8 @@ impl Downloader<'_> {
     /// Copies every published checkpoint up to `size`. The newest ones are fetched again even if they are already on
     /// disk. The index is written last, so that it only lists files that exist.
     ///
-    /// The partial tiles of older checkpoints are not copied; only mirrors write those. An audit needs just the newest
-    /// checkpoint's tiles, and it reads every byte of a copy.
+    /// The partial tiles of older checkpoints are not copied; only mirrors write those. An audit needs only the newest
+    /// checkpoint's tiles, but would have to read any others in the copy too.
     fn archive(&self, size: TreeSize, sum: &mut FileCounts) -> Result<Option<BTreeSet<TreeSize>>, DownloadError> {
         let mut sizes = self.archived_before()?;
         let after = sizes.iter().rev().nth(REFETCHED_CHECKPOINTS).copied().unwrap_or(TreeSize::ZERO);
@@ -304,9 +305,8 @@ impl Downloader<'_> {
         Ok(Some(sizes))
     }
 
-    /// Returns the sizes of the archived checkpoints that are already on disk. If this download extends an existing
-    /// copy of the ledger, they come from that copy's archive index. Otherwise they come from the files left by an
-    /// earlier download.
+    /// Returns the tree sizes of the archived checkpoints that are already on disk. Reads the archive index if this
+    /// download extends an existing copy of the ledger, and otherwise scans the files left by an earlier download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
         let Some(base) = self.base else { return Ok(intact_checkpoints(self.disk, self.folder, self.trust)) };
         let path = base.folder.join(Resource::ArchiveIndex.to_string());

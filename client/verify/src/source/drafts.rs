@@ -21,7 +21,7 @@ pub struct DraftAnswer {
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
     /// The Merkle root over the admitted voters. A node returns it only for the commission's draft of the Voting seal,
-    /// and only if this root is all that the draft still needs.
+    /// and only if the draft is otherwise complete.
     #[serde(default)]
     pub admitted_root: Option<Digest>,
 }

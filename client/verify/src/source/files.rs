@@ -10,14 +10,15 @@ use tamga_ledger::tree::{
 #[derive(Clone, Copy)]
 pub struct LedgerFiles<'a> {
     source: &'a dyn Source,
-    /// The source's current size, if known.
+    /// The number of entries in the source's ledger, if known.
     latest: Option<TreeSize>,
 }
 
 /// The entries of an entry bundle, and any problem found while parsing it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BundleContents {
-    /// The entries, always as many as expected. In a damaged bundle, those after the damage are empty.
+    /// The bundle's entries. The list always has the expected length: if the bundle is damaged, the entries after the
+    /// damage are empty.
     pub entries: Vec<Vec<u8>>,
     /// The number of entries that were read intact. It is lower than expected if the bundle is damaged or truncated.
     pub whole: usize,
@@ -32,8 +33,8 @@ impl<'a> LedgerFiles<'a> {
         Self { source, latest: None }
     }
 
-    /// Sets the source's current ledger size. If a partial tile or bundle for an earlier size is missing, it can then
-    /// be derived by truncating the newest version.
+    /// Sets the source's current ledger size. This allows a missing partial tile or bundle for an earlier size to be
+    /// derived by truncating the current one.
     #[must_use]
     pub(crate) const fn with_latest(self, latest: TreeSize) -> Self {
         Self { latest: Some(latest), ..self }
@@ -54,7 +55,8 @@ impl<'a> LedgerFiles<'a> {
         }
     }
 
-    /// Builds the error for a missing file. The error says so if the server returned an HTML page instead of the file.
+    /// Builds the error for a missing file. If the server returned an HTML page instead of the file, the error reports
+    /// that.
     fn absent(&self, resource: &Resource) -> SourceError {
         match self.source.fetch(resource) {
             Ok(FetchOutcome::Found(_)) => SourceError::Page(self.place(resource)),
@@ -66,7 +68,8 @@ impl<'a> LedgerFiles<'a> {
         format!("{}/{resource}", self.source.name())
     }
 
-    /// Fetches a file that must exist. If a partial tile or bundle is absent, the full one is used (C2SP tlog-tiles).
+    /// Fetches a file that must exist. If a partial tile or entry bundle is absent, the full version is fetched instead
+    /// (C2SP tlog-tiles).
     ///
     /// # Errors
     /// Returns [`SourceError`] if the file is missing, withheld or unreadable.
@@ -244,7 +247,7 @@ pub(super) fn truncate_to_partial(resource: &Resource, mut bytes: Vec<u8>) -> Ve
     bytes
 }
 
-/// Splits up to `due` length-prefixed entries off the front of `bytes`. Stops at the first truncated entry.
+/// Reads at most `due` length-prefixed entries from the start of `bytes`. Stops at the first truncated entry.
 fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
     let mut rest = bytes;

@@ -64,8 +64,9 @@ impl HttpSource {
         })
     }
 
-    /// Returns the key of the server's certificate if neither this system nor the ledger recognises it. Verified data
-    /// is still correct in that case, but a third party may have seen the requests.
+    /// Returns the digest of the server's TLS key if neither the operating system nor the ledger recognises the
+    /// server's certificate. Data from such a server can still be trusted once verified, but a third party may have
+    /// seen the requests.
     #[must_use]
     pub fn unknown_certificate(&self) -> Option<Digest> {
         self.known.unknown()
@@ -83,7 +84,8 @@ impl HttpSource {
         SourceError::Unreadable { place: place.to_owned(), what }
     }
 
-    /// Returns the status and body of one file. Retries for a while if the server says that it is busy.
+    /// Fetches one file and returns the response's HTTP status and body. Retries for a while if the server says that it
+    /// is busy.
     fn get(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>), SourceError> {
         let mut patience = BUSY_WAIT_MAX;
         loop {

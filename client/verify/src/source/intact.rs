@@ -80,7 +80,8 @@ pub(super) fn intact_checkpoints(disk: &dyn Disk, folder: &Path, trust: &Trust) 
     known.collect::<BTreeSet<_>>().into_iter().take_while(is_whole).collect()
 }
 
-/// Returns whether a checkpoint has the signature lines that its policy requires. The audit verifies them later.
+/// Returns whether a checkpoint has the signature lines that the trust policy requires. The signatures themselves are
+/// verified later, by the audit.
 fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
     let Ok(note) = UnverifiedCheckpoint::from_bytes(note) else { return false };
     let policy = trust.policy_at(size);
@@ -89,8 +90,8 @@ fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
     note.claimed().size == size && logged && policy.evaluate(policy.keys().filter(has)).satisfied
 }
 
-/// Adds late signatures from `new` to the published checkpoint `old`. They may come from witnesses or from other nodes'
-/// log keys.
+/// Adds late signatures from `new` to the published checkpoint `old`. Late signatures may come from witnesses or from
+/// other nodes' log keys.
 ///
 /// Returns `None` if `new` adds nothing. Invalid signatures by keys in the trust policy are dropped. If `old` is
 /// damaged, returns `new`.

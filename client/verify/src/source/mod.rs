@@ -178,8 +178,8 @@ pub trait Source: Send + Sync {
     /// [`SourceError`] if the source cannot be read or the file is too large.
     fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError>;
 
-    /// Asks the source for a record's leaf. Returns `None` if it cannot say. The answer is unverified: confirm it with
-    /// a proof.
+    /// Asks the source for a record's leaf index. Returns `None` if the source has no answer. The index is unverified,
+    /// so confirm it with a proof.
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read.

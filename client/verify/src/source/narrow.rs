@@ -24,8 +24,8 @@ fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
     kinds.filter_map(last)
 }
 
-/// Writes any missing partial tiles and bundles for the checkpoint sizes in `sizes`. Each is a truncated copy of the
-/// corresponding file for size `now`, which must already exist.
+/// Writes any missing partial tiles and entry bundles for the checkpoint sizes in `sizes`. Each file is made by
+/// truncating a copy of the corresponding file for tree size `now`, so the files for `now` must already exist.
 pub(crate) fn write_partial_tiles(
     disk: &dyn Disk,
     folder: &Path,

@@ -6,7 +6,7 @@ use super::Resource;
 /// How many bytes at the start of a file are inspected, including any byte order mark and whitespace.
 const SNIFF_BYTES: usize = 512;
 
-/// Returns whether `bytes` starts like an HTML page. The page may be truncated.
+/// Returns whether `bytes` looks like the start of an HTML page. The rest of the page need not be present.
 #[must_use]
 pub fn is_page(bytes: &[u8]) -> bool {
     let head = bytes.get(..bytes.len().min(SNIFF_BYTES)).unwrap_or_default();

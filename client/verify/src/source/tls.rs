@@ -42,7 +42,8 @@ pub(super) struct TrustedKeys {
     /// The TLS keys that the organisations have registered for their nodes. Empty until the ledger's list of nodes has
     /// been verified.
     registered: Mutex<BTreeSet<Digest>>,
-    /// The key of a server certificate that neither the system nor the ledger trusted when the server presented it.
+    /// The digest of a server's TLS key, if the server presented a certificate that neither the operating system nor
+    /// the ledger recognised at the time.
     unknown: Mutex<Option<Digest>>,
 }
 
@@ -88,7 +89,7 @@ fn agent_with(timeout: Duration, known: Arc<TrustedKeys>, strict: bool, status_a
     ureq::Agent::with_parts(config, connector, DefaultResolver::default())
 }
 
-/// Creates an HTTP agent for sending data, such as alarms, and returns it with `address` minus any pinned key.
+/// Creates an HTTP agent for sending data, such as alarms. Also returns `address` with any pinned key removed.
 ///
 /// Over `https://`, it only connects to a server that the system's root certificates trust, or whose key is pinned in
 /// the address (`https://HOST:PORT#KEY`).
@@ -211,8 +212,8 @@ impl Transport for TlsTransport {
     }
 }
 
-/// Decides whether to accept a server's certificate, following the table in the module documentation. The handshake
-/// signature is always verified, which proves that the server holds the key.
+/// Decides whether to accept a server's certificate. The module documentation lists the cases. The handshake signature
+/// is always verified, which proves that the server holds the key.
 #[derive(Debug)]
 struct Verifier {
     known: Arc<TrustedKeys>,

@@ -10,7 +10,7 @@ use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under,
 pub struct CertainView {
     /// The certain result of each constituency, in ascending order of number.
     pub constituencies: Vec<CertainResult>,
-    /// The result of each territory, in ascending order of number. Empty if the definition has none.
+    /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
 }
 
@@ -22,7 +22,8 @@ impl CertainView {
         Self { constituencies: certain_results_under(state, &legal), territories: territory_results(state, &legal) }
     }
 
-    /// Returns whether the certain results are the official ones, as they are since rules version 4.
+    /// Returns whether the certain results are official rather than advisory. They are official from rules version 4
+    /// onwards.
     #[must_use]
     pub fn is_official(&self) -> bool {
         self.constituencies.iter().any(|result| !result.advisory)

@@ -40,9 +40,9 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
     if refuted { FailureKind::Refuted } else { FailureKind::Unchecked }
 }
 
-/// Returns whether a checkpoint error proves that the source served false data. This includes a checkpoint with too few
-/// valid signatures. That holds even if the signing keys are unknown, because the source must supply every governance
-/// decision needed to verify its checkpoints.
+/// Returns whether a checkpoint error proves that the source served false data. Too few valid signatures count as proof
+/// even if the signing keys are unknown, because the source must supply every governance decision needed to verify its
+/// checkpoints.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,

@@ -40,7 +40,7 @@ pub enum VerifyError {
         found: ElectionId,
         /// The title of the election that the data belongs to.
         title: Box<Title>,
-        /// Whether the election that the data belongs to is a rehearsal.
+        /// Whether the data belongs to a rehearsal.
         rehearsal: bool,
     },
     /// Entry 0 is not the pinned genesis record.
@@ -80,7 +80,7 @@ pub enum VerifyError {
     /// A court bundle does not verify.
     #[error("the court's bundle: {0}")]
     Court(#[from] CourtError),
-    /// An evidence file that proves nothing, or cannot be verified here.
+    /// An evidence file does not prove its claim, or cannot be verified here.
     #[error("evidence: {0}")]
     Evidence(#[from] EvidenceError),
     /// The source's entries do not match the checkpoint. The field holds the checkpoint's size.

@@ -12,7 +12,8 @@ use tamga_ledger::tree::{
     TreeHead, TreeSize, TwinConsistencyProof, prove_consistency, root_at,
 };
 
-/// Proves in both trees that the source's checkpoint extends `earlier`, and returns the verified proof.
+/// Builds and verifies a proof that the source's checkpoint extends `earlier`. The proof covers both the SHA-256 and
+/// the BLAKE3 tree.
 ///
 /// # Errors
 /// Returns [`VerifyError::NotExtended`] if the checkpoints contradict each other, and another [`VerifyError`] if the

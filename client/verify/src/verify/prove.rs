@@ -65,8 +65,8 @@ fn inclusion<H: TreeHash>(
     )
 }
 
-/// Finds a record's leaf. Asks the source and checks its answer, or else scans the entries. `progress` receives the
-/// number of bundles read and their total.
+/// Finds a record's leaf by asking the source and checking its answer. If the source gives no answer, scans the entries
+/// instead. `progress` receives the number of entry bundles read so far and the total number of bundles.
 ///
 /// # Errors
 /// - [`VerifyError::NoSuchRecord`] only if the entries match the checkpoint and the record is not among them.
@@ -116,7 +116,7 @@ fn record_in(entry: &[u8]) -> Option<RecordId> {
 }
 
 /// Returns the highest sequence number that an author has used up to the checkpoint, or 0 if there is none. This reads
-/// every entry. `progress` receives the number of bundles read and their total.
+/// every entry. `progress` receives the number of entry bundles read so far and the total number to read.
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.

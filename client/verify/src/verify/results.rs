@@ -17,12 +17,12 @@ pub struct HourTurnout {
     /// The label of the reporting time. The last row of the turnout table is labelled `final` even while the polls are
     /// open, and gives the total so far.
     pub label: String,
-    /// Whether this reporting time is still in the future, in which case the figures are the current ones. Tables omit
-    /// such rows.
+    /// Whether this reporting time is still in the future. If so, this row holds the turnout so far, and tables omit
+    /// it.
     pub to_come: bool,
     /// Voters admitted so far with a ballot for the station's own constituency.
     pub local: u64,
-    /// Voters admitted so far with another constituency's ballot.
+    /// The number of voters admitted so far to vote in a constituency other than the station's own.
     pub remote: u64,
     /// Turnout in tenths of a per cent of the roll, or `None` if it cannot be computed.
     pub permille: Option<u64>,
@@ -96,7 +96,7 @@ pub struct ActView {
     pub id: String,
     /// When the act was added to the ledger, in milliseconds (UTC).
     pub recorded_ms: u64,
-    /// The reference number assigned by the issuer.
+    /// The legal act's reference number, as assigned by its issuer.
     pub number: String,
     /// The act's date, as stated by the body that issued it.
     pub date: String,

@@ -21,8 +21,8 @@ pub struct RecordedRoll {
     pub leaves: BTreeSet<RollLeaf>,
 }
 
-/// Returns every station's roll as of the checkpoint, with amendments applied. This reads every entry. `progress`
-/// receives the number of bundles read and their total.
+/// Returns every station's roll as of the checkpoint, with amendments applied. Reads every entry in the ledger.
+/// `progress` receives the number of entry bundles read so far and the total number of bundles.
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.

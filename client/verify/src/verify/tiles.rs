@@ -8,10 +8,10 @@ use tamga_ledger::tree::{
     Hash, TILE_WIDTH, TileHashReader, TileKind, TilePath, TileWidth, TreeHash, TreeSize, root_at, tile_root,
 };
 
-/// Maximum number of cached tiles. A walk in leaf order needs one per level.
+/// Maximum number of cached tiles. Traversing the leaves in order needs one tile per tree level.
 const KEPT_MAX: usize = 32;
 
-/// Verifies one tree's tiles in leaf order.
+/// Verifies the tiles of one of the ledger's Merkle trees, in leaf order.
 pub(super) struct TileSide<'a, H> {
     files: LedgerFiles<'a>,
     tree: Tree,

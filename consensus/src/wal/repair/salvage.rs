@@ -3,8 +3,8 @@
 use super::super::frame::{FRAME_HEADER_BYTES, frame_bytes};
 use super::super::record::{RECORD_HEADER_BYTES, WalRecord};
 
-/// The maximum body size, in bytes, of a record that is not a log entry. The largest is a `Head` record with a vote, a
-/// commit position and a purge position.
+/// The maximum body size, in bytes, of a record that is not a log entry. The largest such record is a `Head` record
+/// with a vote, a commit position and a purge position.
 const OTHERS_BYTES_MAX: usize = 68;
 /// The byte offset of the log index field in the body of an entry record.
 const INDEX_AT: usize = 16;
@@ -24,7 +24,7 @@ pub(super) enum SalvagedRecord {
     Small,
 }
 
-/// The records of a corrupt frame, and its body if that could be reconstructed exactly.
+/// The records salvaged from a corrupt frame. Also holds the frame's body if it could be reconstructed exactly.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SalvagedFrame {
     pub(super) bits: Vec<SalvagedRecord>,
@@ -72,15 +72,16 @@ pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: b
     Some(SalvagedFrame { bits, body: whole.then_some(body) })
 }
 
-/// Returns whether `rest` has exactly the length of the frame's padding and end mark.
+/// Returns whether `rest`, the bytes from offset `at` of a frame, is exactly as long as the padding and end mark that
+/// would finish the frame.
 fn is_padding(rest: &[u8], at: usize) -> bool {
     rest.len() < RECORD_HEADER_BYTES && frame_bytes(at - FRAME_HEADER_BYTES) == at + rest.len()
 }
 
 type Header = [u8; RECORD_HEADER_BYTES];
 
-/// Decodes the record at the start of `bytes`. If it only decodes after one header bit is flipped, also returns the
-/// corrected header.
+/// Decodes the Raft log record at the start of `bytes`, correcting one flipped bit in its header if necessary. If a bit
+/// was corrected, also returns the corrected header.
 fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> {
     if let Ok((record, length)) = WalRecord::decode(seed, bytes) {
         return Some((record, length, None));
@@ -97,8 +98,8 @@ fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> 
     None
 }
 
-/// Returns the probable type and the length of a corrupt record. The length in its header is trusted only if it points
-/// to the start of a valid record or to the known end of the frame's body.
+/// Returns the probable type and the length of a corrupt record. The length stated in the record's header is trusted
+/// only if it would make the record end where a valid record starts, or at the known end of the frame's body.
 fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(SalvagedRecord, usize)> {
     let header: &Header = rest.first_chunk()?;
     let stated = u32::from_le_bytes(*header.get(4..8)?.first_chunk()?) as usize;

@@ -14,8 +14,8 @@ use super::salvage::{SalvagedFrame, SalvagedRecord, salvage};
 use super::{LogDamage, LogPlace, LogRemedy, NewIdentity};
 use crate::types::LogPosition;
 
-/// The largest gap in log indexes for which each missing entry is tracked individually. After a wider gap, none of the
-/// earlier entries are trusted.
+/// The largest gap in log indexes for which each missing entry is tracked individually. If a gap is wider, no entry
+/// before it is trusted.
 const GAP_MAX: u64 = 1 << 24;
 
 /// The location of a Raft log entry during a repair: on disk, in memory or lost.
@@ -61,9 +61,10 @@ pub(super) struct LogScan {
     pub(super) purged: Option<LogPosition>,
     pub(super) slots: BTreeMap<u64, EntrySlot>,
     lost: BTreeSet<u64>,
-    /// Entries up to this index cannot be trusted, because the damaged data may have truncated and replaced them.
+    /// Entries up to this index cannot be trusted, because a damaged frame may have recorded their truncation and
+    /// replacement.
     doubtful: Option<u64>,
-    /// Whether more entries may have been lost at the end of the log.
+    /// Whether entries may be missing from the end of the log, beyond those known to be lost.
     end_doubtful: bool,
     /// The path and checksum seed of each segment, by sequence number.
     pub(super) segments: BTreeMap<u64, (PathBuf, u32)>,

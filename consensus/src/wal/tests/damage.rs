@@ -74,8 +74,8 @@ async fn a_missing_segment_halts_the_log() {
     }
 }
 
-/// Checks that the loss of the newest segment is detected, although the remaining segments look like a complete log.
-/// File system checkers may delete an unreadable file, and so may an operator in a hurry.
+/// Checks that the loss of the newest segment is detected, even though the remaining segments look like a complete log.
+/// A segment can go missing when a file system checker or an operator deletes an unreadable file.
 #[tokio::test]
 async fn a_missing_newest_segment_halts_the_log_and_demands_a_new_identity() {
     let disk = MemDisk::default();

@@ -85,7 +85,7 @@ struct SmallFile {
 
 impl SmallFile {
     /// Charges the simulated disk for growing this file to `length` bytes, and fails if there is not enough space.
-    /// Usage is tracked under the file's original name. That is safe because the log never grows a file after renaming
+    /// Usage is tracked by the file's original name, which works because the log never extends a file after renaming
     /// it.
     fn charge(&self, length: u64) -> io::Result<()> {
         let before = self.file.len()?;

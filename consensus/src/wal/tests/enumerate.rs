@@ -118,8 +118,8 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(work)
 }
 
-/// Opens the log after a crash. Checks that it still works, and that its contents match the last acknowledged step of
-/// the scenario or a later step that had been requested.
+/// Opens the log after a crash and checks that it still works. The log's contents must match either the scenario's last
+/// acknowledged operation, or a later operation that had started before the crash.
 fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[ExpectedState]) {
     let answered = told.iter().rposition(|step| step.answered <= crash.operations).unwrap();
     let asked = told.iter().rposition(|step| step.asked <= crash.operations).unwrap();

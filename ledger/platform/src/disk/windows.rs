@@ -36,8 +36,8 @@ pub(super) fn open_folder(folder: &Path) -> io::Result<File> {
     OpenOptions::new().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(folder)
 }
 
-/// Flushes a folder's entries. Some file systems, such as network shares, do not support this. That failure is ignored,
-/// because it would otherwise be impossible to save a report there.
+/// Flushes a folder's entries. Some file systems, such as network shares, do not support this. The resulting error is
+/// ignored, so that a report can still be saved on such a file system.
 pub(super) fn sync_folder(folder: &File) -> io::Result<()> {
     match folder.sync_all() {
         Err(error) if matches!(error.raw_os_error(), Some(ERROR_INVALID_FUNCTION | ERROR_NOT_SUPPORTED)) => Ok(()),

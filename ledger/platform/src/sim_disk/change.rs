@@ -44,8 +44,8 @@ pub(super) enum Action {
     Sync {
         file: Ino,
     },
-    /// A file sync that fails. `seed` decides which unsynced sectors still reach the disk. No sectors are pending
-    /// afterwards.
+    /// A file sync that fails. `seed` decides which unsynced sectors still reach the disk. Afterwards, none of the
+    /// file's sectors is waiting to be written.
     FailSync {
         file: Ino,
         seed: u64,
@@ -109,7 +109,7 @@ impl FileChange {
         }
     }
 
-    /// Applies the change to one sector.
+    /// Applies this change to `sector`, the contents of the file's sector at index `number`.
     pub(super) fn apply(&self, number: u64, sector: &mut Sector) {
         let start = number * SECTOR_BYTES;
         match self {

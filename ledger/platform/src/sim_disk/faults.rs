@@ -15,7 +15,8 @@ pub struct Faults {
     /// The probability that a write reports success although some or all sectors never reach the disk. Reads still
     /// return the data from the page cache until power is lost or [`SimDisk::evict`](super::SimDisk::evict) is called.
     pub lost_writes: u32,
-    /// The probability that a write reports success but lands at the wrong offset or in the wrong file.
+    /// The probability, in parts per million, that a write reports success but lands at the wrong offset or in the
+    /// wrong file.
     pub misdirected_writes: u32,
     /// The probability that a write fails, in parts per million. A failed write may still have written some of its
     /// bytes.
@@ -27,7 +28,7 @@ pub struct Faults {
     pub failed_reads: u32,
     /// The probability that one durable bit of a file flips after the file is synced (bit rot).
     pub rot: u32,
-    /// Restricts faults to paths under these folders. If the list is empty, they can occur anywhere.
+    /// Restricts faults to paths under these folders. If the list is empty, faults can occur on any path.
     pub only_below: Vec<PathBuf>,
     /// The simulated latency of disk operations.
     pub delays: Delays,

@@ -83,7 +83,7 @@ impl Journal {
     }
 }
 
-/// A cursor in a journal, which holds the disk's state after the operations replayed so far.
+/// A cursor for replaying a journal of disk operations. It holds the disk's state after the operations replayed so far.
 #[derive(Debug, Clone)]
 pub struct Replay<'a> {
     journal: &'a Journal,

@@ -21,11 +21,11 @@ pub enum Loss {
     /// is only kept if all earlier changes to the same names are kept too.
     Arbitrary(u64),
     /// Power is lost while changes are reaching the disk in order. The seed selects the change that was in progress.
-    /// Earlier changes are kept and later ones are lost. The interrupted change may reach any subset of its sectors.
+    /// Earlier changes are kept and later ones are lost. Any subset of the interrupted change's sectors may be written.
     Prefix(u64),
-    /// Power is lost, and the bit mask selects what survives. Each unsynced sector, file length and name has one bit,
-    /// assigned in a fixed order. If the bit is set, the newest version is kept. The mask has only 64 bits, so any
-    /// further changes are lost.
+    /// Power is lost, and the bit mask selects which changes survive. Each unsynced sector, file length and file name
+    /// gets one bit, in a fixed order. A set bit keeps that item's newest version. Changes to any items after the first
+    /// 64 are lost.
     Chosen(u64),
 }
 

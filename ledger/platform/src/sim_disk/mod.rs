@@ -159,7 +159,8 @@ impl SimDisk {
         self.state().rot(path, offset, mask)
     }
 
-    /// Flips a random durable bit in a random file under `folder`, and returns its path and offset.
+    /// Flips a random bit in the durable contents of a random file under `folder`. Returns the file's path and the
+    /// offset of the corruption.
     pub fn rot_somewhere(&self, folder: &Path) -> Option<(PathBuf, u64)> {
         self.state().rot_somewhere(folder)
     }

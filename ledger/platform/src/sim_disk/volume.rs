@@ -249,7 +249,7 @@ impl Volume {
         strays.iter().for_each(|(other, at, bytes)| self.stray(*other, *at, bytes));
     }
 
-    /// Writes the bytes of a misdirected write into the file `ino` that it hit by mistake. The file's length does not
+    /// Applies a misdirected write to `ino`, the file that received the bytes by mistake. The file's length does not
     /// change.
     pub(super) fn stray(&mut self, ino: Ino, offset: u64, bytes: &[u8]) {
         if let Some(file) = self.files.get_mut(&ino) {

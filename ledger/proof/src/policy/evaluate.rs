@@ -66,8 +66,8 @@ impl Policy {
     /// Determines which of the policy's groups are satisfied. Groups are evaluated in the order in which they are
     /// defined, so a nested group comes before its parent.
     ///
-    /// `given` can override the result for any witness or group. If it returns `None` for a witness, that witness has
-    /// not cosigned.
+    /// `given` can override the result for any witness or group. A witness for which `given` returns `None` is treated
+    /// as not having cosigned.
     fn evaluate_groups(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));
         for (place, group) in self.groups.iter().enumerate() {

@@ -11,9 +11,10 @@ pub const ORGANISATIONS_MAX: usize = 16;
 
 /// Returns how many dishonest organisations a k-of-n quorum must tolerate: f = max(1, ⌊(n − 1) / 3⌋), or 0 if n ≤ 1.
 ///
-/// The usual ⌊(n − 1) / 3⌋ is 0 for n = 3. That would allow 2 of 3, where the single organisation in both sets could
-/// fork the history on its own. With few organisations we would rather halt than trust a single one, so we always allow
-/// for one dishonest organisation. The resulting quorums are 2 of 2, 3 of 3, 3 of 4, 4 of 5, 4 of 6 and 5 of 7.
+/// The usual ⌊(n − 1) / 3⌋ is 0 for n = 3. That would allow a 2-of-3 quorum. Two such quorums can overlap in just one
+/// organisation, which could then fork the history. With few organisations we would rather halt than trust a single
+/// one, so we always allow for one dishonest organisation. The resulting quorums are 2 of 2, 3 of 3, 3 of 4, 4 of 5, 4
+/// of 6 and 5 of 7.
 #[must_use]
 pub const fn tolerated_liars(organisations: usize) -> usize {
     match organisations {
@@ -41,7 +42,7 @@ pub const fn smallest_intersecting_k(organisations: usize) -> usize {
 pub struct CounterExample {
     /// A set of organisations that satisfies the policy.
     pub set_a: Vec<Name>,
-    /// A second set of organisations that satisfies the policy but shares too few with `set_a`.
+    /// A second set of organisations that satisfies the policy but has too few members in common with `set_a`.
     pub set_b: Vec<Name>,
     /// The organisations that are in both quorums. There are so few that all of them could be dishonest.
     pub shared: Vec<Name>,
@@ -78,8 +79,8 @@ pub enum IntersectionError {
     /// The policy has too many organisations for the quorum intersection check.
     #[error("the policy has {0} organisations; at most 16 can be checked")]
     TooManyOrganisations(usize),
-    /// No set of organisations satisfies the policy. Parsed thresholds are always satisfiable; this variant ensures
-    /// that a check never passes vacuously.
+    /// No set of organisations satisfies the policy. This cannot happen for a parsed policy. The variant exists so that
+    /// the quorum intersection check cannot pass merely because there are no quorums.
     #[error("all organisations together do not satisfy the policy")]
     Unsatisfiable,
 }

@@ -162,7 +162,8 @@ pub struct Policy {
     pub(super) quorum: Quorum,
     pub(super) organisations: Vec<Organisation>,
     pub(super) unread_logs: Vec<UnsupportedKey>,
-    /// Witnesses whose key type is unsupported. Each is represented by an empty group, whose index is the map's key.
+    /// The witnesses whose key type is unsupported. Each is represented by an empty placeholder in `groups`, and is
+    /// keyed here by that placeholder's index.
     pub(super) unread_witnesses: BTreeMap<usize, UnsupportedKey>,
 }
 
@@ -234,7 +235,7 @@ impl Policy {
     }
 
     /// Returns whether a checkpoint must be signed by a log key. This can be `true` even if [`logs`](Self::logs) is
-    /// empty, because that list omits keys of unsupported types. No checkpoint can satisfy such a policy.
+    /// empty, because that list omits keys of unsupported types. In that case, no checkpoint can satisfy the policy.
     #[must_use]
     pub const fn names_logs(&self) -> bool {
         !self.logs.is_empty() || !self.unread_logs.is_empty()

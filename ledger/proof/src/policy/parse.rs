@@ -26,7 +26,7 @@ pub const URL_BYTES_MAX: usize = 2048;
 pub struct PolicyError {
     /// The line number, starting at 1.
     pub line: usize,
-    /// The problem with the invalid line of the policy.
+    /// What is wrong with this line of the policy.
     pub problem: PolicyProblem,
 }
 
@@ -34,7 +34,7 @@ pub struct PolicyError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("policy_problem")]
 pub enum PolicyProblem {
-    /// The whole text is too long.
+    /// The policy text as a whole exceeds the size limit.
     #[error("the text has {0} bytes; at most 262144 are read")]
     TooLarge(usize),
     /// The text is not valid UTF-8.

@@ -83,8 +83,8 @@ crate::numbered! {
 }
 
 impl Kind {
-    /// Returns the default format version for this kind's body. It applies to the Rust type that has the same name as
-    /// the kind. For other body types, use [`Body::VERSION`].
+    /// Returns the default format version for this kind's body. This is the version of the body type that has the same
+    /// name as the kind. For other body types, use [`Body::VERSION`].
     #[must_use]
     pub const fn version(self) -> u16 {
         1

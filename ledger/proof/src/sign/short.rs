@@ -14,7 +14,7 @@ use curve25519_dalek::scalar::{HalfWidthScalar, Scalar};
 use curve25519_dalek::traits::IsIdentity as _;
 
 /// Checks the Ed25519 equation S·B = R + k·A for a public key A of prime order, using half-length scalars. `r` must not
-/// encode a point of small order. Returns `None` if no such scalars are found for the challenge k.
+/// encode a point of small order. Returns `None` if no suitable half-length scalars are found for the challenge k.
 pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Option<bool> {
     let Some(r) = CompressedEdwardsY(r).decompress_rfc8032() else { return Some(false) };
     let ShortMultiple { c, d, is_negative } = ShortMultiple::from_challenge(k)?;
@@ -38,9 +38,9 @@ struct ShortMultiple {
 }
 
 impl ShortMultiple {
-    /// Runs Euclid's algorithm on the group order ℓ and the challenge k, stopping halfway. Each remainder equals
-    /// ±(factor · k) modulo ℓ, with alternating signs. The product of a remainder and the next factor is at most ℓ, so
-    /// both are short at the midpoint.
+    /// Runs the extended Euclidean algorithm on the group order ℓ and the challenge k, stopping halfway. Each step
+    /// yields a remainder d and a coefficient c with d = ±c·k modulo ℓ, and the sign alternates. A remainder times the
+    /// next coefficient is at most ℓ, so at the midpoint both have about half as many bits as ℓ.
     fn from_challenge(k: &Scalar) -> Option<Self> {
         let mut order = U256::from(&-Scalar::ONE);
         order.0[0] += 1;

@@ -199,7 +199,7 @@ pub struct TwinFrontier {
 }
 
 impl TwinFrontier {
-    /// Creates the frontiers of the empty log.
+    /// Creates the frontiers of two empty Merkle trees.
     #[must_use]
     pub const fn new() -> Self {
         Self { sha256: Frontier::new(), blake3: Frontier::new() }

@@ -177,9 +177,10 @@ impl TreeHash for Sha256Tree {
     }
 }
 
-/// Keyed BLAKE3. Leaves and nodes use different keys instead of RFC 6962's prefix bytes, so hashing a node takes
-/// exactly one 64-byte compression. The empty tree is the hash of the empty string under the *node* key. That is
-/// unambiguous, because no node has an empty input and no leaf uses that key.
+/// Merkle tree hashing with keyed BLAKE3. Leaves and interior nodes use different keys instead of RFC 6962's prefix
+/// bytes, so hashing a node takes exactly one 64-byte compression. The empty tree's root is the hash of the empty
+/// string under the *node* key. It cannot collide with another hash, because a node's input is never empty and leaves
+/// use the other key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Blake3Tree {}
 

@@ -121,7 +121,8 @@ pub(super) const fn split(count: u64) -> u64 {
 }
 
 /// Computes the Merkle hash of the leaves `low..high`, which is `MTH(D[low:high])` in RFC 9162. `low` must be a
-/// multiple of the smallest power of two that covers the range, which is true for every split in the RFC.
+/// multiple of the range's length rounded up to a power of two. This holds for every subrange that the RFC's algorithms
+/// produce.
 pub(super) fn range_hash<H: TreeHash, R: HashReader>(reader: &mut R, low: u64, high: u64) -> Result<Hash, R::Error> {
     if (high - low).is_power_of_two() {
         // Fast path without allocation, taken for all but one of a proof's hashes.

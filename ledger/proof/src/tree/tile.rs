@@ -61,7 +61,8 @@ pub enum TileKind {
 /// The number of a tile's 256 slots that are filled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TileWidth {
-    /// The tile has 1 to 255 hashes and lies at the right edge of the tree. The tile level above has no hash for it.
+    /// The tile has 1 to 255 hashes and lies at the right edge of the tree. The next level up does not contain this
+    /// tile's root hash.
     Partial(NonZeroU8),
     /// The tile has all 256 hashes, and never changes.
     Full,
@@ -219,8 +220,8 @@ pub fn tile_hashes(path: &TilePath, bytes: &[u8]) -> Result<Vec<Hash>, TileError
     Ok(hashes.iter().take(path.width.count()).copied().map(Hash::new).collect())
 }
 
-/// Computes the root over a tile's hashes, treating them as leaves. For a full tile, this is the hash that represents
-/// it in its parent tile.
+/// Computes the root over a tile's hashes, treating them as leaves. The root of a full tile is stored as one hash in
+/// the parent tile.
 #[must_use]
 pub fn tile_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     let mut edge = Vec::new();

@@ -10,7 +10,8 @@ use crate::rules::keys::{HolderClass, may_have};
 use crate::sign;
 use minicbor::{Decode, Encode};
 
-/// The rules version that introduced carried keys. A carried key may sign the record kinds that this version allows.
+/// The rules version that introduced carried keys. A carried key's permissions are checked against this version's
+/// rules.
 const CARRIED_KEYS_RULES: u32 = 4;
 
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.
@@ -61,7 +62,8 @@ pub struct CarriedKeys {
     /// The last ledger time at which the carried keys are valid in this election, in milliseconds.
     #[n(4)]
     pub valid_until_ms: u64,
-    /// The keys that were valid at the first round's checkpoint, in ascending order of public key.
+    /// The keys that were valid in the first round as of the checkpoint of size `size`, in ascending order of public
+    /// key.
     #[n(5)]
     pub keys: Vec<CarriedKey>,
     /// The keys that had already been revoked in the first round when this list was made, in ascending order. They can

@@ -7,7 +7,7 @@ use super::{CANDIDATES_MAX, Constituency, Definition};
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// The longest deadline or grace period: 366 days.
+/// The maximum length of a legal time limit or grace period: 366 days.
 pub const DURATION_MS_MAX: u64 = 366 * 86_400_000;
 
 /// The maximum length, in bytes, of the article or source that is cited for a legal choice.
@@ -42,8 +42,8 @@ choice! {
 }
 
 choice! {
-    /// Whether stations that belong to no constituency, such as those abroad, publish their counts. Article 39 requires
-    /// each station's result to be published.
+    /// Whether stations that belong to no constituency, such as those abroad, publish their counts. Article 39 of the
+    /// election law requires each station's result to be published.
     VisitorCounts {
         /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
         #[default]
@@ -181,7 +181,8 @@ choice! {
         Ties = 9,
         /// Whether a constituency votes if all its candidates are of the same sex ([`LegalChoices::one_sex`]).
         OneSex = 10,
-        /// The number of candidates in the second round, its ballot and how it is won ([`LegalChoices::second_round`]).
+        /// The rules of the second round: the number of candidates, the ballot and the winning condition
+        /// ([`LegalChoices::second_round`]).
         SecondRound = 11,
         /// The time limits for results and complaints ([`LegalChoices::deadlines`]).
         Deadlines = 12,
@@ -204,7 +205,7 @@ pub enum Base {
     /// The base is the number of voters on the roll. Turnout cannot use this base, because it would divide the roll by
     /// itself.
     Roll,
-    /// The figure is the number of voters whom the ledger admitted. This base may only be used to calculate turnout.
+    /// The base is the number of voters whom the ledger admitted. This base may only be used to calculate turnout.
     IdentifiedVoters,
 }
 
@@ -248,8 +249,8 @@ pub struct CancelledLimit {
     /// fraction of the votes is cancelled.
     #[n(0)]
     pub numerator: u32,
-    /// The denominator of the largest fraction of votes that may be cancelled without the election failing. It is 0 if
-    /// there is no limit.
+    /// The denominator of the limit on cancelled votes, or 0 if there is no limit. The election fails if a larger
+    /// fraction of the votes is cancelled.
     #[n(1)]
     pub denominator: u32,
     /// Whether the votes for a disqualified candidate count as cancelled.
@@ -258,7 +259,7 @@ pub struct CancelledLimit {
 }
 
 impl CancelledLimit {
-    /// Creates a limit on cancelled votes, as the fraction `numerator / denominator` of all who voted.
+    /// Creates a limit on cancelled votes. The limit is `numerator / denominator` of the number of people who voted.
     #[must_use]
     pub const fn new(numerator: u32, denominator: u32, struck_votes: StruckVotes) -> Self {
         Self { numerator, denominator, struck_votes }
@@ -296,8 +297,8 @@ pub struct Deadlines {
     /// The time allowed for recording the Results seal, counted from the scheduled closing time of the last station.
     #[n(0)]
     pub result_ms: u64,
-    /// The time allowed from the result to its official publication. Publication happens outside the ledger, so this
-    /// deadline is only displayed.
+    /// The time allowed between determining the result and officially publishing it. Publication happens outside the
+    /// ledger, so this deadline is displayed but not enforced.
     #[n(1)]
     pub publication_ms: u64,
     /// The time allowed for filing a complaint, counted from the scheduled closing time of the last station.
@@ -332,7 +333,7 @@ pub struct ChoiceSource {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct LegalChoices {
-    /// The rule that determines who may vote at an ordinary station while on another station's roll.
+    /// The rule that determines which voters from other stations' rolls may vote at an ordinary station.
     #[n(0)]
     pub visitors: Visitors,
     /// Whether stations that belong to no constituency, such as those abroad, publish their counts.
@@ -377,12 +378,13 @@ pub struct LegalChoices {
     /// The deadlines that election law sets, such as for deciding complaints.
     #[n(13)]
     pub deadlines: Deadlines,
-    /// The allowance for wrongly issued ballots. For each constituency other than its own, a unit's ballots may exceed
-    /// its admitted voters by this number.
+    /// The allowance for wrongly issued ballots. For each constituency other than its own, a unit may count up to this
+    /// many more ballots than the number of voters it admitted from that constituency.
     #[n(14)]
     pub wrong_ballots_max: u32,
-    /// The grace period after the last station's closing time. Once it ends, a quorum of organisations may act without
-    /// the commission.
+    /// The grace period after the last station's closing time. Once the period ends, a quorum of organisations may
+    /// close units and seal stages without the commission. For the Results and Archive seals, any deadline for results
+    /// must also have passed.
     #[n(15)]
     pub closing_grace_ms: u64,
     /// The legal basis of each legal choice, sorted by the choice's number. A choice that is not listed here is

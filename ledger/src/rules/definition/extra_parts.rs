@@ -8,7 +8,8 @@ use crate::codec;
 use crate::record::{RECORD_BYTES_MAX, UnitId};
 use minicbor::{Decode, Encode};
 
-/// The kind number of the definition part that holds the legal choices. This and all higher kinds need rules version 4.
+/// The kind number of the definition part that holds the legal choices. Parts with this or a higher kind number require
+/// rules version 4.
 pub const CHOICES_PART_KIND: u8 = 6;
 /// The kind number of a definition part that lists territories.
 pub const TERRITORIES_PART_KIND: u8 = 7;
@@ -37,8 +38,8 @@ pub struct ExtraParts {
 }
 
 impl ExtraParts {
-    /// Encodes the contents as parts numbered from `first_number`. Lists are split so that each part fits in a record,
-    /// unless a single item is too large. Nothing is validated: pass the parts to [`Definition::add`].
+    /// Encodes the contents as definition parts, numbered from `first_number`. Lists are split so that each part fits
+    /// in a record, unless a single item is too large. The parts are not validated here; [`Definition::add`] does that.
     #[must_use]
     pub fn to_parts(&self, first_number: u32) -> Vec<DefinitionPart> {
         let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();

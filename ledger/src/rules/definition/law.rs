@@ -44,7 +44,8 @@ impl Definition {
         }
     }
 
-    /// Returns a constituency's ballot positions in order of registration, or `None` if ties are decided by lot.
+    /// Returns the ballot positions of a constituency's candidates in the order in which they were registered, or
+    /// `None` if ties are decided by lot.
     #[must_use]
     pub fn registration_order(&self, constituency: u32) -> Option<&[u32]> {
         self.choices().registration_order.get((constituency as usize).checked_sub(1)?).map(Vec::as_slice)
@@ -60,8 +61,8 @@ impl Definition {
         !(self.choices().one_sex == OneSexRule::DoesNotVote && is_limited && has_one_sex)
     }
 
-    /// Returns whether this election is a second round. A second round that requires a majority fails if nobody wins
-    /// one.
+    /// Returns whether this election is a second round. If a second round requires a majority and no candidate achieves
+    /// it, the election fails.
     #[must_use]
     pub fn is_second_round(&self) -> bool {
         self.choices().round == Round::Second

@@ -18,7 +18,8 @@ pub struct Territory {
     /// The territory's number. Territories are numbered from 1 without gaps.
     #[n(0)]
     pub number: u32,
-    /// For a district, the number of its region, which is lower than its own. For a region, 0.
+    /// The number of the region that contains this district, or 0 if this territory is a region. A region's number is
+    /// always lower than those of its districts.
     #[n(1)]
     pub parent: u32,
     /// The territory's name.
@@ -96,7 +97,7 @@ impl Territories {
         Ok(())
     }
 
-    /// Checks that every station has a territory, and every territory has stations or districts.
+    /// Checks that every station belongs to a territory, and that every territory contains stations or districts.
     pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
         if let Some(station) = definition.stations().keys().find(|station| !self.by_station.contains_key(station)) {
             return Err(format!("station {station} belongs to no territory"));
@@ -117,7 +118,7 @@ impl Definition {
         Ok(())
     }
 
-    /// Returns all territories, ascending by number from 1. A region comes before its districts.
+    /// Returns all territories in order of their numbers, which start at 1. A region comes before its districts.
     #[must_use]
     pub fn territories(&self) -> &[Territory] {
         self.territories.as_ref().map_or(&[], |territories| &territories.list)
@@ -129,7 +130,7 @@ impl Definition {
         self.territories.as_ref()?.get(number)
     }
 
-    /// Returns the territory that a station belongs to directly.
+    /// Returns the lowest-level territory that contains a station.
     #[must_use]
     pub fn territory_of(&self, station: u32) -> Option<&Territory> {
         self.territory(*self.territories.as_ref()?.by_station.get(&station)?)

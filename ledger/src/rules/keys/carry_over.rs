@@ -68,8 +68,9 @@ impl State {
             && may_have(entry.class, entry.scope, &entry.kinds, self.rules(), Some(second_round)).is_ok()
     }
 
-    /// Returns the keys that `first_round` has revoked but this ledger has not, each with the leaf of its revocation
-    /// in the first round. Any organisation can copy those revocations ([`crate::kinds::CarriedRevocation`]).
+    /// Returns the keys that `first_round` has revoked but this ledger has not, each with the leaf of its revocation in
+    /// the first round. Any organisation can copy those revocations into this ledger
+    /// ([`crate::kinds::CarriedRevocation`]).
     #[must_use]
     pub fn uncopied_revocations(&self, first_round: &Self) -> Vec<(KeyId, u64)> {
         let valid_here = self.keys.iter().filter(|(_, entry)| entry.is_granted() && entry.revoked.is_none());

@@ -124,8 +124,9 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
     })
 }
 
-/// Checks that a key with this role may be given permission to sign these record kinds in this scope. If the election's
-/// definition is still incomplete, pass `None` for it. Every station, unit and constituency is then assumed to exist.
+/// Checks that a key with this role may be allowed to sign these record kinds in this scope. Pass `None` as
+/// `definition` while the election's definition is incomplete. Every station, unit and constituency is then assumed to
+/// exist.
 pub(crate) fn may_have(
     class: HolderClass,
     scope: Scope,

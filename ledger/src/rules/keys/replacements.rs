@@ -21,7 +21,7 @@ pub const MEMBER_REPLACEMENTS_MAX: usize = 64;
 /// A record that revokes keys and registers a successor for each, so that a station never has more valid keys than
 /// before. Scope: the station, or a unit if all the keys belong to that unit.
 ///
-/// It is signed either by a quorum of the members whose keys stay, or by two organisations.
+/// The record is signed either by a quorum of the members whose keys are not being replaced, or by two organisations.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyReplacement {
@@ -45,11 +45,11 @@ pub struct ReplacementKey {
     /// The new public key.
     #[n(1)]
     pub key: PublicKey,
-    /// The class of both keys: a [`HolderClass`], as a number. The record repeats the class and the scope so that it
-    /// identifies the new key's owner by itself.
+    /// The class of both the old and the new key: a [`HolderClass`], as a number. The record repeats the class and the
+    /// scope so that the new key's owner can be identified from this record alone.
     #[n(2)]
     pub class: u8,
-    /// The scope of both keys.
+    /// The scope of the old key, which the new key must share.
     #[n(3)]
     pub scope: Scope,
     /// The new key's signature over [`KeyGrant::possession_message`].
@@ -58,7 +58,7 @@ pub struct ReplacementKey {
 }
 
 impl KeyReplacement {
-    /// Returns the revocation that this replacement implies.
+    /// Returns the revocation of the old keys that this key replacement implies.
     #[must_use]
     pub fn revocation(&self) -> KeyRevocation {
         KeyRevocation { keys: self.keys.iter().map(|key| key.old).collect(), reason: self.reason }
@@ -118,7 +118,7 @@ pub(in crate::rules) fn decide_replacement(
     })
 }
 
-/// Checks a replacement that the station's own members signed.
+/// Checks a key replacement record that was signed by the station's own members.
 fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplacement) -> Result<(), Refusal> {
     state.check_member_quorum(record)?;
     // A key that may be stolen must not help to choose its successor. And a scanner's count is a check on the members,
@@ -132,7 +132,7 @@ fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplace
     if earlier + body.keys.len() <= MEMBER_REPLACEMENTS_MAX { Ok(()) } else { Err(Refusal::TooManyActs) }
 }
 
-/// Checks one replacement in a record about `scope`, and returns the new key's entry.
+/// Validates one key replacement in a record whose scope is `scope`, and returns the state's entry for the new key.
 fn check_key(state: &State, scope: Scope, new: &ReplacementKey) -> Result<KeyEntry, Denial> {
     let old = state.keys.get(&new.old).filter(|_| state.replacement_of(&new.old).is_none());
     let old = old.ok_or(Refusal::KeyUnknown)?;

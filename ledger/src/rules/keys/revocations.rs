@@ -15,8 +15,8 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use tamga_proof::governance::RotationReason;
 
-/// A record that copies a key revocation from the first round into the second. It is body version 2 of a key
-/// revocation, and needs rules version 4.
+/// A record that copies a key revocation from the first round into the second. It is encoded as a key revocation with
+/// body version 2, and requires rules version 4.
 ///
 /// Any single organisation may sign it, because it includes a receipt for the original revocation, cosigned by the
 /// first round's quorum. Without this record, the commission could revoke a stolen key in the first round and leave it
@@ -32,7 +32,7 @@ pub struct CarriedRevocation {
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub genesis: Vec<u8>,
-    /// Governance decisions from the first round. They are needed to verify the revocation's receipt.
+    /// The first round's governance decisions, which are needed to verify the receipt for the original revocation.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub history: Vec<u8>,
@@ -64,8 +64,8 @@ impl CarriedRevocation {
 }
 
 impl KeyRevocation {
-    /// Returns the keys that a revocation or a replacement revokes, with the reason. Returns `None` for a record of any
-    /// other kind, and for a malformed body.
+    /// Returns the keys that a `KeyRevocation` or `KeyReplacement` record revokes, and the reason. Returns `None` if
+    /// the record is of any other kind or its body is malformed.
     #[must_use]
     pub fn from_record(record: &Record) -> Option<Self> {
         match Kind::from_number(record.kind)? {
@@ -79,7 +79,7 @@ impl KeyRevocation {
     /// so a body is never ambiguous.
     ///
     /// # Errors
-    /// Fails if the bytes are neither.
+    /// Fails if the bytes are not a valid body of either version.
     pub fn from_any_version(body: &[u8]) -> Result<Self, CodecError> {
         Self::from_bytes(body)
             .or_else(|error| CarriedRevocation::from_bytes(body).map(|v2| v2.revocation).or(Err(error)))

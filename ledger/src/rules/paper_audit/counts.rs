@@ -23,14 +23,15 @@ pub struct AuditCount {
     /// A [`BallotCondition`], as a number. Unless the ballots are intact, the remaining fields are empty or zero.
     #[n(1)]
     pub condition: u8,
-    /// The board's counts by ballot position, if the frozen protocol shows its counts. Otherwise empty.
+    /// The audit board's counts, by ballot position. Empty if the frozen protocol hides its counts.
     #[n(2)]
     pub counts: Vec<u64>,
-    /// The audited constituencies whose hidden cells do not match the ballots, in ascending order. Every other hidden
-    /// cell matches. Nothing more is published about a hidden cell.
+    /// The audited constituencies whose hidden cells do not match the paper ballots, in ascending order. An audited
+    /// cell that is not listed matches. The audit publishes only whether a hidden cell matches, never its counts.
     #[n(3)]
     pub mismatches: Vec<u32>,
-    /// The board's value for the protocol line that a majority is measured against, or 0 if there is no such line.
+    /// The audit board's figure for the protocol line that serves as the base for a majority. It is 0 if the base is
+    /// not a protocol line.
     #[n(4)]
     pub line: u64,
 }
@@ -71,7 +72,7 @@ pub struct RecordedAuditCount {
     /// See [`AuditCount::mismatches`].
     #[n(4)]
     pub mismatches: Vec<u32>,
-    /// See [`AuditCount::line`].
+    /// The audit board's value for the protocol line that a majority is measured against. See [`AuditCount::line`].
     #[n(5)]
     pub line: u64,
 }
@@ -131,7 +132,8 @@ fn check_figures(state: &State, audit: &PaperAudit, frozen: &FrozenUnit, body: &
     }
 }
 
-/// Returns how many counts, hidden cells and lines differ from the frozen protocol.
+/// Returns the number of differences between an audit board's count and the frozen protocol. It compares the vote
+/// counts, the hidden cells and the audited form line.
 fn count_differences(frozen: &FrozenUnit, body: &AuditCount) -> u64 {
     let counts = body.counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
     (counts + body.mismatches.len() + usize::from(body.line != frozen.line)) as u64

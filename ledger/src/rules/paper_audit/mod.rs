@@ -29,7 +29,8 @@ pub const RISK_LIMIT_PPM_MAX: u32 = 200_000;
 /// The allowed number of digits in the dice roll that seeds a paper audit's sample. Twenty ten-sided dice give 66 bits.
 pub const AUDIT_DICE: RangeInclusive<usize> = 20..=100;
 
-/// The maximum number of audit plans. There is a limit because the state keeps a copy of the protocols for each.
+/// The maximum number of paper audit plans. It is limited because the state keeps a copy of the protocols for each
+/// plan.
 pub const AUDIT_PLANS_MAX: usize = 64;
 
 /// A record that starts a paper audit, and freezes the results and protocols that it checks. Scope: the election;
@@ -43,8 +44,8 @@ pub struct AuditPlan {
     /// The highest acceptable chance of confirming a wrong outcome, in parts per million.
     #[n(1)]
     pub risk_limit_ppm: u32,
-    /// When the dice that seed the audit's sample will be rolled in public, in Unix milliseconds. This must be at least
-    /// one checkpoint interval in the future, so that the plan is published before the roll.
+    /// When the dice that seed the paper audit's sample will be rolled in public, in Unix milliseconds. The time must
+    /// be at least one checkpoint interval in the future, so that the plan is published before the dice are rolled.
     #[n(2)]
     pub roll_ms: u64,
 }
@@ -58,7 +59,7 @@ pub struct AuditSeed {
     /// The record id of the paper audit's plan.
     #[n(0)]
     pub plan: RecordId,
-    /// The dice in the order in which they were rolled, as one ASCII digit each ([`AUDIT_DICE`]).
+    /// The dice rolls that seed the paper audit, in order, as one ASCII digit each ([`AUDIT_DICE`]).
     #[n(1)]
     pub dice: String,
 }
@@ -91,12 +92,12 @@ pub struct PaperAudit {
     pub counts: BTreeMap<UnitId, RecordedAuditCount>,
 }
 
-/// An accepted dice roll.
+/// The dice roll that seeds a paper audit's random sample, as recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct RecordedSeed {
-    /// The leaf index of the record.
+    /// The leaf index of the record that holds the paper audit's random seed.
     #[n(0)]
     pub leaf: u64,
     /// The values rolled, as one ASCII digit per die.

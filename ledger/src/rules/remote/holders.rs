@@ -20,8 +20,8 @@ use std::collections::BTreeMap;
 /// A record that appoints the holders. Scope: the election; signed by a quorum that includes each holder's
 /// organisation.
 ///
-/// Before the Roll seal, a later record replaces this one entirely. After it, only signing keys may change, because
-/// stations may already have encrypted shares to the holders.
+/// Before the Roll seal, a later record replaces this one entirely. After the seal, only signing keys may change,
+/// because stations may already have encrypted shares to the holders.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Holders {

@@ -64,7 +64,8 @@ impl CellProof {
         self.proof.extract_ciphertext(confidential, holder).ok()
     }
 
-    /// Returns the proof with the holders and the unit that it is bound to, or `None` if the record names invalid ones.
+    /// Returns the cell proof, together with the holders and the unit that it is bound to. Returns `None` if the
+    /// record's holders or unit are invalid.
     fn bound_proof(&self, record: &Record) -> Option<(&ProvenCells, HolderSet, UnitId)> {
         let holders = HolderSet::new(record.election, self.holders, self.threshold, &self.encryption_keys).ok()?;
         Some((&self.proof, holders, unit_of(record).ok()?))
@@ -118,8 +119,8 @@ impl ProofCheck {
         }
     }
 
-    /// Returns a copy of this cached verification result. If the proof has not been verified yet, the copy reports it
-    /// as valid. A record that is checked with the copy must never be added to the ledger.
+    /// Returns a copy of this cached verification result that treats a proof as valid if it has not been verified yet.
+    /// A record that was checked using the copy must never be added to the ledger.
     pub(crate) fn assume_valid(&self) -> Self {
         Self(Arc::new(OnceLock::from(self.result().unwrap_or(true))))
     }
@@ -247,8 +248,8 @@ impl State {
         hidden.filter(is_unproven).collect()
     }
 
-    /// Returns whether this record is a cell proof with authorised signers. Nodes run this cheap check before they
-    /// start the expensive verification of a proof. It stops a single key from wasting their CPU time.
+    /// Returns whether this record is a cell proof with authorised signers. Nodes run this cheap check before the
+    /// expensive verification of the proof, so that someone with a single key cannot waste their CPU time.
     #[must_use]
     pub fn is_proof_worth_verifying(&self, time_ms: u64, authentic: &Authentic) -> bool {
         matches!(authentic.content(), Content::CellProof(..))

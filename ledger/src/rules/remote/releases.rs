@@ -46,7 +46,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// One constituency's portion of a holder's step towards releasing hidden cells.
+/// A holder's proposal, approval or sum for the release of one constituency's hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ReleaseItem {
@@ -75,8 +75,8 @@ pub struct Proposal {
     /// The leaf of the record that first proposed this set of cells.
     #[n(2)]
     pub leaf: u64,
-    /// The numbers of the holders who currently propose this set of cells. The proposal lapses when all of them have
-    /// proposed another set.
+    /// The numbers of the holders who currently propose this set of cells. The proposal is dropped once each of these
+    /// holders has proposed a different set.
     #[n(3)]
     pub proposers: BTreeSet<u8>,
     /// The numbers of the holders who have approved this proposal.
@@ -106,7 +106,7 @@ pub struct TotalRelease {
     /// threshold.
     #[n(3)]
     pub approvals: BTreeSet<u8>,
-    /// The total, once enough holders have submitted their sums.
+    /// The opened total of the released cells. Empty until enough holders have submitted the sums of their shares.
     #[n(4)]
     pub opened: Option<OpenedTotal>,
     /// The sum of the cells' commitments.
@@ -166,8 +166,8 @@ impl ReleaseHistory {
         self.pending.retain(|proposal| !proposal.proposers.is_empty());
     }
 
-    /// Records a holder's approval of a proposed release. If the approvals reach the threshold, all pending proposals
-    /// end and the approved one is returned.
+    /// Records a holder's approval of a proposed release. If the number of approvals reaches the threshold, clears all
+    /// pending proposals and returns the approved one.
     fn add_approval(&mut self, holder: u8, digest: Digest, threshold: u8) -> Option<Proposal> {
         if let Some(release) = self.release_mut(digest) {
             release.approvals.insert(holder);
@@ -261,8 +261,9 @@ fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
 
 /// Judges a holder's proposals to release hidden cells.
 ///
-/// The number of proposals must not be limited. Holders propose again whenever the set of cells changes. By changing it
-/// repeatedly, one station or the commission could exhaust any limit and block the total forever.
+/// The number of proposals must not be limited, because holders make a new proposal whenever the set of cells changes.
+/// A single station or the commission could keep changing that set until any limit was exhausted, which would block the
+/// total forever.
 fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u64) -> Decision {
     let legal = state.legal_at(time_ms);
     let mut frozen = Vec::with_capacity(items.len());

@@ -19,8 +19,8 @@ use std::collections::BTreeSet;
 pub const RELEASES_MAX: usize = 2;
 
 /// The minimum number of stations that a group of hidden cells must span. In a constituency's second release, the added
-/// cells and the removed cells must each meet this minimum. The first release as a whole must meet it too, if
-/// annulments have removed a station from that release.
+/// cells and the removed cells must each meet this minimum. The minimum also applies to the whole of a first release
+/// from which annulments have removed a station.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -43,7 +43,8 @@ pub struct ReleasedCell {
 }
 
 impl ReleasedCell {
-    /// Returns whether the unit's current hidden cell still has the same number of ballots and the same commitment.
+    /// Returns whether `in_force`, the unit's current hidden cell, has the same number of ballots and the same
+    /// commitment as this released cell.
     #[must_use]
     pub fn matches(&self, in_force: &HiddenCell) -> bool {
         self.ballots == in_force.ballots && self.commitment == in_force.commitment
@@ -108,8 +109,9 @@ impl ReleaseSet {
 struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
-    /// Whether any unit's cell has different counts in the two sets. Such a corrected cell counts as neither added nor
-    /// removed. A correction may affect as little as one ballot, so it does not help to conceal how anyone voted.
+    /// Whether any unit's cell was corrected, so that its counts differ between the two sets. A corrected cell counts
+    /// as neither added nor removed: a correction may change just one ballot, so it adds no protection for ballot
+    /// secrecy.
     has_corrections: bool,
 }
 
@@ -218,8 +220,8 @@ impl State {
         if differences.iter().all(is_safe) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Compares two release sets. It ignores a unit's cells if the unit is proven to have sent a holder an invalid
-    /// share.
+    /// Returns the difference between two sets of released cells, ignoring cells from units that are proven to have
+    /// sent a holder an invalid share.
     fn undisputed_difference(&self, earlier: &ReleaseSet, later: &ReleaseSet) -> SetDifference {
         let is_undisputed = |cell: &ReleasedCell| !self.is_cell_disputed(cell.unit, later.constituency);
         SetDifference::new(&earlier.filter(is_undisputed), &later.filter(is_undisputed))
@@ -234,8 +236,9 @@ impl State {
         is_safe_group(&difference.added) && is_safe_group(&difference.removed)
     }
 
-    /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. Such a cell
-    /// does not help to conceal the other cells in a sum, so it does not count towards the minimum size of a release.
+    /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. A cell with
+    /// known counts does not help to conceal the other cells in a sum, so it does not count towards the minimum size of
+    /// a release.
     #[must_use]
     pub fn is_cell_known(&self, unit: UnitId, constituency: u32) -> bool {
         let is_shown = self.has_shown_counts(unit) && self.definition.shown_constituency(unit.station) == constituency;
@@ -246,8 +249,9 @@ impl State {
         self.cell_proofs(unit).any(|proof| proof.complaint.is_some() && proof.cell(constituency).is_some())
     }
 
-    /// Checks that annulments have not reduced a constituency's first release to fewer than three stations. Otherwise
-    /// the commission could annul the other stations, and so make the holders open the cell of a station that it picks.
+    /// Checks that annulments have not reduced a constituency's first release to fewer than three stations. Without
+    /// this check, the commission could pick one station, annul all the others, and so force the holders to open that
+    /// station's cell.
     ///
     /// A release with fewer than three stations is allowed if annulments have not removed any station from it, because
     /// a small election may have no third station.
@@ -278,8 +282,8 @@ impl State {
         ReleaseSet { constituency, cells }
     }
 
-    /// Builds the set of cells for a second release. Starts with the cells in `first` and updates them to match
-    /// `countable`, but skips any change that could reveal a cell's counts.
+    /// Builds the set of hidden cells for a second release. Starts with `first`, the first release's set, and updates
+    /// it to match `countable`, but skips any change that could reveal a cell's counts.
     fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
         let difference = SetDifference::new(first, countable);
         let may_add = self.is_large_group(first.constituency, &difference.added);

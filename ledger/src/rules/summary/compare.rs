@@ -87,7 +87,7 @@ impl<'a> Sources<'a> {
     }
 
     /// Returns the units that a summary table covers, directly or through territorial tables. Protocols that are no
-    /// longer in force are ignored here. They are reported by the check of the table that lists them.
+    /// longer in force are ignored, because they are reported when the table that lists them is checked.
     fn units_covered_by(&self, area: Area, table: &SummaryTable) -> BTreeSet<UnitId> {
         let mut units = BTreeSet::new();
         for id in table.sources.iter().collect::<BTreeSet<_>>() {

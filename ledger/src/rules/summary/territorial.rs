@@ -31,7 +31,8 @@ pub struct TerritorialTable {
     /// counts.
     #[n(1)]
     pub constituency: u32,
-    /// The table's figures. Its sources are hand protocols and, for a region, the tables of its districts.
+    /// The summary table. Its sources are hand protocols. A region's table may also use its districts' tables as
+    /// sources.
     #[n(2)]
     pub table: SummaryTable,
 }

@@ -95,7 +95,7 @@ fn put(out: &mut Vec<u8>, record: &ArchiveRecord, note: &str) {
     out.extend_from_slice(&record.to_bytes(note));
 }
 
-/// Rebuilds the archive's damaged records.
+/// Rebuilds the damaged records in the checkpoint archive.
 pub(super) fn repair(
     job: &Job<'_>,
     folders: &Folders,
@@ -167,7 +167,8 @@ fn describe(rebuilt_count: u64, dropped_after: Option<u64>) -> String {
     words
 }
 
-/// Tries to recover a record by flipping one bit, so that both its checksum and its cosignatures verify.
+/// Tries to repair a damaged record in the checkpoint archive by flipping one bit at a time, until both its checksum
+/// and its cosignatures verify.
 fn correct_one_bit(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(ArchiveRecord, String)> {
     if raw.len() > CORRECTED_BYTES_MAX {
         return None;

@@ -163,7 +163,7 @@ pub trait Proofs {
         false
     }
 
-    /// Returns the confidential body that a verified entry declares, if any.
+    /// Returns the class and digest that a verified entry declares for its confidential body, if it has one.
     fn body_claim(&self, entry: &[u8]) -> Option<BodyClaim>;
 
     /// Returns whether `body` has the digest that its entry declares in `claim`.
@@ -205,11 +205,12 @@ impl Proofs for Trust {
 pub enum RepairStep {
     /// The first pass, which reads and checks every byte of the ledger.
     Checking,
-    /// A segment is being checked and, if damaged, rebuilt. The values are its number and the number of segments.
+    /// A segment is being checked and, if damaged, rebuilt. The fields are the segment's number and the total number of
+    /// segments.
     Segment(u32, u32),
     /// The number of leaves fetched from peers so far.
     Fetched(u64),
-    /// Both trees are being recomputed. The value is the number of leaves done so far.
+    /// The two Merkle trees are being recomputed. The value is the number of leaves processed so far.
     Trees(u64),
     /// The final pass, which checks every byte again after the repair.
     CheckingAgain,
@@ -221,8 +222,8 @@ pub struct Job<'a> {
     pub disk: &'a Arc<dyn Disk>,
     /// The ledger's folder. The caller must hold its lock.
     pub folder: &'a Path,
-    /// The folder to which this repair moves the damaged original files. It must be on the ledger's file system and be
-    /// used for nothing else.
+    /// The folder to which the repair moves the damaged original files. It must be on the same file system as the
+    /// ledger, and must not be used for anything else.
     pub quarantine: &'a Path,
     /// The peers to fetch data from.
     pub peers: &'a dyn Peers,
@@ -379,7 +380,7 @@ pub fn newest_proof(job: &Job<'_>) -> Result<(Option<ProvenHead>, Vec<Refusal>),
     Ok((newest(&found), fetcher.into_refusals()))
 }
 
-/// The newest verified checkpoint of this node and of each peer.
+/// Returns the newest verified checkpoint held by this node and by each of its peers.
 fn fetch_newest_checkpoints(job: &Job<'_>, fetcher: &mut PeerFetcher<'_>) -> Result<Vec<ProvenHead>, RepairError> {
     let own = archive::newest_own(job)?;
     Ok(own.into_iter().chain(fetcher.newest(job.proofs)).collect())
@@ -462,8 +463,8 @@ struct RepairRun<'a> {
 }
 
 impl RepairRun<'_> {
-    /// Returns whether any fault is in entries or confidential bodies, rather than in data that can be derived. Also
-    /// returns `true` if the list of faults was truncated, because it might omit such a fault.
+    /// Returns whether the report shows damage to entries or confidential bodies, as opposed to derived data such as
+    /// tiles. Also returns `true` if the report's list of faults was truncated, because it might omit such damage.
     fn concerns_entries(&self, report: &FsckReport) -> bool {
         // A fault for the journal can be ignored, because that repair has now been finished.
         let derived = [self.folders.tiles(), self.folders.checkpoints(), swap::journal(&self.folders)];

@@ -114,7 +114,7 @@ impl<'a> PeerFetcher<'a> {
         Err(RepairError::NoPeer { asked: what.to_owned(), refusals })
     }
 
-    /// Fetches a Merkle tile from the first peer whose hashes pass the `proves` check.
+    /// Asks each peer in turn for a Merkle tile, until one returns hashes that `proves` accepts.
     pub(super) fn tile<T>(
         &mut self,
         tree: TreeName,
@@ -222,8 +222,8 @@ impl<'a> PeerFetcher<'a> {
         found
     }
 
-    /// Fetches and verifies the checkpoints whose sizes are in `sizes`, in ascending order. Prefers a peer that has the
-    /// checkpoint of size `wanted`, if there is one.
+    /// Fetches and verifies the checkpoints whose sizes are in `sizes`, in ascending order. If `wanted` is set, prefers
+    /// a peer that has the checkpoint of that size.
     pub(super) fn checkpoints(
         &mut self,
         sizes: Range<TreeSize>,

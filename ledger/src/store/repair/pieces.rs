@@ -24,7 +24,8 @@ impl Piece {
         }
     }
 
-    /// Returns the end offset. This is beyond the end of the file if the file was truncated in the middle of a frame.
+    /// Returns the byte offset at which this piece of the segment ends. The offset lies beyond the end of the file if
+    /// the file was truncated in the middle of a frame.
     pub(super) const fn end(&self) -> u32 {
         match self {
             Self::Whole(header) | Self::Known(header) => header.offset + header.total_bytes() as u32,

@@ -64,7 +64,7 @@ impl<H: TreeHash> VerifiedTiles<H> {
         Ok(self.tile(path, fetcher)?.get((leaf % 256) as usize).copied())
     }
 
-    /// Computes the root over the first `size` entries, which must not exceed the size of the published checkpoint.
+    /// Computes the root over the first `size` entries. `size` must not exceed the size of the published checkpoint.
     pub(super) fn root_at(&mut self, size: TreeSize, fetcher: &mut PeerFetcher<'_>) -> Result<Hash, RepairError> {
         let whole = self.size;
         let mut reader = TileHashReader::<H, _>::new(whole, |path: &TilePath| {

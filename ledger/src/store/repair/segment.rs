@@ -53,7 +53,8 @@ pub(super) struct EntryRepairer<'w, 'a> {
     mark: Mark,
     /// Whether part of the sync mark file is unreadable, so that it must be rewritten.
     is_mark_lost: bool,
-    /// The number of entries covered by this node's largest archived checkpoint. All of them had been synced to disk.
+    /// The number of entries covered by this node's largest archived checkpoint. These entries are known to have been
+    /// synced to disk.
     archived: u64,
     /// The first leaf of the next segment.
     next_leaf: u64,
@@ -71,8 +72,7 @@ struct LaterSegments {
     /// The Raft log position at which the segment under repair ends. It is read from the next segment's header, and is
     /// `None` if that header is unavailable.
     position: Option<LogPosition>,
-    /// The number of segments in the range that starts at the segment under repair and ends just before the segment
-    /// that contains `first_leaf`.
+    /// The number of segments from the one under repair up to, but not including, the one that contains `first_leaf`.
     segments: u32,
 }
 
@@ -82,7 +82,7 @@ struct SegmentDraft {
     index: SegmentIndex,
     ends: Vec<u32>,
     references: Vec<BodyReference>,
-    /// Bodies that were fetched from peers along with their entries.
+    /// The confidential bodies that were fetched from peers along with their entries.
     bodies: BTreeMap<u64, Vec<u8>>,
     rebuilt_count: u64,
     restated: u64,
@@ -138,8 +138,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(self.changed)
     }
 
-    /// Reads the erasure marker of each class of confidential bodies. A marker holds a segment number, and the class is
-    /// erased in all earlier segments.
+    /// Reads the erasure marker of each confidentiality class. A marker holds a segment number, and means that the
+    /// class's bodies have been erased from all earlier segments.
     ///
     /// A damaged marker is rebuilt from the first remaining file of its class, because an erasure removes all earlier
     /// files. `last` is the current segment, whose bodies have never been erased.
@@ -230,7 +230,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
     }
 
     /// Splits a segment into intact frames, damaged frames and lost ranges. If a lost range extends into later
-    /// segments, this also decides how many of its entries belong to this segment.
+    /// segments, also decides how many of the lost entries belong to this segment.
     fn parts(&self, number: u32, old: &[u8], behind: Option<&LaterSegments>) -> Vec<Piece> {
         let mut parts = pieces(old, number, self.next_leaf, behind.and_then(|behind| behind.first_leaf));
         let Some(behind) = behind.filter(|behind| behind.segments > 1) else { return parts };
@@ -403,7 +403,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Returns whether the entries match the leaf hashes of the published checkpoint. Entries beyond it are skipped.
+    /// Returns whether the entries match the leaf hashes of the published checkpoint. Entries that the checkpoint does
+    /// not cover are skipped.
     fn are_published(&mut self, first_leaf: u64, entries: &[(u32, &[u8])]) -> Result<bool, RepairError> {
         for (leaf, (_, entry)) in (first_leaf..).zip(entries) {
             if leaf < self.size && !self.is_published(leaf, entry)? {
@@ -443,7 +444,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         self.append_frame(header, fetched, draft)
     }
 
-    /// Appends a frame to the segment's new contents. The frame's header is unchanged unless its offset has moved.
+    /// Appends a frame to the segment's new contents. The frame's header changes only if the frame lands at a different
+    /// offset.
     fn append_frame(
         &mut self,
         header: FrameHeader,

@@ -98,8 +98,8 @@ impl<'a> Swap<'a> {
 
 /// Finishes the file replacements that an interrupted repair had committed.
 ///
-/// If the repair journal that lists them is unreadable, it is moved to `quarantine` instead. The files that were not
-/// replaced stay damaged, and the current repair will find them.
+/// If the journal that lists those replacements is unreadable, the journal is moved to `quarantine` instead. Any files
+/// that were not replaced remain damaged, and the current repair will find them.
 pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path) -> Result<(), StoreError> {
     let path = journal(folders);
     match finish(disk, folders) {

@@ -74,8 +74,8 @@ pub(super) struct Participation {
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
-    /// The denominator of vote shares, if the election's definition specifies a protocol line for that purpose. It is
-    /// the sum of that line over the units. It is zero if the definition specifies another kind of denominator.
+    /// The denominator of vote shares, computed by summing one protocol line over all units. The election's definition
+    /// names the line. The value is zero if the definition specifies another kind of denominator.
     pub(super) share_line: Interval,
     /// The number of voters who took part, computed by summing one protocol line over all units. The election's
     /// definition names that line. This is zero if the definition measures turnout another way.
@@ -153,8 +153,8 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
 
 /// Returns one unit's value for the protocol line that `base` names, or zero if `base` is not a protocol line.
 ///
-/// The value is capped at the unit's capacity. This gives a missing protocol an upper bound. It also stops a station
-/// from forcing a second round by inflating the line.
+/// The value is capped at the unit's capacity. If the protocol is missing, the value can be anything from zero to the
+/// capacity. The cap stops a station from forcing a second round by inflating the line.
 pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Base) -> Interval {
     let Base::Line(code) = base else { return Interval::default() };
     // A line can be a base only in an election with one constituency.

@@ -19,14 +19,15 @@ pub struct Bound {
     /// The number of ballots that the counts wrongly include, or that a recount may remove. Formulas call this number
     /// `X`.
     pub excess: u64,
-    /// The reasons why ballots may be missing or wrongly included, largest first. A unit can appear under two causes,
-    /// for example if its hidden cell was corrected after being included in an opened total.
+    /// The reasons why ballots may be missing or wrongly included, starting with the one that affects the most ballots.
+    /// A unit can appear under two causes, for example if its hidden cell was corrected after being included in an
+    /// opened total.
     pub causes: Vec<Cause>,
 }
 
 impl Bound {
-    /// Returns the missing and the excess ballots together (`M + X`). The gap between two candidates cannot change by
-    /// more than this.
+    /// Returns the number of missing ballots plus the number of excess ballots (`M + X`). The gap between two
+    /// candidates cannot change by more than this sum.
     #[must_use]
     pub const fn total(&self) -> u64 {
         self.missing.saturating_add(self.excess)
@@ -139,7 +140,8 @@ impl Effect {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Remedy {
-    /// The uncertainty can be resolved by the unit's hand protocol, whether its members file it or it is transcribed.
+    /// The unit's hand protocol would resolve the uncertainty. The protocol can be either filed by the unit's members
+    /// or transcribed from paper.
     Protocol,
     /// The uncertainty can be resolved by a corrected protocol, a recount, or a legal act that raises the unit's
     /// capacity.
@@ -150,7 +152,8 @@ pub enum Remedy {
     CellProof,
     /// The uncertainty can be resolved by a release, in which the holders open the total of the hidden cells.
     Release,
-    /// A legal act is needed, because no count can resolve the uncertainty without revealing votes.
+    /// The uncertainty can only be resolved by a legal act, because publishing the counts would reveal individual
+    /// votes.
     Act,
 }
 

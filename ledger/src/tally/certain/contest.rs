@@ -37,7 +37,7 @@ pub(super) enum TieBreak<'a> {
     /// Ties are broken by drawing lots. The value lists the results of the draws so far. Each draw settles one specific
     /// tie, so draws are ignored while the vote counts are still uncertain.
     Lots(&'a [Vec<u32>]),
-    /// Ties are broken by this order of all ballot positions, which was fixed before the vote.
+    /// Ties are broken by a ranking that was fixed before the vote. The slice lists all ballot positions in that order.
     Order(&'a [u32]),
 }
 
@@ -59,8 +59,8 @@ pub(super) struct Majority {
     pub(super) advancing: u32,
 }
 
-/// The largest fraction of all ballots that may be cancelled without making the election fail. Our source for this rule
-/// is press reports.
+/// The largest fraction of all ballots that can be cancelled before the election is deemed to have failed. This rule is
+/// based on press reports.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CancellationLimit {
     pub(super) numerator: u32,
@@ -76,7 +76,7 @@ pub(super) struct BoundedContest<'a> {
     pub(super) candidates: &'a [Candidate],
     /// The counts in ballot order: each candidate's votes, then the votes for "against all", then the invalid ballots.
     pub(super) counts: &'a [u64],
-    /// The maximum number of ballots that may be missing from `counts` (`M`).
+    /// The maximum number of ballots that may be missing from `counts`, written `M` in the formulas.
     pub(super) missing: u64,
     /// The maximum number of ballots that may have been wrongly included in `counts`, written `X` in the formulas.
     pub(super) excess: u64,
@@ -107,7 +107,8 @@ pub(super) struct Conclusion {
 }
 
 impl Conclusion {
-    /// Returns a conclusion with this outcome in which no candidate is elected, advancing or in contention.
+    /// Creates a conclusion with the given outcome. Its lists of elected, advancing and contending candidates are
+    /// empty.
     pub(super) const fn new(outcome: Outcome) -> Self {
         Self { outcome, elected: Vec::new(), second_round: false, advancing: Vec::new(), contenders: Vec::new() }
     }
@@ -154,8 +155,8 @@ impl Holds {
 type Runner<'a> = (&'a Candidate, u64);
 
 impl<'a> BoundedContest<'a> {
-    /// Determines the outcome and who is elected or advances. It only reports what is true no matter how the uncounted
-    /// ballots were marked.
+    /// Determines the outcome, and who is elected or advances to the second round. A conclusion is only reported if it
+    /// holds however the uncounted ballots were marked.
     pub(super) fn conclude(&self) -> Conclusion {
         match (self.too_many_cancelled(), self.against_all_leads()) {
             (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
@@ -244,8 +245,8 @@ impl<'a> BoundedContest<'a> {
         Conclusion { elected: certain, contenders, ..Conclusion::new(outcome) }
     }
 
-    /// Returns whether `first` ranks above `second` no matter how the uncounted ballots were marked. Those ballots can
-    /// change the gap between two candidates by at most their number.
+    /// Returns whether `first` ranks above `second` no matter how the uncounted ballots were marked. Each uncounted
+    /// ballot can change the gap between two candidates by at most one vote.
     fn always_outranks(&self, (first, first_votes): Runner<'_>, (second, second_votes): Runner<'_>) -> bool {
         match (i128::from(first_votes) - i128::from(second_votes)).cmp(&self.bound()) {
             Ordering::Greater => true,
@@ -283,9 +284,9 @@ impl<'a> BoundedContest<'a> {
         Holds::positive(lead - self.bound(), lead + self.bound())
     }
 
-    /// Returns whether the cancelled votes exceed the allowed fraction `n / d` of all ballots.
-    /// `cancelled / (cancelled + kept) > n / d` is the same as `(d − n)·cancelled − n·kept > 0`, which is monotonic in
-    /// both figures.
+    /// Returns whether the cancelled votes exceed the allowed fraction `n / d` of all ballots. The condition
+    /// `cancelled / (cancelled + kept) > n / d` is evaluated as `(d − n)·cancelled − n·kept > 0`, whose left side is
+    /// monotonic in both `cancelled` and `kept`.
     fn too_many_cancelled(&self) -> Holds {
         let Some(limit) = self.cancellation_limit else { return Holds::Never };
         let counts_struck = limit.includes_struck && !self.struck.is_empty();

@@ -26,8 +26,9 @@ pub struct FrozenResults {
     /// The result of each constituency, in the order requested.
     #[n(0)]
     pub contests: Vec<FrozenContest>,
-    /// The units whose hand protocols are part of these results. Units that were annulled, blocked, missing or awaiting
-    /// a recount are left out, and so are those with no figures and no voters in these constituencies.
+    /// The units whose hand protocols are part of these results. A unit is left out if it was annulled or awaiting a
+    /// recount, or if its protocol was blocked or missing. Units with no figures and no voters in the frozen
+    /// constituencies are left out too.
     #[n(1)]
     pub units: BTreeMap<UnitId, FrozenUnit>,
     /// The annulled units, in ascending order.
@@ -66,7 +67,7 @@ pub struct FrozenContest {
     /// The ballot positions of the candidates who cannot take a seat (`LegalStatus::without_seat`).
     #[n(5)]
     pub without_seat: Vec<u32>,
-    /// The shown counts plus the opened total of hidden cells ([`CertainResult::counts`]).
+    /// The counts that the units published, plus the opened total of hidden cells ([`CertainResult::counts`]).
     #[n(6)]
     pub counts: Vec<u64>,
     /// The maximum number of ballots that may be missing from `counts`.
@@ -78,8 +79,8 @@ pub struct FrozenContest {
     /// The figure against which a majority is measured ([`CertainResult::base`]).
     #[n(9)]
     pub base: u64,
-    /// The highest value that `base` could reach once the missing protocols arrive. It equals `base` unless the base is
-    /// the sum of a protocol line.
+    /// The highest value that `base` could reach once the missing protocols arrive. It can differ from `base` only if
+    /// the base is one line of the protocol form, summed over all units.
     #[n(10)]
     pub base_max: u64,
     /// A lower bound on the number of ballots in the annulled units.
@@ -124,19 +125,19 @@ pub struct FrozenUnit {
     /// The constituency that `counts` belong to, or 0 if `counts` is empty.
     #[n(2)]
     pub shown: u32,
-    /// The published counts by ballot position. Empty if the protocol publishes no counts for any of the frozen
-    /// constituencies.
+    /// The published counts by ballot position. Empty if the protocol publishes no counts for any constituency that the
+    /// paper audit covers.
     #[n(3)]
     pub counts: Vec<u64>,
     /// The number of voters whom the unit admitted from its shown constituency (`shown`).
     #[n(4)]
     pub admitted: u64,
-    /// The unit's hidden cells in the constituencies whose results are frozen, in ascending order. Cells with neither
-    /// ballots nor admitted voters are omitted.
+    /// The unit's hidden cells for the constituencies whose results are frozen, sorted by constituency. Cells with
+    /// neither ballots nor admitted voters are omitted.
     #[n(5)]
     pub cells: Vec<FrozenCell>,
-    /// The unit's figure on the protocol line against which a majority is measured. It is 0 if the majority is measured
-    /// against something else.
+    /// The unit's figure on the protocol line that serves as the base for a majority, or 0 if the base is not a
+    /// protocol line.
     #[n(6)]
     pub line: u64,
 }
@@ -164,7 +165,8 @@ pub struct FrozenCell {
 }
 
 impl State {
-    /// Copies the current results of `constituencies`, under the acts in `legal`, with the protocols behind them.
+    /// Takes a snapshot of the current results of `constituencies`, and of the protocols that they are computed from.
+    /// The results take the legal acts in `legal` into account.
     ///
     /// # Errors
     /// [`Refusal::OutcomeUndecided`] if a constituency does not exist, or if its ballots have not decided an outcome.

@@ -83,7 +83,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the name used in JSON and exports.
+    /// Returns the outcome's identifier in JSON and exports, such as `second-round`.
     #[must_use]
     pub const fn slug(self) -> &'static str {
         match self {
@@ -102,17 +102,18 @@ impl Outcome {
     }
 }
 
-/// One constituency's result, which names a winner only if uncounted ballots could not change that seat. It also has
-/// the counts and an upper limit on the uncounted ballots.
+/// One constituency's result, which names a winner only if uncounted ballots could not change that seat. It also holds
+/// the vote counts and an upper bound on the number of uncounted ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CertainResult {
     /// The constituency's number.
     pub constituency: u32,
-    /// Whether this result is only advisory. Under rules versions 1 to 3, the [`Tally`](super::Tally) is the result.
+    /// Whether this result is only advisory. This is the case under rules versions 1 to 3, where the
+    /// [`Tally`](super::Tally) is authoritative.
     pub advisory: bool,
-    /// Whether `counts` includes a total of hidden cells that were never proven valid. Always false under rules version
-    /// 4.
+    /// Whether `counts` includes a total of hidden cells whose validity was never proved. This is always `false` under
+    /// rules version 4.
     pub remote_unproven: bool,
     /// The sum of the published counts and the opened total of hidden cells, by ballot position: first the candidates,
     /// then "against all", then invalid ballots.
@@ -128,7 +129,7 @@ pub struct CertainResult {
     pub outcome: Outcome,
     /// The candidates who are certainly elected, in order of votes. Other seats may still be open.
     pub elected: Vec<ElectedCandidate>,
-    /// Whether a second round is certain, even if some of its candidates are not.
+    /// Whether there will certainly be a second round, even if it is not yet known who advances to it.
     pub second_round: bool,
     /// The candidates who are certain to be in the second round, in order of votes.
     pub advancing: Vec<ElectedCandidate>,
@@ -192,9 +193,9 @@ impl CertainResult {
 }
 
 impl Conclusion {
-    /// Converts this conclusion to [`Seats`]. That type lists either all winners or none, and omits the reason why an
-    /// election is void. `uncertain` is the maximum number of uncertain ballots. It is `None` if any protocol, or the
-    /// total of hidden cells, is still missing.
+    /// Converts this conclusion to [`Seats`], which lists either all winners or none, and does not say why an election
+    /// is void. `uncertain` is the maximum number of uncertain ballots, or `None` if a protocol or the total of hidden
+    /// cells is still missing.
     fn into_seats(self, uncertain: Option<u64>, base: u64) -> (Seats, Option<SecondRound>) {
         let Self { outcome, elected, second_round, advancing, contenders } = self;
         let seats = match outcome {

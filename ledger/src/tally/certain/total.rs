@@ -78,8 +78,8 @@ impl<'a> TotalInForce<'a> {
         if self.may_change() { Remedy::Release } else { Remedy::Act }
     }
 
-    /// Returns whether a new total of hidden cells is being opened, or could still be opened. The answer does not
-    /// affect the result, only the explanation of why it is uncertain.
+    /// Returns whether a new total of hidden cells is being opened, or could still be opened. This is only used to
+    /// explain why an election result is uncertain, and never changes the result.
     fn may_change(&self) -> bool {
         *self.may_change.get_or_init(|| {
             let TallyUnits { state, legal, .. } = *self.units;
@@ -110,8 +110,8 @@ impl<'a> TotalInForce<'a> {
 /// Infers which hidden cells an opened total includes. Rules versions 1 to 3 do not record this.
 ///
 /// If a unit's current protocol was filed before the total was opened, the total includes that protocol's cell. The
-/// remaining ballots came from protocols that have since been replaced. Their sum is exact, but the number for each
-/// unit is an estimate.
+/// total's remaining ballots came from protocols that have since been replaced. The number of those ballots is known
+/// exactly, but their split between units is an estimate.
 fn infer_cells(units: &TallyUnits<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
     let mut cells = BTreeMap::new();
     let mut replaced = Vec::new();

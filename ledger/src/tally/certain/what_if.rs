@@ -76,8 +76,8 @@ pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, l
     flips
 }
 
-/// Simulates reinstating the units in `place` by adding their published counts to the result. If `into_count` is false,
-/// it simulates annulling them instead.
+/// Simulates reinstating (`into_count` is true) or annulling (false) the units in `place`, by adding their published
+/// counts to the result or subtracting them.
 fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place: &[&TallyUnit<'_>], into_count: bool) {
     let shift = |sum: u64, part: u64, up: bool| if up { sum.saturating_add(part) } else { sum.saturating_sub(part) };
     let shift_both =

@@ -16,7 +16,8 @@ fn integer(data: &[u8], offset: usize, bytes: usize) -> usize {
     data.iter().skip(offset).take(bytes).rev().fold(0, |value, byte| value << 8 | usize::from(*byte))
 }
 
-/// Reads a `ColInfo` or `BrtColInfo` record. Both have the first and last column, the width, a format and flags.
+/// Reads a `ColInfo` or `BrtColInfo` record from a binary workbook. Both record types contain the first and last index
+/// of a range of columns, followed by their width, format and flags.
 fn scan_columns(data: &[u8], field_bytes: usize, appearance: &mut Appearance) {
     let field = |index: usize| integer(data, index * field_bytes, field_bytes) as u64;
     // The lowest flag is `fHidden`.

@@ -198,7 +198,7 @@ impl<R: Read> CsvRows<R> {
         self.used += bytes;
     }
 
-    /// Skips empty lines, so that a row's line number is that of its first byte.
+    /// Skips empty lines, so that the next row is numbered by the line on which its content starts.
     fn skip_line_ends(&mut self) -> io::Result<()> {
         while self.fill()? {
             let rest = &self.buffer[self.used..self.filled];

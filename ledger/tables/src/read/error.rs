@@ -83,7 +83,7 @@ pub enum Defect {
     WrongTotal,
 }
 
-/// Why a table cannot be used as a whole.
+/// An error that makes a whole table unusable.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table")]
 #[non_exhaustive]
@@ -197,7 +197,7 @@ pub enum TableError {
     Undecodable {
         /// The line number of the row that cannot be decoded.
         line: u64,
-        /// The encoding of the preceding rows.
+        /// The text encoding of the rows before the one that cannot be decoded.
         encoding: &'static str,
     },
     /// A row has a defect that makes its data unreliable.

@@ -114,8 +114,8 @@ impl Marks {
         Self { decimal, thousands }
     }
 
-    /// Infers the separators from one cell of the column. `2 345,0` and `1,5` show what a comma means, but `1,000` does
-    /// not.
+    /// Infers the decimal and thousands separators from one cell of the column. For example, `2 345,0` and `1,5` show
+    /// that the comma is the decimal separator, whereas `1,000` is ambiguous.
     pub fn learn(&mut self, text: &str) {
         let text = trimmed(text);
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -160,7 +160,7 @@ impl Marks {
     /// Parses a cell as a whole number.
     ///
     /// # Errors
-    /// Returns a [`NotWhole`] that says why the cell is not one.
+    /// Returns a [`NotWhole`] that says why the cell is not a whole number.
     pub fn read(self, text: &str) -> Result<u64, NotWhole> {
         let text = trimmed(text);
         // A leading apostrophe (`'123`) tells a spreadsheet to treat a number as text.
@@ -218,7 +218,7 @@ fn number(digits: &[&str]) -> Result<u64, NotWhole> {
 }
 
 /// Parses scientific notation. `9E+13` and `9,00E+13` may have lost digits and are errors, while `2.0101199000123E+13`
-/// and `1.20E+01` still have all of theirs.
+/// and `1.20E+01` have kept all their digits.
 fn exponent(text: &str) -> Option<Result<u64, NotWhole>> {
     let (digits, power) = text.split_once(['E', 'e', 'Е', 'е'])?;
     let (whole, decimals) = digits.split_once(['.', ',']).unwrap_or((digits, ""));

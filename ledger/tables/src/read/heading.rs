@@ -15,8 +15,8 @@ const MERGED_MAX: usize = 3;
 /// A column that an importer looks for.
 #[derive(Debug, Clone, Copy)]
 pub struct Column<'a> {
-    /// The accepted names, in any language. `*` matches any characters. Differences in case, spacing, punctuation and
-    /// look-alike letters are ignored.
+    /// The headings that are accepted for this column, in any language. `*` matches any characters. Differences in
+    /// case, spacing, punctuation and look-alike letters are ignored.
     pub names: &'a [&'a str],
     /// Whether the column is required.
     pub due: bool,
@@ -84,7 +84,8 @@ impl RowText {
         self.cells.iter().filter(|cell| is_text(cell)).count()
     }
 
-    /// Returns whether the row only numbers the columns (`1;2;3;4`), as official forms do below the names.
+    /// Returns whether the row contains only column numbers (`1;2;3;4`). Official forms have such a row below the
+    /// column names.
     fn numbers_columns(&self) -> bool {
         self.cells.len() > MERGED_MAX
             && self.cells.iter().zip(1..).all(|(cell, number): (_, usize)| *cell == number.to_string())
@@ -103,8 +104,9 @@ fn is_text(cell: &str) -> bool {
 impl<R: Read> Table<R> {
     /// Finds the heading and consumes the rows up to it, so that the next row is the first data row.
     ///
-    /// The heading is the first row that has all required `columns`. If `columns` is empty, it is the first row that
-    /// spans the table and contains words, and a table that starts with numbers has no heading.
+    /// The heading is the first row that has all required `columns`. If `columns` is empty, the heading is the first
+    /// row that spans the table and contains words. In that case, a table that starts with numbers is treated as having
+    /// no heading.
     ///
     /// # Errors
     /// Returns a [`TableError`] if the table is unreadable or empty, a required column is missing, or two columns have
@@ -113,7 +115,7 @@ impl<R: Read> Table<R> {
         self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_text(cell)).count() * 2 <= filled(cells))
     }
 
-    /// Like [`Self::heading`]. If `columns` is empty, `is_data` decides whether a row is data rather than a heading.
+    /// Like [`Self::heading`], but uses `is_data` to tell data rows from heading rows when `columns` is empty.
     ///
     /// # Errors
     /// Returns the same errors as [`Self::heading`].
@@ -169,7 +171,8 @@ fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Optio
     (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX), Vec::new()))
 }
 
-/// Finds the table's heading: the first row that names all required columns. The names may also span the rows above it.
+/// Finds the table's heading: the first row that names all required columns. A column's name may begin in the rows
+/// above that row.
 fn find_by_columns(rows: &[RowText], columns: &[Column<'_>]) -> Result<HeadingMatch, TableError> {
     let mut best = (0, 0, 1);
     for at in 0..rows.len() {
@@ -276,7 +279,7 @@ fn find(names: &[String], columns: &[Column<'_>], line: u64) -> Result<Vec<Optio
     columns.iter().map(place).collect()
 }
 
-/// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters. Each `*` takes linear time.
+/// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters. Matching never backtracks.
 #[must_use]
 pub fn fits(pattern: &str, text: &str) -> bool {
     let mut parts = pattern.split('*');

@@ -58,7 +58,7 @@ const STATUS: &[&str] = &[
 pub enum Noun {
     /// A polling station: `УИК № 5`, `5-участок`.
     Station,
-    /// A constituency, which may also carry its name: `Округ № 5 Северный`.
+    /// A constituency's number, optionally followed by its name: `Округ № 5 Северный`.
     Constituency,
     /// A number of seats, a ballot position or a unit number, such as `2 мандата` ("2 seats").
     Quantity,
@@ -70,7 +70,8 @@ pub fn words(text: &str) -> Vec<String> {
     text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
-/// Returns whether a lower-case word is in the list. An entry that ends in `*` matches any ending.
+/// Returns whether a lower-case word is in the list. A trailing `*` in a list entry is a wildcard for the rest of the
+/// word.
 #[must_use]
 pub fn is_one_of(word: &str, list: &[&str]) -> bool {
     list.iter().any(|entry| entry.strip_suffix('*').map_or(word == *entry, |stem| word.starts_with(stem)))
@@ -114,7 +115,7 @@ pub fn is_area(text: &str) -> bool {
     (has_any(&words, CONSTITUENCY) || has_any(&words, AREA)) && !has_any(&words, STATION)
 }
 
-/// Returns whether a cell contains a word for a polling station.
+/// Returns whether a table cell's text contains a word that means "polling station".
 pub(super) fn mentions_station(text: &str) -> bool {
     has_any(&words(text), STATION)
 }
@@ -124,7 +125,8 @@ pub(super) fn mentions_removal(text: &str) -> bool {
     has_any(&words(text), STATUS)
 }
 
-/// Returns a key that is equal for all spellings of one station: `1012`, `01012`, `1012.0` and `УИК № 1012`.
+/// Normalises a station's label into a comparison key. For example, `1012`, `01012`, `1012.0` and `УИК № 1012` all give
+/// the same key.
 #[must_use]
 pub fn station_key(text: &str) -> String {
     if let Ok(number) = Marks::default().read_as(Noun::Station, text) {

@@ -59,8 +59,8 @@ fn unquote(mut bytes: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Reads the table named `sheet`, or the document's only table if no name is given. The tables of a web page are
-/// selected by number.
+/// Reads the table named `sheet`, or the document's only table if no name is given. For a web page, `sheet` is the
+/// table's number.
 pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
     let marker = b"quoted-printable";
     let is_quoted = is_web_archive(bytes) && bytes.windows(marker.len()).any(|part| part.eq_ignore_ascii_case(marker));

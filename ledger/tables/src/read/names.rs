@@ -60,8 +60,8 @@ pub fn same(name: &str) -> String {
     text
 }
 
-/// Like [`same`], for column names. It also ignores punctuation other than `*`, so `Аты-жөнү`, `Аты жөнү:` and
-/// `аты_жөнү` are equal.
+/// Normalises a column name for comparison. Works like [`same`], but also ignores punctuation other than `*`, so
+/// `Аты-жөнү`, `Аты жөнү:` and `аты_жөнү` compare equal.
 ///
 /// Punctuation is kept in names with digits, because `1.1` is not `11`.
 #[must_use]
@@ -108,8 +108,8 @@ pub(super) fn is_error_value(text: &str) -> bool {
 /// Words that mark a totals row when they are the first or last word of a label.
 const TOTALS: [&str; 10] =
     ["всего", "итого", "итог", "итоги", "жыйынтыгы", "бардыгы", "баардыгы", "total", "totals", "subtotal"];
-/// Words that mark a totals row only if they are the cell's whole text. Ordinary names can start with them too, such as
-/// school names with "Жалпы" ("general").
+/// Words that mark a totals row only if they are the cell's whole text, because ordinary names can also start with
+/// them. For example, a school's name may start with "Жалпы" ("general").
 const WHOLE_TOTALS: [&str; 7] = ["жалпы", "жалпысынан", "баары", "жыйынтык", "сумма", "sum", "grand total"];
 
 /// Returns whether a cell labels a totals row, such as `Итого`, `Всего: 5`, `По округу № 1 всего`,

@@ -111,8 +111,8 @@ impl<R: Read> Table<R> {
     /// Reads a table of at most `rows_max` data rows, and reports the rows and columns that were skipped or have
     /// defects.
     ///
-    /// A totals row must state the sum of each column in `columns[first_summed..]`. If that slice is empty, it must
-    /// state the number of data rows.
+    /// A totals row must state the sum of each column in `columns[first_summed..]`. If there are no such columns, a
+    /// totals row must state the number of data rows instead.
     ///
     /// # Errors
     /// [`TableError`] if the table cannot be used as a whole. Reading stops as soon as there are too many rows.

@@ -42,12 +42,13 @@ const STATUS_HEADINGS: &[&str] = &[
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Usage {
-    /// The columns that must be filled in on every row. The first of them holds a number that identifies the row.
+    /// The columns that must be filled in on every row. The first column in this list holds a number that identifies
+    /// the row.
     pub required: Vec<usize>,
     /// The indices of the columns that are imported but not required.
     pub optional: Vec<usize>,
-    /// The indices of the columns whose sums a totals row should state. If this is empty, a totals row should state the
-    /// number of data rows instead.
+    /// The indices of the columns that a totals row is expected to sum. If the list is empty, a totals row is expected
+    /// to give the number of data rows instead.
     pub summed: Vec<usize>,
 }
 
@@ -155,8 +156,8 @@ pub struct Screen {
     /// The number of columns in use, counted up to the last column that has a heading or is imported. Any value to the
     /// right of that column is treated as misplaced.
     labelled: usize,
-    /// Whether each column contains only numbers. A figure in a totals row may be the sum of such a column rather than
-    /// a count of rows.
+    /// Whether each column contains only numbers. In such a column, the figure in a totals row may be the column's sum
+    /// rather than a count of the rows.
     numeric: Vec<bool>,
     unread: Vec<UnreadColumnScan>,
     totals: Totals,

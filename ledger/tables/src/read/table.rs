@@ -20,7 +20,8 @@ pub struct Format {
     pub encoding: Option<Encoding>,
     /// The separator between cells.
     pub separator: Option<u8>,
-    /// The quote character, or `Some(None)` if cells are never quoted.
+    /// The quote character. `Some(None)` means that cells are never quoted, and `None` that the character is detected
+    /// automatically.
     pub quote: Option<Option<u8>>,
     /// The workbook sheet to read. Only needed if several sheets have cells.
     pub sheet: Option<String>,
@@ -69,7 +70,7 @@ pub struct Row<'a> {
 }
 
 impl<'a> Row<'a> {
-    /// Returns the number of cells.
+    /// Returns the number of table cells in the row.
     #[must_use]
     pub const fn width(&self) -> usize {
         self.ends.len()
@@ -280,8 +281,8 @@ impl<R: Read> Table<R> {
     /// Returns the next row, which may be empty, or `None` at the end.
     ///
     /// # Errors
-    /// Returns [`TableError::Read`] if reading fails, and [`TableError::CutOff`] at the end of a table that exactly
-    /// fills a spreadsheet.
+    /// Returns [`TableError::Read`] if reading fails, and [`TableError::CutOff`] if the table ends exactly at a
+    /// spreadsheet's row limit, which suggests that it was truncated.
     pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {
             self.line = kept.line;

@@ -63,13 +63,13 @@ impl Totals {
         self.saved.iter_mut().skip(position.0 + 1).for_each(|later| later.add(figures));
     }
 
-    /// Returns how many data rows were added.
+    /// Returns the number of data rows that have been added to the running sums.
     #[must_use]
     pub const fn rows(&self) -> u64 {
         self.current.rows
     }
 
-    /// Records that a totals row or a subheading follows the rows added so far.
+    /// Marks the current position, after the rows added so far, as the location of a totals row or a subheading.
     pub fn mark(&mut self) -> Position {
         let position = Position(self.saved.len());
         if self.saved.len() * self.current.sums.len().max(16) < FIGURES_SAVED_MAX {

@@ -23,8 +23,8 @@ struct StationRow {
 impl<R: Read> Table<R> {
     /// Swaps rows and columns if the table has a column for each station, and returns whether it did.
     ///
-    /// Call this before reading any row. Afterwards the first row is the heading, and a row's line is the number of the
-    /// column that it came from.
+    /// Call this before reading any row. After a swap, the first row is the heading, and each row's line number is its
+    /// original column number.
     ///
     /// # Errors
     /// [`TableError`] if the table cannot be read, is too large, or has a row that cannot be trusted.
@@ -97,8 +97,8 @@ impl<R: Read> Table<R> {
     }
 }
 
-/// Parses a heading row that has one station per column, or returns `None` for any other row. The flag says whether the
-/// cells label the stations (`УИК № 5`) or hold only their numbers.
+/// Parses a heading row that has one station per column, or returns `None` for any other row. The returned `bool` says
+/// whether the cells hold labels such as `УИК № 5` rather than bare station numbers.
 fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
     let number = |place: usize| Marks::default().read_as(Noun::Station, &row.text(place)).ok();
     let first = (1..row.width()).find(|place| number(*place).is_some() || is_total(&row.text(*place)))?;

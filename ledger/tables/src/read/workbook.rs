@@ -196,7 +196,8 @@ fn read_only_filled_sheet(
 
 /// Copies each file's modification time from the ZIP archive's central directory to the file's own header.
 ///
-/// Some report generators write two different times. Spreadsheets accept that, but the `zip` crate does not.
+/// Some report generators write different times in the two places. Spreadsheet programs tolerate the mismatch, but the
+/// `zip` crate does not.
 fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
     // Offsets of the time and date in the two headers (APPNOTE 4.3.7 and 4.3.12).
     const LOCAL: u64 = 10;

@@ -45,7 +45,7 @@ pub struct Table {
     rows_for_people: Vec<usize>,
 }
 
-/// A column's names, and the output formats in which it appears.
+/// A column's machine-readable key, its title, and the output formats in which it appears.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Column {
     key: Cow<'static, str>,
@@ -66,7 +66,7 @@ enum ColumnGroup {
 /// The value of one cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Cell {
-    /// A missing value. It never means 0.
+    /// A missing value, which is distinct from zero.
     Empty,
     /// Text, which may be untrusted. It is never evaluated as a formula.
     Text(String),
@@ -177,7 +177,7 @@ impl Column {
         Self { key: Cow::Borrowed(key), ..Self::from(title.into()) }
     }
 
-    /// Marks the column as one that identifies the row, such as a name. Human-readable formats show it first.
+    /// Marks the column as one that identifies the row, such as a name. Human-readable formats put such columns first.
     #[must_use]
     pub fn name(self) -> Self {
         Self { group: ColumnGroup::Names, ..self }
@@ -296,10 +296,11 @@ impl<T: Into<Self>> From<Option<T>> for Cell {
     }
 }
 
-/// Spreadsheets display numbers with more digits than this as `1,2E+13`, and some discard the other digits.
+/// The maximum number of digits that spreadsheets display in full. They show a longer number in scientific notation
+/// (`1,2E+13`), and some discard the digits that are not shown.
 const DIGITS_MAX: u32 = 11;
 
-/// Whether a spreadsheet shows all digits of a number.
+/// Returns whether a number is short enough for a spreadsheet to show all its digits.
 const fn is_short(number: i64) -> bool {
     number.unsigned_abs() < 10_u64.pow(DIGITS_MAX)
 }

@@ -28,8 +28,8 @@ const STEP_BYTES: usize = 4 << 20;
 /// The maximum number of record summaries in the index. Records beyond this limit are counted but not listed. A summary
 /// takes about 40 bytes, and a national election produces about 150,000 of them.
 const LINES_MAX: usize = 2_000_000;
-/// The largest lag, in entries, that counts as normal. It applies to the record index lagging behind the checkpoint,
-/// and to one node lagging behind another. It is more than a few seconds' worth of entries at peak load.
+/// The largest lag, in entries, that counts as normal when the record index is behind the checkpoint, or one node is
+/// behind another. The limit exceeds the number of entries that a few seconds of peak load produce.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// The summary of one record in a list.
@@ -166,8 +166,8 @@ impl Lists {
         &self.remarks
     }
 
-    /// Returns a record's rejection code and all its flag codes. Unlike [`Line::remarks`], this includes high-numbered
-    /// flags.
+    /// Returns a record's rejection code and all its flag codes. Unlike [`Line::remarks`], this includes flag codes of
+    /// 64 and above.
     pub fn remarks_of(&self, line: &Line) -> impl Iterator<Item = u16> + use<'_> {
         line.remarks().chain(self.high_flags.get(&line.leaf).into_iter().flatten().copied())
     }

@@ -29,7 +29,7 @@ use crate::view::Views;
 use crate::{PublishedState, Site};
 
 const HOUR_MS: u64 = 3_600_000;
-/// 24 January 2027, 08:00 in Bishkek.
+/// The time at which the polls open: 24 January 2027, 08:00 in Bishkek.
 const OPENS_MS: u64 = 1_800_756_000_000;
 const CLOSES_MS: u64 = OPENS_MS + 12 * HOUR_MS;
 const ROLL: u32 = 190;

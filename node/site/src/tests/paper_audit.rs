@@ -24,7 +24,7 @@ pub(super) fn roll_dice(world: &mut World) {
     assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &seed).is_accepted());
 }
 
-/// Records an audit board's count of a station's intact ballots.
+/// Records an audit board's count of a station's ballots, which the board found under intact seals.
 pub(super) fn recount(world: &mut World, station: u32, counts: &[u64], mismatches: &[u32]) {
     let count = AuditCount {
         plan: world.state.paper_audits()[0].id,

@@ -65,7 +65,8 @@ impl Election {
         self.mirror.write(&site, &latest, "https://site.example", put).unwrap();
     }
 
-    /// Closes the four stations, each with its ballots for constituency 1, and records the Voting seal.
+    /// Closes the four stations and records the Voting seal. `ballots` gives each station's number of ballots for
+    /// constituency 1.
     pub(super) fn close(&mut self, ballots: [u64; 4]) {
         for (station, ballots) in (1..).zip(ballots) {
             self.world.close_4(station, [ballots, 0]);
@@ -104,7 +105,7 @@ fn count(election: &mut Election, station: u32, counts: [u64; 5]) {
 }
 
 /// Builds a parliamentary election in which stations 1 to 3 have been counted. Station 4 has ten uncounted ballots for
-/// constituency 1. They could change who wins the second seat there, but not the first.
+/// constituency 1, which is enough to change the winner of that constituency's second seat, but not of its first.
 pub(super) fn parliamentary_evening() -> Election {
     let mut plan = Plan4::new();
     plan.extra.without_scanner = vec![unit(2)];

@@ -36,7 +36,8 @@ struct ViewCache {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
     /// The cached results and decisions. The cache key has two parts: the number of entries of each relevant kind, and
-    /// the legal acts in force. The acts are needed because an act can take effect without any new entry.
+    /// the legal acts in force. The key includes the acts because an act can take effect without a new entry being
+    /// added.
     results: Option<([u64; 15], Vec<u64>, Results)>,
     /// The last view whose figures were computed successfully.
     whole: Option<Arc<View>>,

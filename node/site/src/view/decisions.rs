@@ -18,7 +18,7 @@ pub struct Decisions {
     pub tables: Vec<TableView>,
 }
 
-/// The place that a decision concerns. If all fields are `None`, it is the whole election.
+/// The place that a decision concerns. If all fields are `None`, the decision concerns the whole election.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DecisionSubject {
     /// The constituency's number, if the decision concerns a constituency.
@@ -75,8 +75,8 @@ pub struct ActView {
     pub effect: String,
     /// The record id of the act that this one cancels or suspends.
     pub act: Option<String>,
-    /// The ballot positions of the candidates whom the act affects. If the act records a drawing of lots, they are in
-    /// the order drawn. If it fills a vacant seat, the departing member comes first, then the successor.
+    /// The ballot positions of the candidates whom the act affects. For a drawing of lots, the candidates are in the
+    /// order drawn. For a vacant seat, the departing seat holder comes first, then the successor.
     pub positions: Vec<u32>,
     /// The time until which voting is extended, in Unix milliseconds.
     pub until_ms: Option<u64>,

@@ -25,7 +25,7 @@ pub struct PieceView {
     pub stand: CustodyStatus,
     /// The item's location.
     pub about: DecisionSubject,
-    /// The name of the item's storage site, which may be empty.
+    /// The name of the place where the item is stored. The string may be empty.
     pub place: String,
     /// The key id of the item's custodian, in hexadecimal.
     pub holder: String,
@@ -37,8 +37,8 @@ pub struct PieceView {
     pub key_valid: Option<bool>,
     /// The readiness checks that the item has failed, or that have not been run since its last deployment.
     ///
-    /// Deploying an unchecked item is already flagged, so a deployed item is treated as passing every check until it is
-    /// checked again.
+    /// A deployed item is treated as passing every check until it is checked again. If it was deployed without being
+    /// checked, the deployment record has already been flagged.
     pub missing: Vec<String>,
     /// Whether the item is ready for use. It must pass every readiness check and must not be lost or retired. If it has
     /// a key, the key must be valid.
@@ -100,7 +100,7 @@ impl Pieces {
         Arc::clone(&self.all)
     }
 
-    /// Returns a unit's equipment as of the last call to `follow`.
+    /// Returns a unit's equipment, based on the inventory that `follow` last read from the state.
     pub(super) fn for_unit(&self, state: &State, id: UnitId, unit: &UnitState) -> UnitEquipment {
         let deployed = self.deployed.get(&id).map_or(&[][..], Vec::as_slice);
         let named: Vec<Option<&Piece>> = unit.equipment.iter().map(|serial| state.piece(serial)).collect();

@@ -69,9 +69,9 @@ pub struct View {
     /// the roll is already sealed or the rules set no such deadline (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// The ledger size at which the figures were last computed successfully. It is set only if computing the current
-    /// figures failed. The turnout, results, decisions, equipment and units then reflect that size. All other fields
-    /// are current as of [`View::head`].
+    /// If computing the current figures failed, the ledger size at which they were last computed successfully. In that
+    /// case, the turnout, results, decisions, equipment and units are as of this older size. All other fields are
+    /// current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
@@ -130,7 +130,7 @@ pub struct Turnout {
     /// Voters on the roll.
     pub roll: u64,
     /// The official turnout reporting hours, in ascending order. The nationwide and constituency figures have one count
-    /// per hour, plus one for the time after the last hour.
+    /// for each reporting hour, plus one for the period after the last of them.
     pub hours: Vec<Hour>,
     /// The nationwide number of identifications in the interval that ends at each reporting hour.
     pub nation: Vec<HourCount>,
@@ -204,8 +204,8 @@ pub struct UnitView {
     /// The discrepancies between the unit's last reported counters and the ledger.
     #[serde(default)]
     pub discrepancies: Vec<Discrepancy>,
-    /// The discrepancies that arose because a voter had already been identified at another unit. Each one maps to the
-    /// leaf indexes of the duplicate identifications.
+    /// The discrepancies in the unit's counters that are explained by voters who had already been identified at another
+    /// unit. Maps each failed check to the leaf indexes of the duplicate identifications.
     #[serde(default)]
     pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
     /// Voters who were identified both at this unit and at another.
@@ -255,7 +255,7 @@ pub struct ProtocolView {
     pub code: String,
     /// The text of the QR code on the protocol's paper copy.
     pub qr: String,
-    /// The code of the reason for a correction (FORMAT.md §5), or 0 if none was given.
+    /// The reason code for a correction to the protocol (FORMAT.md §5), or 0 if none was given.
     pub explanation: u32,
     /// The number of keys that signed the protocol.
     pub signers: u32,
@@ -272,7 +272,7 @@ pub struct ProtocolView {
 pub struct CountersignedView {
     /// The number of confirmations that the paper protocol shows the same figures as the ledger.
     pub assents: u32,
-    /// The number of reported paper copies whose figures match the protocol in the ledger.
+    /// The number of countersignatures that report a paper copy with the same figures as the protocol in the ledger.
     pub copies_same: u32,
     /// The number of reported paper copies whose figures differ from the protocol in the ledger.
     pub copies_differing: u32,

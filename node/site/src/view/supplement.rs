@@ -19,8 +19,9 @@ use super::{TableView, UnitDetailsView, View};
 /// huge right after the Voting seal, when every unit is outstanding in every constituency.
 const CAUSE_UNITS_MAX: usize = 20;
 
-/// Figures that extend a [`View`] at the same ledger size, such as certain results and territory totals. Like the view,
-/// they are a pure function of the entries. They are empty for views saved by older software versions.
+/// Additional figures for a [`View`], computed at the same ledger size, such as certain results and territory totals.
+/// Like the view, the supplement is a pure function of the entries. It is empty for views saved by older software
+/// versions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -102,7 +103,7 @@ pub struct TotalView {
 pub enum ReleaseStage {
     /// A holder has proposed a set of cells to release, but too few holders have approved it so far.
     Proposed,
-    /// The set of cells is fixed, but too few holders have submitted their sums so far.
+    /// The holders have agreed on the set of cells to release, but too few of them have submitted their sums so far.
     Approved,
     /// The total of the released hidden cells has been opened and is public.
     Opened,
@@ -122,13 +123,13 @@ pub struct ReleaseView {
     pub ballots: u64,
     /// The holders who have approved the release, by holder number.
     pub approvals: BTreeSet<u8>,
-    /// The holders who have submitted their sums, by holder number.
+    /// The holders who have submitted the sums of their shares, identified by holder number.
     pub sums: BTreeSet<u8>,
 }
 
 impl Supplement {
-    /// Computes the additional figures for `state`. `tally` and, since rules version 4, `certain` must come from the
-    /// same state. The details of unchanged units are shared with `previous`.
+    /// Computes the supplement for `state`. `tally` must have been computed from `state`, and under rules version 4 so
+    /// must `certain`. The details of unchanged units are shared with `previous`.
     pub(super) fn compute(state: &State, tally: &Tally, certain: Vec<CertainResult>, previous: &Self) -> Self {
         let legal = &state.legal();
         if state.election().is_none_or(|election| election.rules_version < 4) {
@@ -204,7 +205,8 @@ impl Supplement {
     }
 }
 
-/// Computes the certain results. Each cause of uncertainty lists at most `CAUSE_UNITS_MAX` units.
+/// Computes the certain results. At most `CAUSE_UNITS_MAX` units are listed for each reason why a result is still
+/// uncertain.
 pub(super) fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let mut results = certain_results_under(state, legal);
     results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));

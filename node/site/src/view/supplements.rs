@@ -21,8 +21,8 @@ impl Supplements {
         entries.push((Arc::downgrade(view), supplement));
     }
 
-    /// Returns the figures that were registered alongside `view`, such as certain results and territory totals. They
-    /// are empty if none were registered. A clone of a view does not inherit them.
+    /// Returns the supplement registered for `view`, or an empty one if there is none. The lookup is by pointer, so a
+    /// deep copy of a view does not share the original's supplement.
     #[must_use]
     pub fn get(&self, view: &Arc<View>) -> Arc<Supplement> {
         // A `Weak` keeps its allocation alive, so no other view can have the same address.

@@ -62,7 +62,8 @@ impl CatchUp {
         self.write_part(move || Ok(this.ledger.store.append(position, &[]).map(drop)?)).await
     }
 
-    /// Finishes a catch-up that has reached its target: publishes the target checkpoint and removes the marker file.
+    /// Finishes a catch-up that has reached its target: publishes the target checkpoint and removes the file that marks
+    /// the catch-up as unfinished.
     pub(super) async fn finish_transfer(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         let checkpoint = target.clone();
@@ -178,8 +179,8 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Archives a checkpoint unless it is already archived. It is dated by the median time of its cosignatures, which
-    /// one wrong clock cannot skew.
+    /// Archives a checkpoint unless it is already archived. Its timestamp is the median of its cosignature times, so
+    /// that a single wrong clock cannot skew it.
     fn archive_published(&self, verified: &VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let size = verified.checkpoint().size;
         if self.ledger.store.checkpoint_at(size)?.is_none() {

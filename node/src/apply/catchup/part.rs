@@ -24,7 +24,7 @@ pub(super) const PART_ENTRIES_MAX: usize = 2_048;
 pub(super) const PART_BYTES: usize = 1 << 20;
 /// The maximum number of published checkpoints in one catch-up message.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
-/// An escape value for a confidential body's 16-bit length prefix: the real length follows as a `u32`.
+/// A sentinel value in a confidential body's 16-bit length prefix. It means that the real length follows as a `u32`.
 const LONG_BODY: u16 = u16::MAX;
 
 /// A defect in a catch-up message. Messages from honest peers never have such defects.
@@ -66,8 +66,9 @@ pub(super) struct Contradiction {
 }
 
 impl Contradiction {
-    /// Builds an accusation against the signers of a checkpoint that contradicts the ledger. It includes a consistency
-    /// proof that links the ledger's real root, at the size of that checkpoint, to the `target` checkpoint.
+    /// Builds an accusation against the signers of a checkpoint that contradicts the ledger. The accusation includes
+    /// the ledger's real root at that checkpoint's size, and a consistency proof from this root to the `target`
+    /// checkpoint.
     pub(super) fn claim(self, target: String, proof: &EntriesPart) -> Option<Claim> {
         let sha256 = self.roots.sha256 != self.claimed.sha256;
         let (tree, root, hashes) = if sha256 {
@@ -122,8 +123,8 @@ pub(super) fn prove(
     Ok(ProvenPart { round, checkpoints, frontier, contradiction })
 }
 
-/// Verifies the signed checkpoints in `notes` against the trust policy. Their sizes must ascend, and be greater than
-/// `first` and at most `end`.
+/// Verifies the signed checkpoints in `notes` against the trust policy. The checkpoints must be in ascending order of
+/// size, and each size must be greater than `first` and at most `end`.
 fn verify_checkpoints(
     notes: &[String],
     first: u64,
@@ -145,9 +146,8 @@ fn verify_checkpoints(
     Ok(checkpoints)
 }
 
-/// Appends received entries to both Merkle trees, and compares the resulting roots with those of each checkpoint. A
-/// mismatch does not count as evidence against the checkpoint until the entries are proven to belong to the published
-/// ledger.
+/// Appends received entries to both Merkle trees, and compares the resulting roots with each checkpoint's roots. A
+/// mismatch is evidence of a false checkpoint only once the entries have been proven to belong to the published ledger.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],

@@ -21,8 +21,8 @@ use crate::shared::ledger::Ledger;
 /// The maximum number of catch-up transfers that a node serves at once. Each holds one message in memory.
 pub(crate) const SERVED_MAX: usize = 16;
 
-/// Maximum number of concurrent transfers to a single peer. This is more than a peer normally requests, but too few to
-/// starve other peers.
+/// Maximum number of concurrent catch-up transfers to a single peer. The limit is higher than a peer normally needs,
+/// but low enough that one peer cannot starve the others.
 const SERVED_TO_ONE_MAX: usize = 4;
 
 /// The reason a request for entries was not served.
@@ -169,7 +169,8 @@ pub(super) fn read_part(
     Ok((part, at))
 }
 
-/// Returns an entry's confidential body. A stub's body is not sent, because nothing in the stub authenticates it.
+/// Returns an entry's confidential body. For a stub the result is empty, because a stub contains nothing against which
+/// a peer could verify the body.
 fn body_of(kept: &mut Bodies<'_>, leaf: LeafIndex, entry: &[u8]) -> Result<Vec<u8>, StoreError> {
     let body = match kept.read(leaf)? {
         Confidential::Kept { body, .. } => body,

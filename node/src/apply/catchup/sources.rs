@@ -28,7 +28,7 @@ const REST: Duration = Duration::from_secs(1);
 pub(super) struct ReceivedPart {
     pub(super) peer: u32,
     pub(super) part: EntriesPart,
-    /// The end of the leaf range that was requested from the peer. This chunk is part of the reply.
+    /// The end of the whole leaf range that was requested from the peer. `part` may end earlier.
     pub(super) upto: u64,
 }
 

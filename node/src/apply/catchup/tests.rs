@@ -29,7 +29,7 @@ struct TestSource {
     nodes: Arc<Nodes>,
     store: Store,
     target: TreeHead,
-    /// The frontier of the Merkle trees before each leaf is appended.
+    /// For each leaf, the frontier of the Merkle trees just before that leaf was appended.
     frontiers: Vec<TwinFrontier>,
 }
 
@@ -205,8 +205,8 @@ fn checkpoints_on_the_way_are_verified_and_compared() {
     assert_eq!(contradiction.size, 9);
 }
 
-/// Scenario: one of five organisations has left the trust policy, and another organisation's node was down when the
-/// checkpoint was published.
+/// Tests catch-up with a checkpoint that satisfies only a later trust policy. One of five organisations has left the
+/// policy, and another organisation's node was down when the checkpoint was published.
 #[test]
 fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_is_known() {
     let election = TestElection::new(5, 2, 20, NOW_MS);

@@ -80,8 +80,8 @@ pub(crate) enum Command {
         /// The node's log file, if it is not found automatically.
         #[arg(long, value_name = "FILE")]
         log: Option<PathBuf>,
-        /// The passphrase of a stopped node with encrypted keys, used to ask the other nodes for their versions and
-        /// clocks.
+        /// The passphrase for the node's encrypted keys. If the node is stopped, the keys are needed to ask the other
+        /// nodes for their versions and clock times.
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },

@@ -74,7 +74,7 @@ static LANGUAGE: OnceLock<Language> = OnceLock::new();
 /// The first error from writing to standard output, other than a closed pipe.
 static STDOUT_ERROR: OnceLock<std::io::Error> = OnceLock::new();
 
-/// Returns the selected language.
+/// Returns the language selected for the program's messages. The default is English.
 fn language() -> Language {
     *LANGUAGE.get().unwrap_or(&Language::En)
 }
@@ -100,7 +100,8 @@ fn translate_line(text: &str) -> String {
 
 /// Writes to standard output. A failure never interrupts the command, which may be halfway through writing files.
 ///
-/// A closed pipe only means that the reader has seen enough. Any other error is reported when the command ends.
+/// A broken pipe is ignored, because it only means that the receiving program has stopped reading. Any other error is
+/// reported when the command ends.
 fn write_stdout(text: &str) {
     if let Err(error) = std::io::stdout().write_all(text.as_bytes())
         && error.kind() != std::io::ErrorKind::BrokenPipe

@@ -42,19 +42,18 @@ use crate::shared::stall::Stall;
 const TICK: Duration = Duration::from_millis(250);
 /// The maximum number of leaders that may be blamed for delaying the same record.
 const LEADERS_MAX: usize = 2;
-/// The maximum number of delayed records to track. For each one, this node remembers which leaders it suspected of
-/// delaying it.
+/// The maximum number of delayed records to track. For each record, this node remembers which leaders it suspected of
+/// causing the delay.
 const ACCUSERS_MAX: usize = 1_024;
 /// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. It is 2
 /// because a record may have to wait for a full queue to drain before it can join the queue itself.
 const QUEUES: u64 = 2;
-/// The divisor that shortens the time for which a leader may delay a record. It applies if this node has already
-/// blocked the same leader in the same term. Each node then blocks that leader again sooner, so that the nodes'
-/// blocking periods overlap.
+/// The time for which a leader may delay a record is divided by this value if this node has already blocked that leader
+/// in the current term. Blocking it again sooner makes the different nodes' blocking periods overlap.
 const SOONER: u32 = 4;
-/// A multiplier for the time that the leader is allowed to take to sequence a record. It applies when this node cannot
-/// tell why the record is delayed, because the leader does not report its commit position or its last batch has not
-/// been applied yet.
+/// The factor by which the leader's deadline for sequencing a record is extended when this node cannot tell why the
+/// record is delayed. That happens if the leader does not report its commit position, or if the leader's last batch has
+/// not been applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
 /// Tracks how long the leader has kept this node's records waiting, for reporting in `/status`. Also tracks the growth
@@ -63,7 +62,8 @@ const OUT_OF_SIGHT: u32 = 3;
 pub(crate) struct Starvation {
     /// How long this node's oldest unsequenced record has waited, in ms, or 0 if the wait is still normal.
     pub(crate) starved_ms: AtomicU64,
-    /// The id of the leader that this node is blocking for delaying its records, or 0 for none.
+    /// The id of the leader that this node is blocking, or 0 if there is none. A leader is blocked for delaying this
+    /// node's records.
     pub(crate) shunned: AtomicU32,
     log: Mutex<LogGrowth>,
 }

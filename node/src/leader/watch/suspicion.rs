@@ -16,11 +16,11 @@ use tokio::time::Instant;
 /// Two omissions are tolerated: one batch may already have been in flight, and another may have been proposed only to
 /// create a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
-/// A batch of at most this many bytes has room for more records: it has reached neither the size limit nor the item
-/// limit.
+/// The size, in bytes, up to which a batch is known to have room for more records. A batch this small has reached
+/// neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// This node starts watching the leader closely once a record has waited for `1 / CLOSER_AFTER` of the allowed time.
-/// Records rarely wait that long.
+/// This node starts watching the leader closely once a record has waited for `1 / CLOSER_AFTER` of the time that the
+/// leader is allowed for sequencing it. Records rarely wait that long.
 const CLOSER_AFTER: u32 = 2;
 
 /// Counters that track the growth of this node's ledger and Raft log.
@@ -52,8 +52,8 @@ impl LogGrowth {
 pub(super) struct Limits {
     /// How long the leader may delay a record that it could clearly have added to a batch.
     pub(super) wait: Duration,
-    /// How long a record may wait when the delay might have a cause that this node cannot see, such as a slow disk or
-    /// an unresponsive leader. This is longer than `wait`.
+    /// How long the leader may delay a record if the delay might have a cause that this node cannot see, such as a slow
+    /// disk or an unresponsive leader. This limit is longer than `wait`.
     pub(super) wait_max: Duration,
     /// The leader comes under suspicion if it sequences more than this many bytes of other records ahead of one that
     /// this node is waiting for.
@@ -69,8 +69,8 @@ pub(super) struct WaitingRecord {
     pub(super) since: Instant,
     /// The ledger's size, and the time at which it last changed.
     leaves: (u64, Instant),
-    /// The sizes of the ledger and the Raft log when this node began watching the leader closely. At that point, this
-    /// node had applied every committed entry.
+    /// The sizes of the ledger and the Raft log when this node began counting the leader's omissions of the record.
+    /// They are taken only after this node has applied every committed entry.
     closer: Option<Growth>,
 }
 
@@ -79,7 +79,8 @@ pub(super) struct WaitingRecord {
 pub(super) enum WatchAction {
     /// There is no reason to suspect the leader.
     Wait,
-    /// Check that this node has applied all committed entries, then call [`WaitingRecord::start_close_watch`].
+    /// The caller must check that this node has applied all committed entries, and then call
+    /// [`WaitingRecord::start_close_watch`].
     StartCloseWatch,
     /// The leader is suspected of omitting the waiting record, or of adding no records to the ledger at all.
     Suspect(&'static str),
@@ -90,8 +91,8 @@ impl WaitingRecord {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
-    /// Starts counting the batches in which the leader omits the waiting record. Every batch from now on counts as an
-    /// omission, so call this only after applying all committed entries.
+    /// Starts counting the leader's batches that omit the record which this node is waiting for. Every batch applied
+    /// from now on counts as an omission, so call this only after applying all committed entries.
     pub(super) const fn start_close_watch(&mut self, now: Growth) {
         self.closer = Some(now);
     }
@@ -142,13 +143,13 @@ mod tests {
     const LIMITS: Limits =
         Limits { wait: Duration::from_secs(20), wait_max: Duration::from_secs(60), queue_bytes: 64 << 20 };
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
-    /// The batch size that these tests use to simulate a leader that sends no batches.
+    /// A special batch size with which these tests simulate a leader that sends no batches at all.
     const NONE: usize = 0;
     /// The maximum size of an empty batch, in bytes.
     const EMPTY_BYTES_MAX: usize = 192;
 
-    /// Simulates a leader that sequences a batch of `bytes` at intervals of `every`, each delayed on disk by `held_up`.
-    /// Polls four times a second for two minutes, and returns when and why the leader is suspected.
+    /// Simulates a leader that sequences one batch of `bytes` bytes per interval `every`. The disk delays each batch by
+    /// `held_up`. Polls four times a second for two minutes, and returns when and why the leader came under suspicion.
     async fn suspected(every: Duration, held_up: Duration, bytes: usize) -> Option<(u64, &'static str)> {
         suspected_with_leaves(every, held_up, bytes, u64::from(bytes > EMPTY_BYTES_MAX)).await
     }
@@ -212,15 +213,16 @@ mod tests {
         assert!(matches!(waiting.step(growth, false, LIMITS), WatchAction::Suspect(_)));
     }
 
-    /// Checks that a leader is suspected if it keeps repeating one full batch. Earlier software versions do this while
-    /// their disk hangs.
+    /// Checks that a leader is suspected if it keeps repeating one full batch. A leader that runs an older software
+    /// version does so while its disk is hung.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_repeats_one_full_batch_is_suspected() {
         let (after_s, why) = suspected_with_leaves(10 * SECOND, Duration::ZERO, FULL, 0).await.unwrap();
         assert!(after_s == 20 && why.contains("nothing"), "{after_s} {why}");
     }
 
-    /// The leader is not suspected if a record waits behind earlier ones, or if slow disks delay all records.
+    /// The leader is not suspected of withholding a record if the record is queued behind earlier ones, or if slow
+    /// disks delay all records.
     #[tokio::test(start_paused = true)]
     async fn a_burst_and_slow_disks_are_no_reason() {
         const RECORDS: usize = 60_000;

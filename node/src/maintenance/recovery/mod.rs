@@ -116,8 +116,8 @@ pub struct RecoveryReport {
     /// The number of entries that the recovery dropped and that have no record to resubmit, such as the stub of a
     /// record that was submitted too early.
     pub not_resubmitted: u64,
-    /// This node's cosigner keys that have signed a checkpoint beyond the recovery point. They will not sign again and
-    /// must be replaced.
+    /// This node's cosigner keys that have signed a checkpoint beyond the recovery point. Such keys refuse to sign
+    /// again and must be replaced.
     pub silenced: Vec<CosignedSize>,
     /// The folder in which the recovery kept the old ledger and Raft log.
     pub kept_in: PathBuf,
@@ -133,7 +133,7 @@ pub async fn recover(config: Config, deps: NodeDeps, decision: Vec<u8>) -> Resul
     blocking.run(move || Recovery::begin(config, deps, &decision)?.run()).await
 }
 
-/// Holds the inputs to a cluster recovery, and keeps the data folder locked while it runs.
+/// Holds the inputs to a cluster recovery, and keeps the data folder locked until the recovery ends.
 struct Recovery {
     config: Config,
     deps: NodeDeps,

@@ -43,8 +43,8 @@ pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Resubmission,
     Ok(resubmission)
 }
 
-/// Reconstructs an entry's original submission. Returns `None` for a stub, or if the confidential body was erased or
-/// was never stored, like the shares of a rejected record.
+/// Reconstructs an entry's original submission. Returns `None` if the entry is a stub, or if its confidential body was
+/// erased or never stored. For example, the holders' shares in a rejected record are never stored.
 fn submission(old: &Store, leaf: LeafIndex) -> Result<Option<Submission>, RecoverError> {
     let Ok(Entry { payload: Payload::Full(signed), .. }) = Entry::from_bytes(&old.entry(leaf)?) else {
         return Ok(None);
@@ -57,8 +57,8 @@ fn submission(old: &Store, leaf: LeafIndex) -> Result<Option<Submission>, Recove
     })
 }
 
-/// Returns the items of batches that are in the log but were never applied. This node cannot know whether they were
-/// committed.
+/// Returns the submissions from batches that are in the Raft log but were never applied. This node cannot tell whether
+/// those batches were committed.
 fn from_log(recovery: &Recovery, old: &Store) -> Result<Vec<Vec<u8>>, RecoverError> {
     let number = recovery.epoch.number.saturating_sub(1);
     let place = LogPlace {

@@ -87,7 +87,7 @@ pub enum RepairCommandError {
     },
 }
 
-/// The inputs of a repair. They are owned, so that it can run on a blocking thread.
+/// The inputs of a repair. The struct owns them, so that the repair can be moved to a blocking thread.
 struct Repair {
     options: RepairOptions,
     node: u32,
@@ -105,8 +105,8 @@ struct Repair {
     _lock: LockGuard,
 }
 
-/// Repairs the configured node. That node must be stopped, and the other nodes must be running. Calls `progress` at
-/// each step.
+/// Repairs the data of the node that `config` describes. The node must be stopped, and the other nodes must be running.
+/// Calls `progress` at each step of the repair.
 ///
 /// # Errors
 /// Returns a [`RepairCommandError`] if the repair cannot start. Later failures are in the report.
@@ -312,8 +312,8 @@ impl Repair {
 
 /// Archives a published checkpoint of this ledger if it is newer than all archived ones.
 ///
-/// It is dated by its last cosignature, because readers look checkpoints up by time of publication and the repair may
-/// run days later.
+/// The checkpoint is archived with the time of its last cosignature rather than the current time. Readers look up
+/// checkpoints by publication time, and the repair may run days after publication.
 fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), StoreError> {
     let Ok(ProvenHead { head, time_ms }) = proofs.checkpoint(note) else { return Ok(()) };
     let known = store.checkpoint_latest()?.map_or(TreeSize::ZERO, |latest| latest.size);
@@ -324,8 +324,8 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
     Ok(())
 }
 
-/// Predicts, for a dry run, how the Raft log would be repaired. If the ledger is damaged, this never predicts that the
-/// node needs a new id, because the ledger's true length is unknown until it is repaired.
+/// Predicts, for a dry run, how the Raft log would be repaired. If the ledger is damaged, its true length is unknown
+/// until it has been repaired, so the prediction never says that the node needs a new id.
 fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {
         Err(_) if !ledger_is_clean => Ok(LogRemedy::Nothing),

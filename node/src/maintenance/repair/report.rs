@@ -20,7 +20,7 @@ pub enum Outcome {
     Sound,
     /// A dry run found damage that appears to be repairable.
     Damaged,
-    /// Everything that was damaged is repaired; the node can be started.
+    /// All damage has been repaired, and the node can be started.
     Repaired,
     /// Some of the damage could not be repaired.
     Failed,

@@ -18,7 +18,8 @@ use crate::proto::{
     RepairTileRequest,
 };
 
-/// The target size of a reply to a repair request, in bytes. It may be exceeded by one entry and its confidential body.
+/// The target size of a reply to a repair request, in bytes. A reply may exceed this size by at most one entry and that
+/// entry's confidential body.
 pub(super) const REPLY_BYTES: usize = 3 << 20;
 /// Maximum number of entries per reply.
 const ENTRIES_MAX: u64 = 2_048;

@@ -94,8 +94,8 @@ async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dial
     }
 }
 
-/// Asks a peer what it knows about the cluster's other nodes. The local node is stopped for repair, so the request
-/// carries no status of its own.
+/// Asks a peer what it knows about the cluster's other nodes. The local node is stopped for repair, so the request does
+/// not include the local node's status.
 async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<AnnounceReply> {
     let channel = channel(NodeId(u64::from(id)), address, dialer);
     let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
@@ -156,7 +156,7 @@ impl GrpcPeers {
     }
 }
 
-/// Formats a status and its causes (such as a refused connection), truncated to a fixed length.
+/// Formats a gRPC error status and its causes (such as a refused connection), truncated to a fixed length.
 pub(super) fn describe_status(status: &tonic::Status) -> String {
     let mut words = status.message().to_owned();
     let mut source = std::error::Error::source(status);

@@ -40,17 +40,17 @@ impl Answers {
         self.yes.insert(from, takes_part);
     }
 
-    /// Updates the set of Raft voters. `decisions` is the number of governance decisions that `voters` reflects. The
-    /// update is ignored if the current set reflects more.
+    /// Updates the set of Raft voters. `decisions` is the number of governance decisions that `voters` is based on. The
+    /// update is ignored if the current set is based on more decisions, and is therefore newer.
     pub(super) fn voters(&mut self, decisions: usize, voters: BTreeSet<u32>) {
         if decisions >= self.decisions {
             (self.decisions, self.voters) = (decisions, voters);
         }
     }
 
-    /// Returns whether enough Raft voters have confirmed this node's incarnation. Confirmations from a majority of the
-    /// other voters are sufficient, provided that those voters already take part in consensus. For a new cluster,
-    /// `at_the_beginning` returns the required number of confirmations.
+    /// Returns whether enough Raft voters have confirmed this node's incarnation. Normally this takes a majority of the
+    /// other voters, counting only confirmations from those that already take part in consensus. A new cluster uses a
+    /// separate threshold, which the function `at_the_beginning` computes.
     pub(super) fn is_enough(&self) -> bool {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);
@@ -97,7 +97,7 @@ mod tests {
         heard
     }
 
-    /// Returns every subset of the nodes 2 to n.
+    /// Returns every subset of the node ids `2..=n`.
     fn sets(n: u32) -> impl Iterator<Item = BTreeSet<u32>> {
         (0_u32..1 << (n - 1)).map(move |bits| (2..=n).filter(|id| bits >> (id - 2) & 1 == 1).collect())
     }

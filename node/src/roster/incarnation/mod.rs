@@ -72,7 +72,7 @@ pub(crate) struct Incarnations {
     own: IncarnationId,
     /// The table of incarnations, as stored on disk. The lock is held while the table is being written.
     table: Mutex<IncarnationTable>,
-    /// Describes what this node is waiting for. It is set only until peers confirm the node's data folder.
+    /// Describes what this node is waiting for. `None` once peers have confirmed the node's incarnation.
     waits: Mutex<Option<String>>,
     /// Notified when a peer asks this node to confirm the peer's incarnation. Such a request shows that the peer is
     /// reachable.

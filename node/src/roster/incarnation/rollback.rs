@@ -24,14 +24,14 @@ use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 
-/// The sizes of the ledger and of the last cosigned checkpoint at startup. They show how up to date the data folder
-/// was.
+/// The sizes of the ledger and of the last cosigned checkpoint at startup. Together they show how current the data
+/// folder was when the node started.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
     /// The number of entries in the ledger at startup.
     pub(crate) ledger_size: u64,
-    /// The size of the largest checkpoint that the data folder records as cosigned by the key. It is used to detect a
-    /// rollback of the folder.
+    /// The size of the largest checkpoint that this node's key has cosigned, according to the data folder. It is used
+    /// to detect a rollback of the folder.
     pub(crate) last_signed: u64,
 }
 
@@ -65,14 +65,14 @@ pub(crate) fn mark(disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
     disk.replace(&data_dir.join(MARKER), b"This folder is an older copy. Replace the node under a new id.\n")
 }
 
-/// Fails if the folder is marked as rolled back.
+/// Fails if the node's data folder is marked as rolled back, meaning that it is an older copy.
 pub(crate) fn refuse_if_marked(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<(), CoreError> {
     let names = disk.list(data_dir);
     let names = names.map_err(|source| CoreError::Io { action: "read", path: data_dir.to_owned(), source })?;
     if names.iter().any(|name| name == MARKER) { Err(rollback_error(node)) } else { Ok(()) }
 }
 
-/// Returns whether a cosigner key has signed the checkpoint `note`, whatever key name the signature uses.
+/// Returns whether the cosigner key `key` has signed the checkpoint `note` under any key name.
 pub(crate) fn has_signed(note: &UnverifiedCheckpoint, key: &PublicKey) -> bool {
     note.note().signatures().iter().any(|line| {
         let name = KeyName::new(line.name().as_str()).ok();

@@ -28,7 +28,7 @@ pub(super) use request::meter_request;
 /// The maximum size to which one connection's TLS and HTTP read buffers can grow, whatever the client sends. The
 /// buffers never shrink afterwards.
 const BUFFER_BYTES_MAX: usize = 64 * 1024;
-/// When memory is short, idle connections whose buffers have grown to this size are closed first.
+/// The buffer size at which an idle connection becomes one of the first to be closed when memory runs low.
 const ENLARGED_BUFFER_BYTES: usize = 16 * 1024;
 
 /// Tracks and limits the memory that one listener's connections use for received data.
@@ -62,15 +62,16 @@ struct ConnectionUsage {
     /// The largest number of bytes received between two writes to the socket. The read buffers may have grown to this
     /// size.
     buffers: usize,
-    /// The number of received bytes that no handler has read yet. It includes HTTP framing, which handlers never read,
-    /// so it is reset when the last open request body ends.
+    /// The number of received bytes that no handler has read yet. The count includes HTTP framing, which handlers never
+    /// read. It is therefore reset whenever the last open request body ends.
     unread: usize,
     open_bodies: usize,
-    /// The sum of all [`request::Reservation`]s.
+    /// The total number of bytes held by this connection's [`request::Reservation`]s.
     reserved: usize,
     /// When the connection last became busy, that is, when `reserved` last rose from zero.
     busy_since: Option<Instant>,
-    /// Whether the connection is closed. Its memory then no longer counts, although its tasks may take a moment to end.
+    /// Whether the connection is closed. A closed connection's memory no longer counts against the limit, although its
+    /// tasks may take a moment to end.
     is_closed: bool,
 }
 
@@ -100,7 +101,8 @@ impl InboundBudget {
         Registration { id, meter: Meter { budget: Arc::clone(self), account } }
     }
 
-    /// Applies a change to one connection's usage and to the total. Returns whether the total grew beyond the limit.
+    /// Applies `change` to one connection's memory usage, and updates the total for all connections. Returns whether
+    /// the total increased and is now over the limit.
     fn update(&self, account: &Account, change: impl FnOnce(&mut ConnectionUsage)) -> bool {
         let mut usage = account.usage.lock();
         let before = usage.bytes();
@@ -156,7 +158,8 @@ fn eviction_order<'a>(accounts: impl Iterator<Item = &'a Arc<Account>>) -> Vec<&
     ranked.into_iter().map(|(_, account)| account).collect()
 }
 
-/// A connection's entry in the budget. Dropping it releases everything that the connection holds.
+/// A connection's registration with the listener's memory budget. Dropping it releases all memory that is charged to
+/// the connection.
 #[derive(Debug)]
 pub(super) struct Registration {
     id: u64,
@@ -177,8 +180,8 @@ impl Drop for Registration {
     }
 }
 
-/// Charges the bytes received on one connection to the memory budget. It is stored in the extensions of every public
-/// request.
+/// Charges the bytes received on one connection to the memory budget. A clone of the meter is stored in the extensions
+/// of every public request.
 #[derive(Debug, Clone)]
 pub(crate) struct Meter {
     budget: Arc<InboundBudget>,

@@ -22,7 +22,7 @@ const GRPC_PREFIX_BYTES: usize = 5;
 /// The maximum size of a gRPC message that any service decodes. No larger message buffer is ever allocated.
 const GRPC_MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
-/// Memory that counts against a connection until this value is dropped.
+/// A memory reservation that counts towards a connection's usage until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Reservation {
     meter: Meter,

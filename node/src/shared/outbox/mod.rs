@@ -74,8 +74,8 @@ struct OutboxState {
     bytes: u64,
     next: u64,
     unwritten: VecDeque<u64>,
-    /// Every record whose outbox number is below this value must be written to disk, because a promise is waiting for
-    /// those writes.
+    /// Every record whose outbox number is below this value must be written to disk, because a promise cannot be sent
+    /// until those writes have finished.
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
@@ -276,9 +276,9 @@ impl Outbox {
         }
     }
 
-    /// Returns whether a checkpoint of `size` omits a record whose promised deadline has passed, so that cosigning it
-    /// would break the promise. `applied` must return the ledger's size. It is called with the outbox locked, so no
-    /// record can be removed meanwhile.
+    /// Returns whether a checkpoint of `size` omits a record whose promised deadline has passed. Cosigning such a
+    /// checkpoint would break the promise. The `applied` callback must return the ledger's size. It runs while the
+    /// outbox is locked, so that no record can be removed during the check.
     pub(crate) fn is_missed_by(&self, size: TreeSize, applied: impl FnOnce() -> TreeSize, now_ms: u64) -> bool {
         let mut inner = self.inner.lock();
         let oldest_ms = inner.live.values().next().map(|record| record.stored.accepted_ms);
@@ -326,7 +326,8 @@ impl Outbox {
         self.inner.lock().ready.len()
     }
 
-    /// Returns the next records to forward, in order of arrival. If any is ready, at least one is returned.
+    /// Returns the next records to forward, in order of arrival. The first record is returned even if it exceeds
+    /// `bytes_max`.
     pub(crate) fn peek(&self, records_max: usize, bytes_max: usize) -> Vec<(u64, RecordId, Bytes)> {
         let mut inner = self.inner.lock();
         let OutboxState { live, ready, .. } = &mut *inner;

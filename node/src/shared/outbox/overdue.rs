@@ -10,8 +10,8 @@ const SIGNING_MS: u64 = 5_000;
 /// The maximum time for which one overdue record may delay checkpoints. After that, the record is assumed to be stuck
 /// and publication resumes without it.
 const HELD_BACK_MS_MAX: u64 = 600_000;
-/// The maximum time that one interval between checks can add to an overdue record's waiting time. A longer interval
-/// indicates an outage, during which no record could have entered the ledger.
+/// The maximum amount by which an overdue record's waiting time can grow from one check to the next. A longer gap
+/// between checks indicates an outage, during which no record could have entered the ledger.
 const CHECK_GAP_MS_MAX: u64 = 100_000;
 
 /// Tracks promises whose deadline has passed.

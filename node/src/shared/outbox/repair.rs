@@ -33,7 +33,7 @@ pub(crate) fn examine(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<Damage>>
     Ok(damages)
 }
 
-/// Copies the intact records of each damaged segment to a new one, and moves the damaged segment to `quarantine`.
+/// Copies the intact records of each damaged segment to a new segment, and moves the damaged segment to `quarantine`.
 pub(crate) fn repair_segments(
     disk: &dyn Disk,
     folder: &Path,

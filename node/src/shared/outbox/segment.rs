@@ -217,8 +217,8 @@ fn written_bytes(bytes: &[u8]) -> usize {
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the segment's header is intact. A damaged header may still contain the correct checksum salt. The salt
-    /// is confirmed if at least one frame validates with it.
+    /// Whether the segment's header is intact. Even if it is not, its checksum salt may be correct, and is trusted if
+    /// at least one frame's checksum verifies with that salt.
     is_whole: bool,
 }
 
@@ -264,8 +264,8 @@ impl Format {
         whole.then_some(OutboxFrame { stored, durable: durable.unwrap_or(0), end })
     }
 
-    /// Returns whether an unreadable region looks like a write torn by a crash: it is truncated, or a sector is
-    /// missing. `bytes` must end at the last non-zero byte.
+    /// Returns whether an unreadable region looks like a torn write, meaning that it is truncated or lacks a sector.
+    /// `bytes` must end at the last non-zero byte.
     fn is_torn(&self, bytes: &[u8], gap: &Range<usize>) -> bool {
         let lacks_end = self.length(bytes, gap.start).map_or(gap.start + self.head_bytes() > bytes.len(), |length| {
             gap.start + self.head_bytes() + length > bytes.len()

@@ -235,7 +235,7 @@ struct RecordTimeline {
 }
 
 /// Simulates two runs of the outbox with a restart in between, and returns the timeline of each record. Records arrive
-/// singly and in groups. Some are applied before the restart, and the restart replaces a segment.
+/// singly and in groups. Some records are applied before the restart, which replaces one of the outbox's segment files.
 fn life(disk: &SimDisk) -> Vec<RecordTimeline> {
     let mut told: Vec<RecordTimeline> = Vec::new();
     for life in 0..2 {

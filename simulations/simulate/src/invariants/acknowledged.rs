@@ -6,7 +6,7 @@ use tamga_ledger::ids::RecordId;
 
 use super::{Invariant, InvariantContext};
 
-/// Compares promises with the ledger.
+/// Checks that every record that a node acknowledged is in the ledger exactly once, with the promised verdict.
 #[derive(Debug, Default)]
 pub(super) struct AcknowledgedRecords {
     leaves: BTreeMap<RecordId, u64>,

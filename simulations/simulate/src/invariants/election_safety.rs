@@ -12,9 +12,9 @@ use super::{Invariant, InvariantContext};
 /// Tracks which node led each Raft term, and each node's Raft vote.
 #[derive(Debug, Default)]
 pub(super) struct ElectionSafety {
-    /// For each (term, node) pair, the run of the node's process that first became leader in that term.
+    /// Maps each (term, node) pair to the number of the process run in which the node first led that term.
     led: BTreeMap<(u64, u32), u64>,
-    /// The highest Raft vote, as (term, candidate), of each running process.
+    /// For each running node, its highest Raft vote so far, as (term, candidate).
     ballots: BTreeMap<u32, (u64, u64)>,
 }
 

@@ -4,14 +4,14 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
 
-/// The number of columns before the counts: the batch and the constituency.
+/// The number of columns that precede the counts. They hold the batch number and the constituency.
 pub(super) const KEY_COLUMNS: usize = 2;
 
 const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
 const CANDIDATE: &[&str] =
     &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
-/// Words that make up a generic heading such as "votes". Such a heading spans all count columns and does not name a
-/// ballot position.
+/// Words used in generic headings such as "votes". A generic heading spans all count columns and does not name a ballot
+/// position.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
 /// The reason why a row's counts cannot be matched to the ballot positions of a constituency.

@@ -24,8 +24,8 @@ const SEX: usize = 7;
 const STATUS: usize = 8;
 const SEATS: usize = 9;
 const TITLE: usize = 10;
-/// The index of the column with the candidates' order of registration. It and any later columns are only read under
-/// rules version 4.
+/// The index of the column with the candidates' order of registration. This column and any later ones are only read
+/// under rules version 4.
 const REGISTRATION: usize = 11;
 
 /// The accepted headings for each column of a table of candidates, in the order of the column index constants.
@@ -151,8 +151,8 @@ const SIGNIFICANT: &[&str] = &[
     "seat*",
     "registered",
 ];
-/// The maximum number of rows in a table of candidates. It is twice the maximum number of candidates on all ballots, to
-/// allow for those who have withdrawn.
+/// The maximum number of rows in a table of candidates. It is twice the maximum number of candidates in an election, to
+/// leave room for candidates who have withdrawn.
 const ROWS_MAX: usize = 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX;
 
 /// The constituencies imported from a table of candidates.
@@ -197,8 +197,9 @@ struct ConstituencyRows {
     candidates: Vec<CandidateRow>,
 }
 
-/// Reads a table of candidates. `known` holds the constituencies that the definition already has. It supplies any title
-/// that the table omits. An omitted number of seats is taken from `seats` or `known`.
+/// Reads a table of candidates. `known` holds the constituencies that the definition already has. If the table omits a
+/// constituency's title, it is taken from `known`. If it omits the number of seats, that is taken from `seats` or
+/// `known`.
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.

@@ -23,7 +23,7 @@ const STATION: usize = 0;
 const UNIT: usize = 1;
 /// The index of the first column that holds a form line. It follows the station and unit columns.
 const LINES: usize = 2;
-/// How many rows at the top of a table are searched for candidates' names. This is more than any table's header needs.
+/// How many rows at the top of a table are searched for candidates' names. No table's header is this long.
 const HEAD_ROWS: usize = 50;
 /// The maximum number of rows in a table of protocols. It allows four rows per station in the largest supported
 /// election.
@@ -201,8 +201,8 @@ fn column_spec<'a>(index: usize, names: &'a [&'a str]) -> Column<'a> {
     if index == STATION { Column::due("station", names) } else { Column::optional("figure", names) }
 }
 
-/// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. A date is
-/// rejected: spreadsheets turn `12/2` into one.
+/// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. Dates are
+/// rejected, because spreadsheets convert values such as `12/2` to dates.
 fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
     let text = row.text(STATION);
     let nowhere = || RowFault::Station { text: text.to_owned() };
@@ -227,8 +227,8 @@ fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
     home.map_or(&[][..], |home| &home.candidates)
 }
 
-/// Returns the normalised headings that a candidate's column may have. Paper forms put the ballot position before the
-/// name, which distinguishes candidates with the same name.
+/// Returns the normalised headings that a candidate's column may have. A heading may have the ballot position before
+/// the name, as on paper forms, to distinguish candidates with the same name.
 fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
     let place = one.position;
     let numbered = move |name| [format!("{place}. {name}"), format!("{place}) {name}"), format!("{place} {name}")];
@@ -263,7 +263,7 @@ fn find_candidate_headings(
 struct VoteColumns<'a> {
     known: &'a Definition,
     first: usize,
-    /// The index just past the last column of counts, which is the one for invalid ballots.
+    /// The exclusive end index of the columns of counts. The last of those columns holds the invalid ballots.
     end: usize,
     /// The index of the column for the form line that gives the number of invalid ballots.
     invalid: Option<usize>,

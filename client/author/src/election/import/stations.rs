@@ -125,8 +125,8 @@ const COLUMNS: [Column<'static>; 12] = [
     Column::optional("scanner", &["АСУ", "Наличие АСУ", "Сканер", "АЭУ", "Scanner"]),
 ];
 
-/// Words that mark a column as important. If an unrecognised column has one in its heading, ignoring the column could
-/// change a station's constituency, kind, hours or units.
+/// Words that mark a column as important. If an unrecognised column's heading contains one of these words, ignoring the
+/// column could give a station the wrong constituency, kind, hours or units.
 const SIGNIFICANT: &[&str] = &[
     "округ*",
     "вид",
@@ -213,9 +213,9 @@ pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(Sta
 /// Like [`read_stations`], for a particular definition. If the election has only one constituency, the table does not
 /// need a constituency column.
 ///
-/// Under rules version 4, the regions, territorial commissions and scanners are read too. The table's territories are
-/// returned whenever they replace the definition's. That includes an empty list, if the definition has territories and
-/// the table has none.
+/// Under rules version 4, the regions, territorial commissions and scanners are read too. The returned territories
+/// replace those in the definition, so an empty list removes them. The territories are `None` if neither the table nor
+/// the definition has any.
 ///
 /// # Errors
 /// Same as [`stations`].

@@ -7,7 +7,8 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{Table, places_of};
 
-/// The definition that a table is imported into. The default value assumes several constituencies and rules version 3.
+/// The election definition that a table is imported into. `ImportTarget::default()` describes an election with several
+/// constituencies under rules version 3.
 #[derive(Debug, Clone, Default)]
 pub struct ImportTarget {
     pub(super) has_rules_4: bool,

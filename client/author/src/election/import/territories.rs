@@ -13,8 +13,8 @@ pub(super) struct TerritoryList<'a> {
 }
 
 impl<'a> TerritoryList<'a> {
-    /// Creates an empty list. `known` holds the definition's existing territories. If one of them is later added to the
-    /// list, it keeps its translations and its position on the results map.
+    /// Creates an empty list of territories. `known` holds the territories that the definition already has. When a
+    /// known territory is added to the list, its translations and its position on the results map are preserved.
     pub(super) const fn new(known: &'a [Territory]) -> Self {
         Self { known, list: Vec::new() }
     }

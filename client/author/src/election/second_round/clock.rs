@@ -76,7 +76,8 @@ impl Clock {
         self.hours_at_offset(BISHKEK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
     }
 
-    /// Shifts an instant to the second round and formats it for TOML in the domestic time zone, rounded up to a second.
+    /// Moves a first-round timestamp to the corresponding time in the second round, and formats it for TOML in Bishkek
+    /// time, rounded up to a whole second.
     pub(super) fn format_shifted(&self, ms: u64) -> String {
         let later = i64::try_from(ms).unwrap_or(i64::MAX).saturating_add(self.second_ms - self.first_ms);
         let local = later.saturating_add(BISHKEK_OFFSET_MINUTES * MINUTE_MS + 999);

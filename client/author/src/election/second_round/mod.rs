@@ -52,7 +52,7 @@ pub struct SecondRoundDecree {
     pub number: String,
     /// The date of the legal act that calls the second round.
     pub date: String,
-    /// The name of the file with the text of the legal act that calls the second round. It is stored next to the
+    /// The name of the file that holds the legal act calling the second round. The file is stored next to the
     /// definition.
     pub file: String,
 }
@@ -84,7 +84,7 @@ pub struct SecondRound {
     pub stations: usize,
     /// The number of voters on the first-round rolls of the stations that take part in the second round.
     pub voters: u64,
-    /// Whether some first-round stations do not vote again. Their voters must not be on any roll.
+    /// Whether some stations are left out of the second round. Their voters must not be on any second-round roll.
     pub fewer_stations: bool,
     /// The number of keys that are carried over or, before rules version 4, must be registered again.
     pub keys: usize,
@@ -230,7 +230,7 @@ fn add_carried_keys(
     Ok(carried.keys.len())
 }
 
-/// The constituencies that vote again, each with its advancing candidates in first-round ballot order.
+/// The constituencies that hold a second round, each with its advancing candidates in first-round ballot order.
 type AdvancingCandidates<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
 
 fn advancing_candidates<'a>(
@@ -254,8 +254,8 @@ fn advancing_candidates<'a>(
     if found.is_empty() { Err(SecondRoundError::NotNeeded) } else { Ok(found) }
 }
 
-/// Returns the stations whose constituency has a second round, each with the constituency's new number, plus all
-/// stations without a constituency.
+/// Returns the stations whose constituency has a second round, with their constituency numbers updated. Stations that
+/// belong to no constituency are also included.
 fn stations_voting_again<'a>(
     stations: impl Iterator<Item = &'a Station>,
     renumbered: &BTreeMap<u32, u32>,

@@ -54,7 +54,8 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
     found
 }
 
-/// Returns the candidates' names in sorted order, because the second round may assign new ballot positions by lot.
+/// Returns the candidates' names, sorted so that they can be compared across rounds. Ballot order cannot be used,
+/// because the second round may draw new positions by lot.
 fn sorted_names<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Vec<(&'a str, &'a str)> {
     let mut names: Vec<_> = candidates.map(|one| (one.name_ky.as_str(), one.name_ru.as_str())).collect();
     names.sort_unstable();

@@ -60,8 +60,8 @@ pub(super) fn write_law(text: &mut String, choices: &LegalChoices) {
     text.push('\n');
 }
 
-/// Returns the second round's protocol forms. If its ballot has no "against all" option, each form gains the hard
-/// relation `@against_all = 0`, so that a protocol with such votes is blocked until it is corrected.
+/// Returns the second round's protocol forms. If the second round's ballot has no "against all" option, each form gains
+/// the hard relation `@against_all = 0`, so that a protocol with such votes is blocked until it is corrected.
 pub(super) fn forms(definition: &Definition) -> Vec<Form> {
     let mut forms: Vec<Form> = definition.forms().values().cloned().collect();
     if definition.choices().second_round.against_all == AgainstAllOption::NotOnBallot {
@@ -72,8 +72,8 @@ pub(super) fn forms(definition: &Definition) -> Vec<Form> {
     forms
 }
 
-/// Returns the territories that contain at least one of `stations`. They are renumbered from 1, and all other stations
-/// are removed from them. `stations` must be in ascending order.
+/// Returns the territories that contain at least one of `stations`. The territories are renumbered from 1, and keep
+/// only the stations that are in `stations`. The list of stations must be in ascending order.
 pub(super) fn remaining_territories(definition: &Definition, stations: &[Station]) -> Vec<Territory> {
     let remains = |number: &u32| stations.binary_search_by_key(number, |station| station.number).is_ok();
     let is_kept = |territory: &&Territory| definition.stations_in(territory.number).iter().any(remains);

@@ -101,8 +101,8 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
 }
 
 /// Writes a second-round constituency as TOML, with its new number and the candidates who advanced. `registered` lists
-/// the first round's ballot positions, sorted by when each candidate was registered. It is only given if that order is
-/// used to break ties.
+/// the first round's ballot positions, sorted by when each candidate was registered. The list is empty unless ties are
+/// broken by order of registration.
 pub(super) fn constituency(
     text: &mut String,
     number: u32,

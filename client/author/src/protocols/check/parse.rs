@@ -12,7 +12,8 @@ use tamga_tables::read::{Kind, Row, is_date, same, station_key};
 const ROW_FAULTS_MAX: usize = 16;
 
 impl Checker<'_> {
-    /// Parses the row into [`Self::figures`]. Each unreadable figure leaves a gap and is returned as an error.
+    /// Parses the row into [`Self::figures`]. Unreadable figures are stored as `None` and reported in the returned
+    /// errors.
     pub(super) fn read(&mut self, row: &Row<'_>) -> Vec<RowFault> {
         let mut faults = Vec::new();
         if let Some((place, byte)) = row.undecodable() {

@@ -8,8 +8,8 @@ use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::kinds::Relation;
 use tamga_tables::read::Row;
 
-/// The maximum number of failing rows to check for figures that were swapped between two form lines. The check is
-/// costly because it tries every pair of lines.
+/// The maximum number of rows that are searched for two swapped figures after failing a control relation. The search is
+/// costly because it tries every pair of form lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 impl Checker<'_> {

@@ -36,7 +36,7 @@ enum ActKind {
     Suspend,
 }
 
-/// Lists the kinds of legal act. Each comes with the last URL path segment of its web form, and a translated title.
+/// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
 const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 11] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),

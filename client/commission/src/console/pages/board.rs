@@ -107,7 +107,8 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
     page.render(&path, language.say("Stations"), &main)
 }
 
-/// Renders the number of stations with each problem, as links that filter the board. `area` is added to each link.
+/// Renders the number of stations with each problem, as links that filter the board. `area` is appended to each link's
+/// query string.
 fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: Language) -> Markup {
     let mut counts: BTreeMap<Problem, usize> = BTreeMap::new();
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| *counts.entry(*problem).or_default() += 1);

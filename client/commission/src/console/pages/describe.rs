@@ -60,7 +60,8 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
     }
 }
 
-/// Describes every draft. Returns `None` if one of them cannot be read, in which case nobody may sign them.
+/// Renders a description of each draft. Returns `None` if any draft cannot be read, in which case none of them may be
+/// signed.
 pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
     let mut registered = Vec::new();
     let mut others = Vec::new();

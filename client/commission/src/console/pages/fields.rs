@@ -14,7 +14,8 @@ pub(super) type Options = Vec<(String, String)>;
 /// Specifies who must sign a record in addition to its author.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cosigners {
-    /// A commission needs no other signer. Other organisations can sign in its place if they form a quorum.
+    /// No other signer is needed if the author is a commission. Other organisations can sign instead of the commission
+    /// if they form a quorum.
     OnlyForQuorum,
     /// Under rules version 4, a second organisation must sign.
     Required,
@@ -82,7 +83,7 @@ pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigner
     Some(signers)
 }
 
-/// Adds an empty first option, so that nothing is chosen by accident.
+/// Adds a blank option at the top of a drop-down list, so that nothing is selected by accident.
 pub(super) fn with_blank(options: Options) -> Options {
     [(String::new(), "—".to_owned())].into_iter().chain(options).collect()
 }

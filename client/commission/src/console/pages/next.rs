@@ -105,7 +105,7 @@ async fn submit_seal(page: Page, Path((_, slug)): Path<(String, String)>, form: 
     }
 }
 
-/// Renders the warnings for a stage seal: what it irreversibly closes, and what is still missing.
+/// Renders the warnings for a stage seal: what can no longer be done after it, and what is still missing.
 pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
     let language = page.language;
     let losses = seal_losses(page.state(), stage, page.now_ms, language);

@@ -27,8 +27,8 @@ pub(super) struct Page {
     pub(super) view: Arc<LedgerView>,
     pub(super) language: Language,
     pub(super) now_ms: u64,
-    /// The commission or organisation that this console belongs to. It is `None` until the ledger has been read, or if
-    /// the key is not registered.
+    /// The commission or organisation that this console belongs to. `None` if the ledger has not been read yet, or if
+    /// the console's signing key is not registered.
     pub(super) party: Option<Party>,
 }
 

@@ -18,7 +18,7 @@ use tamga_ledger::verdict::{Flag, Refusal, Verdict};
 use tamga_station::pages::kit::{FormData, FormField, redirect};
 use tamga_words::say;
 
-/// The number of finished items that are listed.
+/// The maximum number of finished queue items that the queue page lists.
 const FINISHED_SHOWN: usize = 50;
 
 pub(super) fn routes() -> Routes {
@@ -32,7 +32,7 @@ pub(super) fn routes() -> Routes {
 
 /// The status of a queue item, from unsigned to recorded in the ledger.
 enum Progress {
-    /// All records are in the ledger, the last of them at this leaf.
+    /// All of the queue item's records are in the ledger. `leaf` is the leaf index of the last one.
     Recorded {
         leaf: u64,
         flags: Vec<Flag>,

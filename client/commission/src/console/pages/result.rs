@@ -9,7 +9,7 @@ use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
 use tamga_verify::report::outcome_lines;
 
-/// Renders the result as it stands, or nothing before the Voting seal.
+/// Renders the current election result. Renders nothing until the Voting seal has been recorded.
 pub(super) fn render_current(page: &Page) -> Markup {
     let mut results = certain_results_under(page.state(), &page.state().legal_at(page.now_ms));
     results.retain(|result| !matches!(result.outcome, Outcome::Voting | Outcome::NoVote));

@@ -81,7 +81,7 @@ pub(super) fn resume_audit(
     resume_audit_with_earlier(opened, cache, None, output)
 }
 
-/// Like [`resume_audit`], but also returns the state at an earlier size.
+/// Like [`resume_audit`], but also returns the judging state at the ledger size `earlier`, if one is given.
 pub(crate) fn resume_audit_with_earlier(
     opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,

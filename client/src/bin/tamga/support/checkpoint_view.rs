@@ -21,7 +21,8 @@ pub(crate) struct CheckpointView {
     /// The trust policy's version number (epoch). The policy in the genesis record is epoch 0.
     pub(crate) policy_epoch: usize,
     pub(crate) cosignatures: Vec<CosignatureView>,
-    /// The earlier audit that this one resumed from, if any. The entries that it covered were not judged again.
+    /// The earlier audit that this one resumed from, if any. Entries covered by the earlier audit were not judged
+    /// again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) from_audit: Option<EarlierAudit>,
 }

@@ -15,11 +15,11 @@ use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// The election's definition and legal acts. They are read only once, because one command may check a hundred records.
+/// The election's definition and legal acts. They are cached because one command may check a hundred records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
 
-/// Returns the current time, corrected for a slow local clock. The result is never earlier than the checkpoint's
-/// earliest cosignature, which is assumed to be in the past.
+/// Returns the current time, allowing for a local clock that is behind. The result is never earlier than the oldest
+/// timestamp among the checkpoint's cosignatures, because that timestamp is assumed to be in the past.
 fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
     let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
     SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))
@@ -55,8 +55,8 @@ pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -
     Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record).map_err(draft_error)?)
 }
 
-/// Explains how to announce an embargoed protocol that was drafted without a notice. This happens when an act extends
-/// the voting after the protocol was drafted.
+/// Tells the user how to announce an embargoed protocol that has no protocol notice. The notice is missing if a legal
+/// act extended voting after the protocol was drafted.
 pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, output: &Output) {
     let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
     if has_rules_4(opened) && record.kind == Kind::Protocol as u16 {

@@ -90,8 +90,8 @@ pub(crate) fn localized_error(code: &'static str, say: impl Fn(Language) -> Stri
     Failure::Usage(LocalizedMessage { code, source: source_english(say), ky, ru, en })
 }
 
-/// Combines several usage failures into one, with one message per line and the first failure's code. If any failure is
-/// not a usage failure, it is returned instead.
+/// Combines several usage failures into one, with one message per line and the first failure's code. If there is a
+/// failure of any other kind, returns the first such failure instead.
 pub(crate) fn join_errors(failures: impl IntoIterator<Item = Failure>) -> Failure {
     let mut messages = Vec::new();
     for failure in failures {
@@ -194,7 +194,7 @@ pub(crate) fn embargo_error(ends_ms: u64) -> Failure {
 /// The JSON output for a failure.
 #[derive(Serialize)]
 struct ErrorOutput {
-    /// The stable code that programs should compare.
+    /// A stable error code that scripts and other programs can match on.
     code: &'static str,
     /// The human-readable message, in English. Its wording may change between releases.
     message: String,

@@ -19,7 +19,7 @@ pub(crate) const fn unit_status_label(status: UnitStatus, language: Language) ->
     }
 }
 
-/// Returns the label for the quantity that one of a unit's reconciliation checks compares.
+/// Returns the display label for the figure that a reconciliation check examines, such as "ballots issued".
 pub(crate) const fn term_label(term: BalanceCheck, language: Language) -> &'static str {
     match term {
         BalanceCheck::Ballots => language.say("ballots issued"),
@@ -127,7 +127,7 @@ pub(crate) const fn alarm_label(kind: AlarmKind, language: Language) -> &'static
     }
 }
 
-/// Translates a node's verdict and explains its codes. In English it is returned unchanged.
+/// Translates a node's verdict and explains its codes. If `language` is English, returns the verdict unchanged.
 pub(crate) fn translate_verdict(verdict: &str, language: Language) -> String {
     if language == Language::En {
         return verdict.to_owned();

@@ -33,8 +33,8 @@ pub(crate) fn assign_nodes(trust: &Trust, servers: &[PinnedServer]) -> Vec<NodeA
 
 /// Pairs node ids with server addresses.
 ///
-/// A server's id may be unknown because it was down when it was pinned, or out of date because the node was replaced.
-/// Such servers are listed last, once for each node id that still has no address.
+/// A server's node id is unknown if the server was down when it was pinned, and stale if the node has since been
+/// replaced. Such a server is paired with every node id that still lacks an address, and these pairs come last.
 fn assign_ids(members: &[u32], servers: &[PinnedServer]) -> Vec<NodeAddress> {
     let mut nodes = Vec::new();
     let mut unidentified = Vec::new();

@@ -35,8 +35,8 @@ impl Output {
         self.json
     }
 
-    /// Prints early output while the rest is still being computed. Does nothing with `--json`, which prints once at the
-    /// end.
+    /// Prints part of the output immediately, while the rest is still being computed. Does nothing with `--json`,
+    /// because JSON is printed all at once at the end.
     pub(crate) fn print_early(&self, text: &str) {
         if !self.json {
             // Ignore a closed pipe: it does not affect the outcome.

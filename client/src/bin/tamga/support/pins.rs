@@ -32,7 +32,7 @@ pub(crate) struct Pin {
     /// The first location to read the ledger from: a node, a mirror or a folder with a local copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<String>,
-    /// The election's title, if a source answered when it was pinned.
+    /// The election's title, if it could be fetched when the election was pinned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) title: Option<PinnedTitle>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -41,7 +41,8 @@ pub(crate) struct Pin {
     /// constituency.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) single_office: bool,
-    /// All addresses, including `source`. Omitted if there is only one, so that older programs can still read the file.
+    /// All of the election's pinned server addresses, including `source`. The list is omitted if there is only one
+    /// address, so that older programs can still read the file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) servers: Vec<PinnedServer>,
 }
@@ -67,7 +68,7 @@ impl Pin {
         if addresses.is_empty() { "–".to_owned() } else { addresses.join("\n  ") }
     }
 
-    /// Returns the election's title, marked if it is a rehearsal.
+    /// Returns the election's title, with a warning appended if the election is a rehearsal.
     pub(crate) fn display_title(&self, language: Language) -> String {
         let title = self.title.as_ref().map(|title| language.select(&title.ky, &title.ru, &title.en).to_owned());
         let title = title.unwrap_or_else(|| language.say("its title is not known yet").to_owned());

@@ -51,8 +51,8 @@ impl DraftOutlook {
     }
 }
 
-/// Assigns a sequence number to a draft and reports its expected verdict. `sequence` overrides the number, and `key`,
-/// if available, signs the request that reserves a number.
+/// Assigns a sequence number to a draft and reports its expected verdict. If `sequence` is given, it is used as the
+/// number. Otherwise a node reserves one, and the request is signed with `key` if that is available.
 ///
 /// Fails if the draft can never be accepted. A draft that would only be rejected in the current state is returned with
 /// a warning, so that several records can be drafted ahead and then signed and submitted in order.
@@ -174,8 +174,8 @@ pub(super) fn builder_for_list(
     Ok(Ok(builder))
 }
 
-/// Asks a node for a draft's expected verdict. Returns `None` if no node answers. Unlike `number_draft`, it prints no
-/// warning in that case.
+/// Asks a node for a draft's expected verdict. If no node answers, returns `None` without printing the warning that
+/// `number_draft` prints.
 pub(crate) fn preview_quietly(
     opened: &VerifiedSource<'_>,
     draft: &Draft,

@@ -22,7 +22,7 @@ use tamga_words::{Language, say};
 /// How long to wait for a published checkpoint that covers the record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
 /// How long to wait before reporting which organisations have not cosigned the pending checkpoint. The report is
-/// repeated whenever that list changes.
+/// printed again whenever the set of missing organisations changes.
 const REPORT_MISSING_AFTER: Duration = Duration::from_secs(4);
 
 /// A blocking client for the selected nodes.

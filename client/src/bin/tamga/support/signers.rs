@@ -19,7 +19,7 @@ use tamga_platform::disk::Disk;
 /// The file extension of a key registration request.
 pub(crate) const REQUEST_EXTENSION: &str = "request";
 
-/// Resolves `who` to a public key. It may be the key itself, an organisation's name (for its current record key), or
+/// Resolves `who` to a public key. `who` may be the key itself, an organisation's name (for its current record key), or
 /// the name of a person whose registration request or key folder is on disk.
 pub(crate) fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
@@ -74,7 +74,8 @@ pub(crate) fn signers_or_commission(
     by.iter().map(|name| resolve_key(opened, name, disk)).collect()
 }
 
-/// Fails if the election has rules version 4 and the record has only one signer. The node checks who the signers are.
+/// Fails if the election uses rules version 4 and the record has only one signer. This only counts the signers, and
+/// leaves it to the node to check their identities.
 pub(crate) fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicKey]) -> CliResult {
     if !has_rules_4(opened) || keys.len() > 1 {
         return Ok(());

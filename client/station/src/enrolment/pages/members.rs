@@ -102,8 +102,8 @@ fn render_row(index: usize, member: &Member, language: Language) -> Markup {
     }
 }
 
-/// Returns the desk's pages, the session and `index` as a number. Returns `None` unless `index` refers to an existing
-/// member or to the next free position in the list of members.
+/// Returns the station's pages, the enrolment session and the parsed `index`. Returns `None` unless `index` refers to
+/// an existing member or to the next free position in the list of members.
 fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Session, usize)> {
     let session = app.session()?;
     let index = index.parse().ok().filter(|index| *index <= session.settings.members.len() && *index < MEMBERS_MAX)?;

@@ -58,7 +58,8 @@ async fn show_step(State(app): Shared, PageLanguage(language): PageLanguage) -> 
     render_step(&app, language, &FormData::default())
 }
 
-/// Renders the page for the computer's current step. `form` holds a failed submission, if any.
+/// Renders the page for the computer's current enrolment step. After a failed form submission, `form` holds the
+/// submitted data.
 fn render_step(app: &App, language: Language, form: &FormData) -> Response {
     if let Some(desk) = app.desk() {
         return members::render(app, desk, language, form);
@@ -136,7 +137,7 @@ fn render_role(language: Language, form: &FormData, default: Role) -> Markup {
     html! { (FormField::select("role", language.say("Role"), options.to_vec()).value(default as u8).state(form)) }
 }
 
-/// Reads the fields `name` and `role`.
+/// Reads a member's name and role from the submitted form.
 fn read_seat(form: &mut FormData, language: Language) -> Option<Seat> {
     let name = plain(&form.read_required("name", language)?);
     if !Seat::is_valid_name(&name) {

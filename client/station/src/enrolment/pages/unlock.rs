@@ -25,8 +25,8 @@ pub(super) fn routes() -> Router<Arc<App>> {
     Router::new().route("/{language}/enrolment/unlock", post(unlock))
 }
 
-/// Returns the key with which a member may unlock the computer. This is the member's pending key until the computer is
-/// registered, and their current key after that.
+/// Returns the key with which a member may unlock the computer: the member's pending key before the computer is
+/// registered, and their current key afterwards.
 const fn unlocking_key<'a>(settings: &Settings, member: &'a Member) -> Option<&'a MemberKey> {
     if settings.registration.is_some() { member.current.as_ref() } else { member.pending.as_ref() }
 }

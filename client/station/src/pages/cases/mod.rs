@@ -132,8 +132,8 @@ async fn show_dispute(
     render_dispute(&site, &query, language)
 }
 
-/// Renders the form for a voter who denies having voted. The `answer` field refers to a logged desk answer, which
-/// identifies the voter.
+/// Renders the form for a voter who denies having voted. The form's `answer` field selects one of the desk's logged
+/// answers to identification requests, and the voter is taken from that answer.
 fn render_dispute(site: &PageState, form: &FormData, language: Language) -> Response {
     let logged = site.answers().get(form.text("answer")).cloned();
     let Some((voter, logged)) = logged.and_then(|logged| Some((logged.disputable_voter()?, logged))) else {

@@ -96,8 +96,8 @@ impl<'a> FormField<'a> {
         Self { form: Some(form), ..self }
     }
 
-    /// Sets the default value, which is shown if none was submitted. For a checkbox, `yes` ticks it initially, but a
-    /// rejected form shows what the user submitted.
+    /// Sets the default value, which is shown if the user has not submitted one. For a checkbox, the value `yes` means
+    /// ticked. When a rejected form is shown again, the checkbox keeps the state that the user submitted.
     pub fn value(self, default: impl ToString) -> Self {
         Self { default: Some(default.to_string()), ..self }
     }

@@ -4,7 +4,8 @@
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct FormPart<'a> {
     pub(super) name: &'a str,
-    /// The name of the uploaded file. It is empty if the user chose none, and `None` for other kinds of field.
+    /// The name of the uploaded file. It is an empty string if the user did not choose a file, and `None` if this is
+    /// not a file field.
     pub(super) file_name: Option<&'a str>,
     pub(super) content: &'a [u8],
 }

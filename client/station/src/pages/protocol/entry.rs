@@ -45,7 +45,7 @@ pub(super) fn messages(site: &PageState, sheet: &Sheet<'_>, figures: &Figures, l
     messages
 }
 
-/// Returns the figures in the form that are valid numbers.
+/// Parses the figures typed into the form so far, skipping any that are not valid numbers.
 fn typed_so_far(groups: &[FieldGroup], form: &FormData, language: Language) -> Figures {
     parse_figures(groups, &mut form.clone(), language)
 }
@@ -157,8 +157,8 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
 }
 
 /// Renders the controls for switching to another protocol form and for adding constituencies. Members add a
-/// constituency if they find ballots that this desk did not issue. That can happen during data entry, so the page's
-/// script preserves the figures typed so far.
+/// constituency if they find ballots that this desk did not issue. They may need to do so while entering figures, so
+/// the page's script preserves the figures typed so far.
 fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, language: Language) -> Markup {
     let forms: Vec<_> = site.desk().forms().into_iter().map(|form| (form.code.clone(), form.code.clone())).collect();
     let has_constituencies = site.desk().definition().constituencies().len() > 1;

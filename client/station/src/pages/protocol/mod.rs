@@ -80,7 +80,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
     render_page(site, language, "/protocol", &main)
 }
 
-/// Renders a notice if a legal act has extended voting, so that the counts are withheld for longer than scheduled.
+/// Renders a notice if a legal act has extended voting and thereby postponed the end of the embargo on counts.
 pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Markup {
     html! {
         @if let Some(end_ms) = site.desk().extended_embargo_end_ms() {

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use tamga_ledger::ids::KeyId;
 use tamga_words::Language;
 
-/// The name of the checkbox that members must tick to sign figures that the ledger will flag.
+/// The name of the checkbox that members must tick before they can sign a protocol whose figures the ledger will flag.
 const RECOUNTED: &str = "recounted";
 
 pub(super) fn render(
@@ -55,7 +55,8 @@ fn contradicting_fields(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) 
     relations.flat_map(|remark| sheet.fields_in(&remark)).chain(ballots.flat_map(|one| one.fields(sheet))).collect()
 }
 
-/// Renders `fields` for rechecking against the paper. Where the members typed different figures, both are shown.
+/// Renders `fields` so that the members can recheck them against the paper protocol. If two members typed different
+/// figures for a field, both are shown.
 fn render_recheck(
     site: &PageState,
     sheet: &Sheet<'_>,
@@ -147,7 +148,8 @@ fn needs_confirmation(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) ->
     !sheet.remarks(figures).is_empty() || remarks.iter().any(BallotRemark::needs_confirmation)
 }
 
-/// Renders a checkbox for each member who may dissent. Those who have filed a dissenting opinion are ticked.
+/// Renders a checkbox for each member who may dissent. The box is pre-ticked if the member has filed a dissenting
+/// opinion.
 fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) -> Markup {
     let opinions = site.desk().cases().into_iter().filter(|case| case.statement.kind == CaseKind::Dissent);
     let authors: Vec<KeyId> = opinions.map(|case| case.author).collect();
@@ -171,7 +173,7 @@ fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) 
     }
 }
 
-/// Saves the figures that the members have rechecked together, or adds errors to the form.
+/// Saves the figures that the members have rechecked together. If any are invalid, adds errors to the form instead.
 pub(super) fn resolve(site: &PageState, form: &mut FormData, language: Language) -> Result<(), DeskError> {
     let Some(sheet) = site.desk().sheet(None, &[]) else { return Ok(()) };
     let sent: Vec<Field> = sheet.fields().into_iter().filter(|field| form.has(&field_name(*field))).collect();

@@ -92,7 +92,8 @@ fn render_seals_and_dissent(site: &PageState, count: &Count, language: Language)
     }
 }
 
-/// Renders a form for each member who has yet to sign. Only one form is expanded, so that it fits beside the figures.
+/// Renders a signing form for each member who has yet to sign. All but one are collapsed, so that the forms fit beside
+/// the protocol's figures.
 fn render_signers(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
     let (signed, waiting): (Vec<_>, Vec<_>) = signers(site, count).into_iter().partition(|signer| signer.has_signed);
     let rejected = waiting.iter().position(|signer| form.text("key") == signer.key.to_string());

@@ -15,8 +15,8 @@ use tamga_ledger::kinds::{Counters, Phase, VoidedBallot};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
-/// The name of the hidden field that identifies which version of the scanner's counts the form showed. Errors about
-/// those counts are attached to this field.
+/// The name of the hidden form field that identifies which version of the scanner's counts was displayed. Validation
+/// errors about the scanner's counts are attached to this field.
 const SCANNER_COUNTS: &str = "scanner_counts";
 /// The name of a checkbox shown at an offline station. Members tick it to confirm that the scanner sends its own counts
 /// to the ledger.
@@ -44,7 +44,7 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Renders the scanner's counts, which members confirm by signing the closing form. They stay visible beside the form.
+/// Renders the scanner's counts beside the closing form. By signing that form, the members also confirm the counts.
 pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Markup {
     let count = site.desk().scanner_count();
     html! {
@@ -78,8 +78,8 @@ fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Mar
     }
 }
 
-/// Renders the list of admitted voters who have not received a ballot. Members wait until closing time to report these
-/// voters as having left, because a voter might still return and the report cannot be undone.
+/// Renders the list of admitted voters who have not received a ballot. Members only report at closing time that these
+/// voters have left, because a voter might still return and the report cannot be undone.
 fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     let due: Vec<_> = day.due().into_iter().filter_map(|visit| Some((visit, visit.records.last()?))).collect();
@@ -202,8 +202,8 @@ async fn check_scanner(
     None
 }
 
-/// Returns the voters to report as having left without a ballot. These are the voters listed on the submitted form who
-/// still have not received one.
+/// Returns the voters who should be reported as having left without a ballot. They are those on the submitted form who
+/// still have no ballot.
 fn voters_who_left(form: &FormData, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
     let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());
     let left = due.filter(|identification| form.text("left").contains(&identification.to_string()));

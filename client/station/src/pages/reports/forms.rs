@@ -23,7 +23,8 @@ pub(super) struct ReportForm<'a> {
 }
 
 impl<'a> ReportForm<'a> {
-    /// Creates a field that shows this form's submitted value and error. Its id is unique among the forms on the page.
+    /// Creates a field that shows the value submitted for it in this form, and any error. The field's HTML id is unique
+    /// across all forms on the page.
     pub(super) fn field(&self, create: fn(&str, &str) -> FormField<'a>, name: &str, label: &str) -> FormField<'a> {
         create(name, label).id(&format!("{name}-{}", self.phase as u8)).state(self.sent)
     }
@@ -57,8 +58,8 @@ impl<'a> ReportForm<'a> {
         }
     }
 
-    /// Renders the checkbox that lets members sign a report early. It appears only after they have been warned that it
-    /// is too early.
+    /// Renders the checkbox that lets members sign a report early. The checkbox appears only after the members have
+    /// been warned that the report is early.
     pub(super) fn render_early(&self, label: &str) -> Markup {
         html! {
             @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() {
@@ -165,8 +166,8 @@ fn render_opening(sheet: &ReportForm<'_>) -> Markup {
     )
 }
 
-/// Renders the form for replacing a piece of equipment. If `this_machine` is set, renders the form with which this
-/// machine takes over from another during the day.
+/// Renders the form for replacing a piece of equipment. If `this_machine` is true, the form is for making this machine
+/// take over from another one during election day.
 fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
     let language = sheet.language;
     let listed = day.list_total.map(|total| total as usize).or_else(|| sheet.site.desk().listed());

@@ -170,8 +170,8 @@ fn build_replacement(form: &mut FormData, language: Language) -> Option<StationP
     Some(StationPhase { list_total: list_total?, counters, ..replace_phase(&old?, &new?) })
 }
 
-/// Splits a list of seal or serial numbers at whitespace, commas and semicolons. Splitting at punctuation keeps a
-/// trailing comma out of a seal number, which would otherwise not match the number reported in the evening.
+/// Splits a list of seal or serial numbers at whitespace, commas and semicolons. If a trailing comma became part of a
+/// seal number, the number would not match the one reported in the evening.
 pub(in crate::pages) fn split_numbers(typed: &str) -> Vec<String> {
     let numbers = typed.split(|character: char| character.is_whitespace() || character == ',' || character == ';');
     numbers.filter(|number| !number.is_empty()).map(str::to_owned).collect()

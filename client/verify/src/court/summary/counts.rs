@@ -57,8 +57,8 @@ pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable>
     Some(CountTable { caption: from_entries(facts, caption, leaves), rows })
 }
 
-/// Compares each unit's machine and hand counts. The largest differences come first, because they may not be visible in
-/// the summed table.
+/// Compares each unit's machine and hand counts. The largest differences come first, because a table of totals can hide
+/// them.
 pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines: Vec<(u64, String)> = Vec::new();
     for (unit, counts) in facts.latest_counts() {

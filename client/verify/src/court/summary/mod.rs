@@ -96,8 +96,8 @@ fn from_ledger(text: &str) -> String {
     format!("{text}\u{a0}{MARK}")
 }
 
-/// Returns `text`. If the court bundle lacks any entry in `leaves`, adds a mark to show that the statement comes from
-/// the ledger instead.
+/// Returns `text`, with a dagger appended if any entry in `leaves` is missing from the court bundle. The dagger marks
+/// statements that rely on the ledger rather than on the bundle alone.
 fn from_entries(facts: &Facts<'_>, text: String, leaves: impl IntoIterator<Item = u64>) -> String {
     if leaves.into_iter().all(|leaf| facts.is_in_file(leaf)) { text } else { from_ledger(&text) }
 }

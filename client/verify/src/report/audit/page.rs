@@ -12,7 +12,7 @@ use tamga_ledger::kinds::Title;
 use tamga_ledger::state::State;
 use tamga_ledger::time::StepBack;
 
-/// An audit report, with the context that its page shows.
+/// An audit report, with the other details needed to render it as a web page.
 #[derive(Debug, Clone, Copy)]
 pub struct AuditPage<'a> {
     /// The election's name.

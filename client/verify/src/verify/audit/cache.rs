@@ -35,7 +35,7 @@ use tamga_platform::disk::{Disk, Open};
 const FILE_BYTES_MAX: u64 = 16 << 20;
 /// The buffer size for reading the audit cache's `journal` file.
 const READ_BYTES: usize = 1 << 20;
-/// How many entries are audited between saves of the cache. This many take a few seconds to audit.
+/// The number of entries to audit between saves of the cache. It amounts to a few seconds of work.
 const SAVE_INTERVAL_ENTRIES: u64 = 1 << 18;
 const CONTEXT: &str = "tamga 2025 audit memory v1";
 const VERSION: u32 = 1;
@@ -119,8 +119,8 @@ impl AuditCache {
 
     /// Sets the key that authenticates the cache. Only data that was saved with the same key is accepted.
     ///
-    /// Store the key next to the pinned genesis digests. That adds no risk, because anyone who can write there already
-    /// controls what is trusted.
+    /// Store the key next to the pinned genesis digests. Keeping it there adds no risk, because anyone who can change
+    /// those digests can already make the program trust any ledger.
     #[must_use]
     pub const fn sealed(mut self, key: [u8; 32]) -> Self {
         self.key = Some(key);
@@ -213,8 +213,8 @@ impl AuditCache {
         Ok(Some((state, found, reading)))
     }
 
-    /// Loads the previous audit's state so that it can be compared with the source, even if the source does not extend
-    /// it. Returns `None` if the saved state is unusable.
+    /// Loads the previous audit's state for comparison with the source's ledger, which need not be an extension of the
+    /// ledger audited then. Returns `None` if the audit cache is unusable.
     pub(super) fn load_for_comparison(&mut self, ledger: &VerifiedSource<'_>) -> Option<(State, Progress)> {
         let file = self.file().ok()??;
         self.load_file(file, ledger).ok().map(|(state, progress, _)| (state, progress))

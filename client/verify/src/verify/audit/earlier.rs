@@ -13,8 +13,8 @@ use crate::verify::open::VerifiedSource;
 use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::tree::TreeSize;
 
-/// Like [`super::audit_with_cache`], but also returns the state at an earlier `size`. `earlier_cache` is a second audit
-/// cache, in its own folder, which holds the most recently requested state.
+/// Like [`super::audit_with_cache`], but also returns the state at an earlier ledger `size`. `earlier_cache` is a
+/// second audit cache with its own folder. It stores the earlier state that was requested most recently.
 ///
 /// # Errors
 /// Fails in the same cases as [`super::audit`].

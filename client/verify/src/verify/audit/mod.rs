@@ -43,7 +43,7 @@ pub struct AuditOutcome {
     pub state: State,
     /// The state at an earlier ledger size, if the caller asked for one.
     pub earlier: Option<State>,
-    /// Whether confidential bodies were available.
+    /// Whether the audit had access to the records' confidential bodies.
     pub confidential: bool,
     /// A message that explains why the audit cache was ignored or could not be saved, if either happened.
     pub memory_unused: Option<String>,
@@ -83,12 +83,12 @@ pub fn audit_keeping(
 /// Entries from earlier runs are not read again. The audit still proves that the current ledger extends them, by
 /// checking the tiles and the root hash of the old and new entries combined.
 ///
-/// The source's checkpoint is first compared with the newest one ever seen. If the source contradicts it or is smaller,
-/// the source is audited in full and the cache is left unchanged.
+/// The source's checkpoint is first compared with the newest checkpoint ever seen. If it contradicts that checkpoint or
+/// covers fewer entries, the source is audited in full and the cache is left unchanged.
 ///
 /// # Errors
-/// Same as [`audit`]. An unreadable or unwritable cache is not an error: it is reported in the result, and makes this
-/// run or the next a full one.
+/// Same as [`audit`]. An unreadable or unwritable cache is not an error. It is reported in the result, and forces a
+/// full audit on this run or the next.
 pub fn audit_with_cache(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
@@ -97,8 +97,8 @@ pub fn audit_with_cache(
     audit_cached(ledger, cache, None, progress)
 }
 
-/// Like [`audit_with_cache`], but also returns the state at the ledger size `earlier`. That state is unavailable if the
-/// cached audit has already passed that size.
+/// Like [`audit_with_cache`], but also returns the state at the ledger size `earlier`. The earlier state is unavailable
+/// if the audit cache already covers more than `earlier` entries.
 fn audit_cached(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
@@ -252,8 +252,8 @@ fn walk(
     Ok(AuditOutcome { report, state, earlier, confidential: position.confidential, memory_unused: unused })
 }
 
-/// Whether the entries that were read differ from those that the checkpoint covers. Such entries must not be cached,
-/// because later audits would then report errors for honest sources.
+/// Returns whether the entries that the audit read differ from those that the checkpoint covers. If so, they must not
+/// be cached, because later audits would then blame honest sources.
 fn has_unpublished_entries(auditor: &Auditor) -> bool {
     let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
     auditor.findings().iter().any(|finding| other.contains(&finding.check))

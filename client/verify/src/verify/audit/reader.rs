@@ -8,7 +8,7 @@ use std::vec::IntoIter;
 use tamga_ledger::audit::{Check, Chunk, Finding};
 use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSize};
 
-/// Maximum number of entry bundles that are read in one chunk, which is enough to keep all cores busy.
+/// The maximum number of entry bundles to read in one chunk. A chunk of this size is enough to keep all CPU cores busy.
 const BUNDLES_AT_ONCE: u64 = 16;
 /// The maximum size of a chunk of entries, in bytes. It bounds memory use even if entries are large: a single bundle of
 /// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
@@ -131,8 +131,8 @@ impl ReadPosition {
         Ok(BundleRemainder { index, entries, bodies, hashes })
     }
 
-    /// Returns one confidential body for each entry in an entry bundle. If a bundle's bodies are unavailable, the
-    /// bodies of all later bundles are left empty too.
+    /// Returns one confidential body for each entry in an entry bundle. If the source has no bodies for this bundle,
+    /// returns empty bodies, both for this bundle and for all later ones.
     fn bodies(
         &mut self,
         files: LedgerFiles<'_>,

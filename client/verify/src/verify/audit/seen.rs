@@ -19,8 +19,8 @@ const NAME: &str = "checkpoint";
 pub(super) enum CheckpointRelation {
     /// The source's checkpoint extends the one seen before, or none was seen.
     Continues,
-    /// The source's checkpoint has fewer entries than the one seen before. The value is the size of the one seen
-    /// before. The source is lagging, has lost entries or is serving a different history.
+    /// The source's checkpoint is smaller than the previously seen checkpoint, whose size this variant holds. The
+    /// source is lagging, has lost entries or is serving a different history.
     Smaller(TreeSize),
     /// Both checkpoints are signed, but they contradict each other.
     Contradicts(String),
@@ -53,9 +53,9 @@ impl AuditCache {
 
     /// Returns the newest tree head seen by an earlier audit.
     ///
-    /// The saved checkpoint is not verified again, because the cache folder is trusted. Verifying it would also need
-    /// governance decisions that the source could withhold. Older caches have no saved checkpoint, so the head of their
-    /// audited state is used instead.
+    /// The saved checkpoint is not verified again, because the cache folder is trusted. Verification would also require
+    /// governance decisions, which the source could withhold. Older caches have no saved checkpoint, so the head of
+    /// their audited state is used instead.
     fn last_seen_head(&mut self, ledger: &VerifiedSource<'_>) -> Option<TreeHead> {
         if let Ok(note) = self.disk.read(&self.folder.join(NAME), NOTE_BYTES_MAX as u64) {
             let seen = UnverifiedCheckpoint::from_bytes(&note).ok()?;

@@ -46,7 +46,7 @@ impl AccessFileArgs {
     }
 }
 
-/// Runs one call to the service.
+/// Blocks until a call to the enrolment service completes.
 fn wait_for<T>(call: impl Future<Output = Result<T, EnrolmentError>>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(call).map_err(library_error)

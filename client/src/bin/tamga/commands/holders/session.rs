@@ -134,7 +134,7 @@ impl<'a> HolderSession<'a> {
         failure.map_or(Ok(()), |error| Err(library_error(error)))
     }
 
-    /// Submits one record, waits until a checkpoint covers it, and returns its leaf.
+    /// Submits one record, waits until a checkpoint covers it, and returns its leaf index.
     pub(super) fn record(&self, submission: &Submission) -> Result<u64, Failure> {
         let judged = self.sender.submit_for_verdict(submission)?;
         let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {

@@ -28,7 +28,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::open_browser;
 use tamga_words::{Language, say};
 
-/// The audit board's access to the ledger. Reads are fully audited, and records are submitted to the nodes.
+/// The audit board's access to the ledger. It audits the ledger in full when reading, and submits records to the nodes.
 struct NodeLedger {
     source: Box<dyn Source>,
     election: ElectionId,

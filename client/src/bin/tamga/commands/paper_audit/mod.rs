@@ -41,7 +41,7 @@ pub(crate) fn run(arguments: &PaperAuditArgs, disk: &Arc<dyn Disk>, output: &Out
     }
 }
 
-/// Audits a ledger under rules version 4, and passes its checkpoint and state to `command`.
+/// Audits a ledger, and passes its checkpoint and state to `command`. The ledger must use rules version 4.
 fn with_audited_ledger(
     place: &SourceArgs,
     cache: &AuditCacheArgs,

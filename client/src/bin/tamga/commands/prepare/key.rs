@@ -137,7 +137,7 @@ impl RequestedGrant {
         Ok(Self { class, scope, from_ms, until_ms })
     }
 
-    /// Writes the registration request, which includes proof of possession.
+    /// Writes the key's registration request, which includes a proof of possession of the key.
     fn write_request(
         &self,
         election: &ElectionId,

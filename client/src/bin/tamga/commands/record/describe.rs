@@ -250,8 +250,8 @@ impl<'a> RecordSummary<'a> {
     }
 }
 
-/// Returns the options for describing drafts in the election of `opened`. If the election's definition cannot be read,
-/// the descriptions include constituencies.
+/// Returns the wording options for describing `drafts`, based on the election's definition in `opened`. If the
+/// definition cannot be read, it falls back to the general wording, which mentions constituencies.
 pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], language: Language) -> TextOptions {
     let general = TextOptions::new(language);
     let presidential = TextOptions { language, is_single_office: true };

@@ -15,8 +15,8 @@ use tamga_ledger::record::Record;
 use tamga_ledger::state::RecordedAct;
 use tamga_words::say;
 
-/// Fails if the record duplicates a legal act in the ledger, or a complaint or incident by the same author.
-/// Resubmitting an identical record is allowed, because the ledger stores it only once.
+/// Fails if the record duplicates a legal act in the ledger, or duplicates a complaint or incident that the same author
+/// has filed. Resubmitting an identical record is allowed, because the ledger stores it only once.
 pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, output: &Output) -> CliResult {
     let id = RecordId::from_record_bytes(&record.to_bytes());
     match Kind::from_number(record.kind) {

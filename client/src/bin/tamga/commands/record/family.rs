@@ -22,8 +22,8 @@ impl CommandFamily {
         }
     }
 
-    /// Returns whether this command's JSON output includes a translated description of the record and warnings for the
-    /// members. If not, it has the English `decision` field instead.
+    /// Returns whether this command's JSON output includes a translated description of the record, along with warnings
+    /// for the members. Other commands output an English `decision` field instead.
     pub(super) const fn has_translated_json(self) -> bool {
         matches!(self, Self::Record | Self::Day)
     }

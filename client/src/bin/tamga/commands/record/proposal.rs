@@ -14,7 +14,7 @@ pub(super) fn load_reservation_key(numbering: &NumberingArgs, disk: &Arc<dyn Dis
     numbering.reserve_with.as_ref().map(|path| load_record_key(disk, path, &numbering.passphrase)).transpose()
 }
 
-/// Loads the keys of all signers, if they were given.
+/// Loads the signing keys given with `--submit-with`, if any.
 pub(super) fn load_signing_keys(numbering: &NumberingArgs, disk: &Arc<dyn Disk>) -> Result<Vec<Key>, Failure> {
     numbering.submit_with.iter().map(|path| load_record_key(disk, path, &numbering.passphrase)).collect()
 }

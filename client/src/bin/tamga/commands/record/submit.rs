@@ -130,8 +130,8 @@ fn submit_to_nodes(
 
 /// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.
 ///
-/// The ledger may have changed since the record was drafted, and even a rejected record can be published. Comparing its
-/// counts with those of the accepted record could reveal how a single ballot was marked.
+/// The check is needed because the ledger may have changed since the record was drafted. Even a rejected record can be
+/// published, and comparing its counts with those of an accepted version could reveal how a single ballot was marked.
 fn ensure_acceptable(
     family: CommandFamily,
     id: RecordId,

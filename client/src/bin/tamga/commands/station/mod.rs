@@ -100,7 +100,7 @@ struct StationInfo {
     pack_signed: Option<bool>,
 }
 
-/// Creates a client for all instances that `--registry` names, or returns `None` if there are none.
+/// Creates a client for the registry servers given with `--registry`. Returns `None` if none were given.
 fn connect_registry(
     arguments: &StationRunArgs,
     key: &SigningKey,

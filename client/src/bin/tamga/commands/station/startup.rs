@@ -24,7 +24,8 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// How long a station waits for the ledger if it could start from its saved data instead. Voters may be queuing.
+/// How long a station waits for the ledger at startup before falling back to its saved data. The wait is short because
+/// voters may be queuing.
 const LEDGER_WITHIN: Duration = Duration::from_secs(5);
 
 /// Everything that a station needs to start serving voters.

@@ -17,8 +17,9 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// The comment at the top of a trust policy exported for other tools. The C2SP specification accepts a signature from
-/// any listed log key, but the torchwood 0.9 tool requires all of them, and a node may be down.
+/// The comment at the top of a trust policy exported for other tools. It explains that a signature from any one log key
+/// is enough, as C2SP specifies. The torchwood 0.9 tool requires signatures from all listed log keys, which fails if a
+/// node is down.
 const LOG_KEYS_COMMENT: &str = "\
 # Each node signs as the log with a key of its own, and any one of them is enough.
 # A tool that wants the signatures of all keys needs one of these lines only.
@@ -90,8 +91,8 @@ pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn 
     Ok(())
 }
 
-/// Formats the trust policy in force at the checkpoint for third-party tools. It lists only the log keys that are valid
-/// at the checkpoint, whereas the nodes' own policy also lists those of former nodes.
+/// Formats the trust policy in force at the checkpoint, for use by third-party tools. The output lists only the log
+/// keys that are valid at the checkpoint, whereas the nodes' own policy also lists the log keys of former nodes.
 fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
     let size = opened.size();
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));

@@ -162,8 +162,8 @@ struct SavedCheckpointOutput {
     checkpoint: CheckpointView,
 }
 
-/// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends it, use `tamga checkpoint
-/// --since-file`.
+/// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends the checkpoint, use
+/// `tamga checkpoint --since-file`.
 fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let trust = load_trust(arguments, None, disk)?;
     let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
@@ -182,8 +182,8 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
     Ok(())
 }
 
-/// Reports a "refuted" error as an unreadable file instead, if the file's line endings had to be repaired. Such a file
-/// was altered in transit, so a failed verification proves nothing about the ledger.
+/// Downgrades a "refuted" error to an "unreadable file" error if the file's line endings had to be repaired. Such a
+/// file was altered in transit, so a failed verification proves nothing about the ledger.
 fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
     if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));

@@ -62,7 +62,8 @@ fn format_digest(id: &ElectionId) -> String {
     digits.chunks(4).map(|group| group.iter().collect::<String>()).collect::<Vec<_>>().join(" ")
 }
 
-/// Splits the arguments into the genesis digest, which may be typed in groups, and the addresses after it.
+/// Splits the arguments into the genesis digest and the addresses that follow it. The digest may span several arguments
+/// if it was typed as groups of hex digits.
 fn split_digest(args: &[String]) -> Result<(ElectionId, &[String]), Failure> {
     let digits = |word: &&String| word.chars().all(|letter| letter.is_ascii_hexdigit() || letter.is_whitespace());
     let count = args.iter().take_while(digits).count();

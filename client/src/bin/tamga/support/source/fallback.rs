@@ -20,8 +20,8 @@ const ASK_NEXT_AFTER: Duration = Duration::from_secs(2);
 /// A source that reads one ledger from several servers. It keeps using one server until that server becomes
 /// unreachable.
 ///
-/// Only an unreachable server is skipped. Data that fails verification is still reported, because that is what
-/// auditors need to know.
+/// A server is skipped only if it is unreachable. If a server's data fails verification, the failure is reported,
+/// because auditors need to know about it.
 pub(crate) struct FallbackSource {
     /// The servers to read from. The list is never empty.
     servers: Vec<Arc<dyn Source>>,
@@ -86,7 +86,7 @@ impl FallbackSource {
         Err(SourceError::Unreadable { place: Resource::Checkpoint.to_string(), what })
     }
 
-    /// Runs a request on the current server, and on the others if that one is unreachable.
+    /// Sends a request to the current server. If that server is unreachable, tries the others.
     fn request<T>(&self, ask: impl Fn(&dyn Source) -> Result<T, SourceError>) -> Result<T, SourceError> {
         // Fixed before the request, during which another thread may switch servers.
         let others = self.in_order().skip(1);

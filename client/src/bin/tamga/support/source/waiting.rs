@@ -17,7 +17,8 @@ use tamga_words::say;
 const NOTHING_PUBLISHED: &str = "No checkpoint has been published yet";
 const POLL_EVERY: Duration = Duration::from_millis(500);
 
-/// How long to wait for the first checkpoint, and where to report the wait. Until this is set, commands do not wait.
+/// How long to wait for the first checkpoint, and where to print a notice while waiting. If unset, commands do not
+/// wait.
 static WAIT_SETTINGS: OnceLock<(Duration, Output)> = OnceLock::new();
 
 /// Sets how long commands wait for the first checkpoint.

@@ -91,8 +91,8 @@ fn end_of(path: &Path) -> String {
     read().unwrap_or_else(|error| format!("cannot read it: {error}"))
 }
 
-/// Reads a key or passphrase file so that its secret can be redacted. It decodes the text as the node does, so files
-/// saved on Windows work too.
+/// Reads a key or passphrase file so that its secret can be redacted. The text is decoded in the same way as in the
+/// node, so files saved on Windows work too.
 fn read_secret(path: &Path) -> Option<Zeroizing<String>> {
     tamga_keys::decode_text(&Zeroizing::new(std::fs::read(path).ok()?))
 }

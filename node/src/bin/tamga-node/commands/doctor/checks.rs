@@ -18,7 +18,8 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use super::CheckResult;
 use super::process::RunningNode;
 
-/// `doctor` reports a clock offset larger than this. At 60 seconds, the node stops leading and cosigning.
+/// `doctor` reports a clock offset that is larger than this. If the offset reaches 60 seconds, the node stops acting as
+/// leader and stops cosigning.
 const CLOCK_OFF_MS: u64 = 5_000;
 /// `doctor` reports a peer that has been silent for longer than this. Nodes exchange status every two seconds.
 const HEARD_WITHIN_MS: u64 = 15_000;

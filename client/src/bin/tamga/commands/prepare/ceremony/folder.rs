@@ -97,8 +97,8 @@ impl CeremonyFolder {
         Ok(self.path.join(format!("{}{SIGNATURE_SUFFIX}", card.name)))
     }
 
-    /// Returns each organisation's own folder, or `None` if any is missing. It looks next to the ceremony folder, where
-    /// `tamga-node init --rehearsal` creates them.
+    /// Returns each organisation's own folder, or `None` if any is missing. The folders are expected next to the
+    /// ceremony folder, where `tamga-node init --rehearsal` creates them.
     pub(super) fn rehearsal_folders(&self) -> Option<Vec<PathBuf>> {
         let folders: Vec<PathBuf> = self.cards.iter().map(|(_, card)| self.path.with_file_name(&card.name)).collect();
         folders.iter().all(|folder| folder.join("node.toml").is_file()).then_some(folders)

@@ -29,7 +29,7 @@ const SHOWN_MAX: usize = 20;
 
 #[derive(Serialize)]
 struct RoundComparison {
-    /// The number of entries in the first-round checkpoint that the second round's definition refers to.
+    /// The first round's ledger size at the checkpoint that the second round's definition refers to.
     size: u64,
     carried_keys: usize,
     discrepancies: Vec<String>,
@@ -107,12 +107,12 @@ pub(super) fn verify_second_round(
 #[derive(Serialize)]
 struct UncopiedRevocation {
     key: KeyId,
-    /// The leaf of the revocation in the first round.
+    /// The leaf index of the key's revocation in the first round's ledger.
     leaf: u64,
 }
 
-/// Audits both rounds and finds the key revocations that have not been copied to the second. Then calls `then` with
-/// both ledgers and those revocations.
+/// Audits both rounds and finds the first round's key revocations that have not been copied to the second round. Passes
+/// both ledgers and those revocations to the callback `then`.
 fn with_uncopied(
     arguments: &BothRoundsArgs,
     disk: &Arc<dyn Disk>,

@@ -38,7 +38,7 @@ pub(super) struct DefinitionSummary<'a> {
     parts: usize,
     /// Whether a candidate needs the votes of more than half of the participating voters to win a seat.
     majority: bool,
-    /// The first round, if this election is a second round.
+    /// A reference to the first round, if this election is a second round.
     #[serde(skip_serializing_if = "Option::is_none")]
     follows: Option<Follows>,
     regions: usize,
@@ -178,7 +178,7 @@ struct FormView<'a> {
     version: u32,
     source: &'a str,
     lines: usize,
-    /// Each relation's code, whether it is hard or soft, and the formula that the ledger will check.
+    /// The form's control relations, as (code, hard or soft, formula that the ledger will check).
     relations: Vec<(&'a str, &'static str, String)>,
 }
 

@@ -175,8 +175,8 @@ pub(super) fn draft_batch(
 
 /// Prevents two units from sharing a seed. A marker file next to the seed records which unit uses it.
 ///
-/// Before rules version 3, two units with the same seed get the same blinding factors, and so do a rehearsal and the
-/// real election.
+/// Before rules version 3, two units with the same seed get the same blinding factors. The same happens if a
+/// rehearsal's seed is reused in the real election.
 fn claim_seed_for_unit(
     seed: &Path,
     (election, unit): (ElectionId, UnitId),

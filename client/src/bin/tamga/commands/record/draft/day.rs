@@ -105,8 +105,8 @@ struct DayDrafter<'a> {
 }
 
 impl DayDrafter<'_> {
-    /// Builds the draft. `roles` lists the members present, for a phase report. Drafting a Voting seal requires a
-    /// request to a node, and `key` signs that request.
+    /// Builds the draft. For a phase report, `roles` lists the members who are present. Drafting a Voting seal requires
+    /// a request to a node, and `key` signs that request.
     fn build(
         &self,
         kind: &DayRecord,
@@ -205,8 +205,9 @@ impl DayDrafter<'_> {
     }
 }
 
-/// Converts the lines of an observer's copy of a protocol. Fails if a line code is not on any form. The ledger would
-/// publish such a line unchanged, even during the embargo, and count it as a discrepancy.
+/// Converts the form lines on an observer's copy of a protocol to `LineValue`s. Fails if a line code is not on any
+/// form, because the ledger would publish such a line unchanged, even during the embargo, and count it as a
+/// discrepancy.
 fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<LineValue>, Failure> {
     let exists = |code: &str| definition.forms().values().any(|form| form.lines.iter().any(|line| line.code == code));
     if let Some((code, _)) = lines.iter().find(|(code, _)| !exists(code)) {

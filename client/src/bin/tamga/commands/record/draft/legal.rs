@@ -104,9 +104,9 @@ pub(crate) fn draft_act(
     propose_all(family, &opened, drafts, arguments, disk, output)
 }
 
-/// Assigns sequence numbers to the drafts and writes them. A legal act may have been recorded several times, and each
-/// draft cancels or suspends one of those records. If the signers' keys were given, the drafts are also signed and
-/// submitted.
+/// Assigns sequence numbers to the drafts and writes them. If the signers' keys were given, also signs and submits
+/// them. There can be several drafts, because a legal act that was recorded more than once needs a separate
+/// cancellation or suspension for each copy.
 fn propose_all(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,

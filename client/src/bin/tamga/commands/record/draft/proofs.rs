@@ -20,8 +20,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 
-/// Reads the holders' keys from the last Holders record before the Roll seal. The entry's receipt is verified.
-/// Otherwise a dishonest source could substitute its own keys and decrypt the shares.
+/// Reads the holders' keys from the last Holders record before the Roll seal. Verifies the record's receipt, because a
+/// dishonest source could otherwise substitute its own keys and decrypt the shares.
 fn read_share_recipients(opened: &VerifiedSource<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
     let unnamed = || usage_error!("cli.no_holders", "the ledger has not named any holders yet");
     let roll_seal = read_accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);

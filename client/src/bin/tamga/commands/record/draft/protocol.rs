@@ -20,7 +20,8 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_words::Language;
 
-/// Returns the form with this code and version. The error lists the election's forms.
+/// Returns the protocol form with this code and version. If there is none, the error message lists the election's
+/// forms.
 pub(super) fn find_form<'a>(definition: &'a Definition, code: &str, version: u32) -> Result<&'a Form, Failure> {
     let all = || {
         definition.forms().values().map(|form| format!("{} {}", form.code, form.version)).collect::<Vec<_>>().join(", ")

@@ -9,8 +9,8 @@ use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// Converts `until`, the end of extended voting, to a timestamp. It must be no more than a week after the station's
-/// closing time.
+/// Converts `until`, the end of extended voting, to a timestamp. The time must be no more than a week after the
+/// station's closing time.
 pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(usage_error!(

@@ -105,8 +105,8 @@ pub(super) fn draft_seal(
     with_root(Some(root?))
 }
 
-/// Asks a node for the Merkle root of all admitted voters. It is taken on trust, because only nodes can compute it
-/// before the Voting seal.
+/// Asks a node for the Merkle root of all admitted voters. The node's answer is taken on trust, because only nodes can
+/// compute the root before the Voting seal.
 fn fetch_admitted_root(
     draft: &Draft,
     key: Option<&Key>,

@@ -12,8 +12,8 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::Scope;
 use tamga_words::say;
 
-/// Drafts a territory's summary table from the protocols in the audited ledger. It replaces the table in force, if any.
-/// `scope` names the constituency, unless the election has only one.
+/// Drafts a territory's summary table from the protocols in the audited ledger. The new table replaces any table that
+/// is in force. `scope` names the constituency, unless the election has only one.
 pub(super) fn draft_territory_table(
     (territory, form): (u32, Option<&str>),
     (scope, signers): (Scope, &[PublicKey]),

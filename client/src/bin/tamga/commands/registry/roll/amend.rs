@@ -21,7 +21,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// Up to 1/N of a station's voters (0.5%) may be removed without the user's confirmation, where N is this value.
+/// At most one in this many of a station's voters (0.5%) may be removed without the user's confirmation.
 const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
 
 type RollChanges = BTreeMap<u32, RollChange>;

@@ -150,8 +150,8 @@ fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output
 
 /// Warns about stations with empty rolls, and asks for confirmation if running on a terminal.
 ///
-/// The ledger accepts a station's roll only once. After an empty one, voters can only be added by amendments of at most
-/// 256 voters each.
+/// The ledger accepts a station's roll only once. Once an empty roll has been accepted, voters can only be added by
+/// amendments of at most 256 voters each.
 fn confirm_empty_rolls(stations: &[u32], yes: bool, language: Language) -> CliResult {
     let count = stations.len();
     let stations = abbreviate_list(stations);

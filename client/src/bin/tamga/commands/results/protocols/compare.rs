@@ -36,7 +36,8 @@ struct ComparisonOutput {
     checkpoint: CheckpointView,
     /// The number of observers' copies that were compared with a protocol in the ledger.
     compared: usize,
-    /// The number of compared copies that included votes. For the others, only the form's lines were compared.
+    /// How many of the compared protocol copies included vote counts. For copies without them, only the form's lines
+    /// were compared.
     with_votes: usize,
     /// Illegible figures, each with its row. They were not compared.
     illegible: Vec<(u64, RowFault)>,
@@ -214,8 +215,8 @@ fn differing_figures(
     figures
 }
 
-/// Compares the protocol in one ledger entry with the observers' copies in `differing`. If it belongs to a copy's unit
-/// and all figures match, stores it in that copy's `same_as` field.
+/// Compares the protocol in one ledger entry with the observers' copies in `differing`. If a copy has the same unit and
+/// the same figures, records the protocol in that copy's `same_as` field.
 fn find_matching_protocol(
     differing: &mut [DifferingCopy],
     copies: &[TypedProtocol],

@@ -37,8 +37,8 @@ use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
-/// The maximum number of drafts per run. It must stay within two limits. Nodes reserve at most 128 sequence numbers in
-/// advance, and the ledger rejects a number that is 256 or more below the author's highest.
+/// The maximum number of drafts per run. Two limits constrain this value: nodes reserve at most 128 sequence numbers in
+/// advance, and the ledger rejects a sequence number that is 256 or more below the author's highest.
 const DRAFTS_MAX: usize = 100;
 /// The name of the file that holds all drafted protocols. It does not end in `.cbor`, because scripts submit every
 /// `.cbor` file.

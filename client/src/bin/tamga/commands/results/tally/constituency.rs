@@ -93,8 +93,7 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Formats the result under rules versions 1 to 3, followed by the certain result, which is only advisory under
-    /// those versions.
+    /// Formats a constituency's result under rules versions 1 to 3, followed by its advisory result.
     fn tally_lines(&self) -> Vec<String> {
         let Self { definition, known, row, view, certain, language } = *self;
         let (shares, base) = shares_with_base(row, view, definition, language);

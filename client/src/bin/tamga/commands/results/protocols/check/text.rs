@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use tamga_client::protocols::{FaultKind, Notice, RowFault, RowLocation};
 use tamga_words::{Language, say};
 
-/// The maximum number of rows listed for each broken relation, warning or kind of error.
+/// The maximum number of table rows listed for each violated control relation, warning or kind of error.
 const ROWS_SHOWN_MAX: usize = 10;
 
 pub(super) fn format_check(content: &CheckOutput, language: Language) -> String {
