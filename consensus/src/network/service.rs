@@ -104,7 +104,7 @@ pub(crate) struct LastHeard {
 #[derive(Debug, Clone, Copy)]
 struct LastMessage {
     at: Instant,
-    /// Whether the replica has been presumed dead since its last message arrived.
+    /// Whether the replica is presumed dead. Its next message clears this.
     lost: bool,
 }
 

@@ -25,7 +25,7 @@ const P256_HEAD: [u8; 26] = [
 #[error_code("card")]
 #[non_exhaustive]
 pub enum CardError {
-    /// The file is not a card, or has a newer version.
+    /// The file is not a card, or uses a newer format.
     #[error("it is not a card of this version: its format is {0:?}")]
     Format(String),
     /// A field has an invalid value.

@@ -56,7 +56,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// What happened to the ballot of an admitted voter who did not receive it.
+    /// The state of a ballot that an admitted voter did not receive.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {

@@ -113,7 +113,7 @@ impl VotingSeal {
 }
 
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,
-/// because so many duplicates suggest a wrong input file rather than errors in the population register.
+/// because more duplicates suggest a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
 /// Judges a Voting seal with body version 2. That version lists the units that never opened.

@@ -26,7 +26,7 @@ pub const URL_BYTES_MAX: usize = 2048;
 pub struct PolicyError {
     /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong with this line of the policy.
+    /// The problem with this line of the policy.
     pub problem: PolicyProblem,
 }
 
