@@ -19,7 +19,7 @@ use minicbor::{Decode, Encode};
 /// The signed part of a request to reserve sequence numbers for draft records.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-struct Message {
+struct ReservationMessage {
     #[n(0)]
     version: u64,
     #[n(1)]
@@ -43,7 +43,7 @@ pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> 
     let key = signer.public_key().id();
     let election = record.election;
     let record = RecordId::from_record_bytes(&record.to_bytes());
-    let message = codec::encode(&Message { version: 1, election, key, at_ms: now_ms, record, numbers });
+    let message = codec::encode(&ReservationMessage { version: 1, election, key, at_ms: now_ms, record, numbers });
     SignedMessage::seal_with(signer, Domain::Reservation, message)
 }
 
@@ -53,8 +53,8 @@ pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> 
 #[must_use]
 pub fn verify(bytes: &[u8], record: &Record, numbers: u32, state: &State, now_ms: u64) -> bool {
     let Ok(signed) = codec::decode::<SignedMessage>(bytes, INQUIRY_BYTES_MAX) else { return false };
-    let Ok(message) = codec::decode::<Message>(&signed.message, INQUIRY_BYTES_MAX) else { return false };
-    let due = Message {
+    let Ok(message) = codec::decode::<ReservationMessage>(&signed.message, INQUIRY_BYTES_MAX) else { return false };
+    let due = ReservationMessage {
         version: 1,
         election: state.election_id(),
         record: RecordId::from_record_bytes(&record.to_bytes()),

@@ -28,7 +28,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// A handle to a stream of submissions. Clones share the stream, which ends when the last handle is dropped.
 #[derive(Debug, Clone)]
 pub struct SubmitStream {
-    queue: mpsc::UnboundedSender<Job>,
+    queue: mpsc::UnboundedSender<PendingSubmission>,
     window: Arc<Semaphore>,
     deadline: Duration,
 }
@@ -36,7 +36,7 @@ pub struct SubmitStream {
 type Reply = Result<NodeAnswer, DeviceError>;
 
 #[derive(Debug)]
-struct Job {
+struct PendingSubmission {
     progress: SubmitProgress,
     reply: oneshot::Sender<Reply>,
     /// When to resend the record after a "try again" answer.
@@ -74,7 +74,7 @@ impl SubmitStream {
         let deadline = Instant::now() + self.deadline;
         let _place = self.window.acquire().await.map_err(|_| DeviceError::Closed)?;
         let (reply, answer) = oneshot::channel();
-        let job = Job { progress: SubmitProgress::new(outgoing, deadline), reply, again_at: None };
+        let job = PendingSubmission { progress: SubmitProgress::new(outgoing, deadline), reply, again_at: None };
         self.queue.send(job).map_err(|_| DeviceError::Closed)?;
         answer.await.map_err(|_| DeviceError::Closed)?
     }
@@ -85,8 +85,8 @@ impl SubmitStream {
 /// Invariant: `pending` never exceeds the window size, because each job's caller holds a permit.
 struct Driver {
     inner: Arc<ClientState>,
-    jobs: mpsc::UnboundedReceiver<Job>,
-    pending: BTreeMap<u64, Job>,
+    jobs: mpsc::UnboundedReceiver<PendingSubmission>,
+    pending: BTreeMap<u64, PendingSubmission>,
     next: u64,
     index: usize,
     failures: BTreeMap<u32, String>,
@@ -140,13 +140,13 @@ impl Driver {
         }
     }
 
-    fn take(&mut self, job: Job) {
+    fn take(&mut self, job: PendingSubmission) {
         self.next += 1;
         self.pending.insert(self.next, job);
     }
 
     /// Takes a submission off the stream and sends it as an individual request, starting with another node.
-    fn submit_singly(&self, job: Job) {
+    fn submit_singly(&self, job: PendingSubmission) {
         let inner = Arc::clone(&self.inner);
         let preferred = inner.first_node();
         let first = if preferred == self.index { preferred + 1 } else { preferred };
@@ -295,7 +295,7 @@ impl Driver {
 
     fn resend_due(&mut self, send: &mpsc::UnboundedSender<SubmitRequest>) {
         let now = Instant::now();
-        let due = |job: &Job| job.again_at.is_some_and(|at| at <= now);
+        let due = |job: &PendingSubmission| job.again_at.is_some_and(|at| at <= now);
         let due: Vec<u64> = self.pending.iter().filter(|(_, job)| due(job)).map(|(number, _)| *number).collect();
         due.into_iter().for_each(|correlation| self.send(correlation, send));
     }

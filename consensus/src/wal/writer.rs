@@ -52,7 +52,7 @@ pub(super) struct WalWriter {
 
 /// The records and callbacks of a batch of log operations.
 #[derive(Default)]
-struct Batch {
+struct WriteBatch {
     records: Vec<WalRecord>,
     done: Vec<Done>,
     last_step: u64,
@@ -111,7 +111,7 @@ impl WalWriter {
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
         self.shared.queue_permits.close();
         self.steps.close();
-        let mut batch = Batch { done, ..Batch::default() };
+        let mut batch = WriteBatch { done, ..WriteBatch::default() };
         while let Ok(queued) = self.steps.try_recv() {
             batch.take(queued);
         }
@@ -146,9 +146,9 @@ impl WalWriter {
 
     /// Converts queued operations into records. A new commit position is only included if a frame is being written
     /// anyway, or if the log is idle or closing.
-    fn batch(&mut self, queued: Vec<QueuedStep>) -> Batch {
+    fn batch(&mut self, queued: Vec<QueuedStep>) -> WriteBatch {
         let idle = queued.is_empty();
-        let mut batch = Batch::default();
+        let mut batch = WriteBatch::default();
         for queued in queued {
             if let Some(committed) = batch.take(queued) {
                 self.committed = Some(committed);
@@ -163,7 +163,7 @@ impl WalWriter {
         batch
     }
 
-    async fn write(&mut self, batch: &mut Batch) -> Result<(), WalError> {
+    async fn write(&mut self, batch: &mut WriteBatch) -> Result<(), WalError> {
         // If a read has found corruption, stop acknowledging writes too.
         if let Some(fatal) = self.shared.failure() {
             let source = std::io::Error::other(fatal);
@@ -311,7 +311,7 @@ impl WalWriter {
     }
 }
 
-impl Batch {
+impl WriteBatch {
     /// Adds a queued operation to the batch. An update of the commit position is not added: the new position is
     /// returned for the caller to handle.
     fn take(&mut self, queued: QueuedStep) -> Option<Option<LogPosition>> {

@@ -71,7 +71,7 @@ impl SequencedRecord {
 
 /// The purpose of a signed message, as determined by its prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Purpose {
+enum MessagePurpose {
     Domain(Domain),
     Note(KeyRole),
 }
@@ -88,7 +88,7 @@ const DOMAINS: [Domain; 8] = [
     Domain::Answer,
 ];
 
-impl Purpose {
+impl MessagePurpose {
     fn from_message(message: &[u8]) -> Option<Self> {
         if let Some(domain) = DOMAINS.into_iter().find(|domain| message.starts_with(domain.line())) {
             return Some(Self::Domain(domain));
@@ -141,7 +141,7 @@ pub(super) fn verify_misuse(
     signature: &Signature,
 ) -> Result<VerifiedEvidence, EvidenceError> {
     let holder = holders.find(key).ok_or(EvidenceError::UnknownKey)?.clone();
-    let purpose = Purpose::from_message(message).ok_or(EvidenceError::UnknownPurpose)?;
+    let purpose = MessagePurpose::from_message(message).ok_or(EvidenceError::UnknownPurpose)?;
     if purpose.is_rightful(holder.key_use) {
         return Err(EvidenceError::RightfulUse);
     }

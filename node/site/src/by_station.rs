@@ -13,7 +13,7 @@ use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
 use super::race::{self, Race};
-use super::vote_table::{self, Column, VoteTable, add};
+use super::vote_table::{self, VoteColumn, VoteTable, add};
 use super::{Response, Scene, tables, territories, words};
 use crate::view::UnitView;
 
@@ -27,7 +27,7 @@ pub(super) struct StationQuery<'a> {
     path: &'a str,
     territory: Option<&'a Territory>,
     /// The column to sort by, largest first. `None` sorts by station number.
-    sort: Option<Column>,
+    sort: Option<VoteColumn>,
     /// The page number, from 1.
     page: usize,
 }
@@ -52,7 +52,7 @@ impl<'a> StationQuery<'a> {
     pub(super) fn current_path(&self) -> String {
         let parameters = [
             self.territory.map(|territory| format!("territory={}", territory.number)),
-            self.sort.and_then(Column::sort_key).map(|key| format!("sort={key}")),
+            self.sort.and_then(VoteColumn::sort_key).map(|key| format!("sort={key}")),
             (self.page > 1).then(|| format!("page={}", self.page)),
         ];
         let query = parameters.into_iter().flatten().collect::<Vec<_>>().join("&");

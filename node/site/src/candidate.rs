@@ -9,7 +9,7 @@ use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::ranking::colour_class;
 use super::shares::ShareColumn;
-use super::vote_table::{Column, VoteTable};
+use super::vote_table::{VoteColumn, VoteTable};
 use super::{Response, Scene, constituency};
 
 /// Returns the path of a candidate's page, without the language prefix.
@@ -52,7 +52,7 @@ pub(super) fn page(scene: Scene) -> Response {
     });
     let Some((race, candidate)) = found else { return not_found(&scene) };
     let place = (candidate.position as usize).saturating_sub(1);
-    let table = VoteTable::new(&scene, &race, vec![Column::Votes(place), Column::Share(place)]);
+    let table = VoteTable::new(&scene, &race, vec![VoteColumn::Votes(place), VoteColumn::Share(place)]);
     let own_path = path(race.constituency.number, candidate.position);
     let Some(query) = StationQuery::parse(&scene, &own_path, &table) else { return not_found(&scene) };
     let Some(stations) = by_station::section(&scene, &table, &query) else { return not_found(&scene) };

@@ -19,7 +19,7 @@ const CANDIDATE_COLUMNS_MAX: usize = 5;
 /// A column of figures in a table of votes. Where a variant holds an index, it is the candidate's ballot position minus
 /// one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Column {
+pub(super) enum VoteColumn {
     /// One candidate's votes, under the heading "Votes".
     Votes(usize),
     /// The column with one candidate's share of the vote.
@@ -32,7 +32,7 @@ pub(super) enum Column {
     Ballots,
 }
 
-impl Column {
+impl VoteColumn {
     /// Returns the value of the `sort` parameter that sorts by this column, or `None` if the column is not sortable.
     pub(super) fn sort_key(self) -> Option<String> {
         match self {
@@ -85,14 +85,14 @@ pub(super) fn explain_remote(scene: &Scene) -> &'static str {
 /// The columns of a table of votes, and the constituency that it is about.
 pub(super) struct VoteTable<'a> {
     pub(super) race: &'a Race<'a>,
-    pub(super) columns: Vec<Column>,
+    pub(super) columns: Vec<VoteColumn>,
     /// Whether shares are percentages of the valid votes rather than of all ballots. The election's definition may
     /// specify a different denominator, but only these two are available for every row.
     has_valid_base: bool,
 }
 
 impl<'a> VoteTable<'a> {
-    pub(super) fn new(scene: &Scene, race: &'a Race<'a>, columns: Vec<Column>) -> Self {
+    pub(super) fn new(scene: &Scene, race: &'a Race<'a>, columns: Vec<VoteColumn>) -> Self {
         let has_valid_base = ShareColumn::for_race(scene, race, true).kind() == BaseKind::ValidBallots;
         Self { race, columns, has_valid_base }
     }
@@ -105,54 +105,55 @@ impl<'a> VoteTable<'a> {
         places.sort_by_key(|place| (Some(*place) != required, votes(place)));
         places.truncate(CANDIDATE_COLUMNS_MAX);
         places.sort_by_key(|place| (votes(place), *place));
-        let columns = places.into_iter().map(Column::Candidate).chain([Column::Others, Column::Ballots]);
+        let columns = places.into_iter().map(VoteColumn::Candidate).chain([VoteColumn::Others, VoteColumn::Ballots]);
         Self::new(scene, race, columns.collect())
     }
 
     /// Returns the figure to show in `column` for a row with these vote counts, or `None` if there is no figure. Vote
     /// shares are in hundredths of a per cent.
-    pub(super) fn value(&self, column: Column, counts: &[u64]) -> Option<u64> {
+    pub(super) fn value(&self, column: VoteColumn, counts: &[u64]) -> Option<u64> {
         let ballots = (!counts.is_empty()).then(|| total(counts))?;
         let struck = &self.race.row.standing.struck;
         let votes = |place: usize| counts.get(place).copied();
         match column {
-            Column::Votes(place) | Column::Candidate(place) => votes(place),
-            Column::Share(place) if struck.contains(&(place as u32 + 1)) => None,
-            Column::Share(place) => {
+            VoteColumn::Votes(place) | VoteColumn::Candidate(place) => votes(place),
+            VoteColumn::Share(place) if struck.contains(&(place as u32 + 1)) => None,
+            VoteColumn::Share(place) => {
                 let void = struck.iter().filter_map(|position| votes((*position as usize).checked_sub(1)?));
                 let void = void.chain(counts.last().copied()).fold(0, u64::saturating_add);
                 let base = if self.has_valid_base { ballots.saturating_sub(void) } else { ballots };
                 share(votes(place)?, base).ok().map(u64::from)
             }
-            Column::Others => {
-                let shown = |column: &Column| if let Column::Candidate(place) = column { votes(*place) } else { None };
+            VoteColumn::Others => {
+                let shown =
+                    |column: &VoteColumn| if let VoteColumn::Candidate(place) = column { votes(*place) } else { None };
                 Some(self.columns.iter().filter_map(shown).fold(ballots, u64::saturating_sub))
             }
-            Column::Ballots => Some(ballots),
+            VoteColumn::Ballots => Some(ballots),
         }
     }
 
     /// Returns a column's heading.
-    pub(super) fn heading(&self, scene: &Scene, column: Column) -> String {
+    pub(super) fn heading(&self, scene: &Scene, column: VoteColumn) -> String {
         scene.hyphenate(match column {
-            Column::Candidate(place) => {
+            VoteColumn::Candidate(place) => {
                 let position = place as u32 + 1;
                 let name = self.race.names(scene, std::iter::once(position));
                 let is_struck = self.race.row.standing.struck.contains(&position);
                 return if is_struck { format!("{name} ({})", super::constituency::struck_out(scene)) } else { name };
             }
-            Column::Votes(_) => scene.say("Votes"),
-            Column::Share(_) if self.has_valid_base => scene.say("Share of the valid votes"),
-            Column::Share(_) => scene.say("Share of all ballots"),
-            Column::Others => scene.say("All other ballots"),
-            Column::Ballots => scene.say("Total ballots"),
+            VoteColumn::Votes(_) => scene.say("Votes"),
+            VoteColumn::Share(_) if self.has_valid_base => scene.say("Share of the valid votes"),
+            VoteColumn::Share(_) => scene.say("Share of all ballots"),
+            VoteColumn::Others => scene.say("All other ballots"),
+            VoteColumn::Ballots => scene.say("Total ballots"),
         })
     }
 
     /// Renders one row of the vote table. `counts` is empty if no votes have been counted for that row.
     pub(super) fn row(&self, scene: &Scene, label: &Markup, counts: &[u64]) -> Markup {
-        let format = |column: Column, value: u64| match (column, u32::try_from(value)) {
-            (Column::Share(_), Ok(hundredths)) => scene.lang.hundredths(hundredths),
+        let format = |column: VoteColumn, value: u64| match (column, u32::try_from(value)) {
+            (VoteColumn::Share(_), Ok(hundredths)) => scene.lang.hundredths(hundredths),
             _ => scene.lang.number(value),
         };
         html! {

@@ -40,18 +40,18 @@ const SCAN_BYTES_MAX: usize = 1 << 20;
 #[derive(Debug, Clone)]
 enum CachedBundle {
     Whole(Bytes),
-    Streamed(Arc<Layout>),
+    Streamed(Arc<BundleLayout>),
 }
 
 /// The length of a large entry bundle, and the boundaries of the chunks in which it is streamed.
 #[derive(Debug)]
-struct Layout {
+struct BundleLayout {
     bytes: usize,
     /// The leaf index at which each streamed chunk starts. One extra element marks the end of the bundle (exclusive).
     boundaries: Vec<u64>,
 }
 
-impl Layout {
+impl BundleLayout {
     fn piece(&self, index: usize) -> Option<Range<u64>> {
         Some(*self.boundaries.get(index)?..*self.boundaries.get(index + 1)?)
     }
@@ -61,7 +61,7 @@ impl Layout {
 #[derive(Debug)]
 pub(super) struct BundleCache {
     whole: Mutex<WholeBundles>,
-    layouts: Mutex<LruCache<TilePath, Arc<Layout>>>,
+    layouts: Mutex<LruCache<TilePath, Arc<BundleLayout>>>,
 }
 
 #[derive(Debug)]
@@ -159,7 +159,7 @@ pub(super) async fn respond(
 fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
     let mut leaf = path.index() * TILE_WIDTH;
     let end = leaf + path.width().count() as u64;
-    let mut layout = Layout { bytes: 0, boundaries: vec![leaf] };
+    let mut layout = BundleLayout { bytes: 0, boundaries: vec![leaf] };
     let mut piece_bytes = 0;
     let mut whole = Vec::new();
     while leaf < end {

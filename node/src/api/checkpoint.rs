@@ -15,7 +15,7 @@ pub(super) use tamga_site::CheckpointInfo;
 use tamga_site::tag_of;
 
 #[derive(Debug, Serialize)]
-struct Summary {
+struct LatestCheckpointJson {
     #[serde(flatten)]
     source: CheckpointInfo,
     /// Time since this node published the checkpoint, by its own clock.
@@ -52,7 +52,7 @@ pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem>
         until.get(11..16).unwrap_or_default(),
         published.organisations.len()
     );
-    let summary = Summary {
+    let summary = LatestCheckpointJson {
         confirmed,
         policy_epoch: trust.epoch_at(published.checkpoint.size),
         source: CheckpointInfo::new(&published),

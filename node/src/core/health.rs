@@ -71,7 +71,7 @@ const fn log_progress(status: &Status) -> LogProgress {
 
 /// The observations from one periodic health check.
 #[derive(Debug, Clone, Copy, Default)]
-struct Sample {
+struct HealthSample {
     disk_probes: u64,
     quorum_probes: u64,
     log: LogProgress,
@@ -95,7 +95,7 @@ struct Detector {
 impl Detector {
     /// Adds a health sample and returns the detected stall, if any. If several kinds of stall are detected, returns the
     /// one closest to the root cause. For example, a hung disk soon causes the other kinds too.
-    fn tick(&mut self, sample: Sample) -> Option<Stall> {
+    fn tick(&mut self, sample: HealthSample) -> Option<Stall> {
         let (committed, applied) = sample.log;
         let behind = applied < committed && !sample.paused;
         let signs = [
@@ -156,11 +156,11 @@ impl HealthMonitor {
         }
     }
 
-    fn sample(&self, status: &Status) -> Sample {
+    fn sample(&self, status: &Status) -> HealthSample {
         let peers = &self.members.peer_status;
         let most_answer = Members::is_majority_with_self(status, |node| peers.heard_within(node, RECENT_CALL));
         let most_call = Members::is_majority_with_self(status, |node| peers.called_within(node, RECENT_CALL));
-        Sample {
+        HealthSample {
             disk_probes: self.disk_probes.load(Ordering::Relaxed),
             quorum_probes: self.quorum_probes.load(Ordering::Relaxed),
             log: log_progress(status),
@@ -218,41 +218,42 @@ mod tests {
     }
 
     /// Returns the health sample of an idle, healthy node at the given tick.
-    fn idle(tick: u64) -> Sample {
-        Sample { disk_probes: tick / 4, quorum_probes: tick / 4, log: (at(7), at(7)), ..Sample::default() }
+    fn idle(tick: u64) -> HealthSample {
+        HealthSample { disk_probes: tick / 4, quorum_probes: tick / 4, log: (at(7), at(7)), ..HealthSample::default() }
     }
 
     /// Simulates one minute of health samples. Returns the first stall that is detected, and the number of seconds that
     /// had elapsed by then.
-    fn first_stall(sample: impl Fn(u64) -> Sample) -> Option<(Stall, u64)> {
+    fn first_stall(sample: impl Fn(u64) -> HealthSample) -> Option<(Stall, u64)> {
         let mut detector = Detector::default();
         (1..=240).find_map(|tick| Some((detector.tick(sample(tick))?, tick / 4)))
     }
 
     #[test]
     fn each_lack_of_progress_is_reported_with_its_cause() {
-        let hung = |_| Sample { log: (at(9), at(7)), ..Sample::default() };
+        let hung = |_| HealthSample { log: (at(9), at(7)), ..HealthSample::default() };
         assert_eq!(first_stall(hung), Some((Stall::Disk, 4)));
-        let stuck = |tick| Sample { log: (at(9), at(7)), quorum_probes: 0, ..idle(tick) };
+        let stuck = |tick| HealthSample { log: (at(9), at(7)), quorum_probes: 0, ..idle(tick) };
         assert_eq!(first_stall(stuck), Some((Stall::Apply, 6)));
-        assert_eq!(first_stall(|tick| Sample { one_sided: true, ..idle(tick) }), Some((Stall::Unreachable, 2)));
-        assert_eq!(first_stall(|tick| Sample { quorum_probes: 0, ..idle(tick) }), Some((Stall::NoQuorum, 5)));
+        assert_eq!(first_stall(|tick| HealthSample { one_sided: true, ..idle(tick) }), Some((Stall::Unreachable, 2)));
+        assert_eq!(first_stall(|tick| HealthSample { quorum_probes: 0, ..idle(tick) }), Some((Stall::NoQuorum, 5)));
     }
 
     #[test]
     fn a_node_that_is_idle_slow_or_installing_a_snapshot_does_not_stall() {
         assert_eq!(first_stall(idle), None);
         // Each sync takes 2.5 s and each batch 5 s, and the backlog keeps growing.
-        let slow = |tick| Sample { disk_probes: tick / 14, log: (at(tick), at(tick / 20)), ..Sample::default() };
+        let slow =
+            |tick| HealthSample { disk_probes: tick / 14, log: (at(tick), at(tick / 20)), ..HealthSample::default() };
         assert_eq!(first_stall(slow), None);
-        let installing = |tick| Sample { log: (at(900), at(7)), quorum_probes: 0, paused: true, ..idle(tick) };
+        let installing = |tick| HealthSample { log: (at(900), at(7)), quorum_probes: 0, paused: true, ..idle(tick) };
         assert_eq!(first_stall(installing), None);
     }
 
     #[test]
     fn a_stall_ends_with_the_first_progress() {
         let mut detector = Detector::default();
-        let hung = |tick| Sample { disk_probes: 0, ..idle(tick) };
+        let hung = |tick| HealthSample { disk_probes: 0, ..idle(tick) };
         assert_eq!((1..=40).map(|tick| detector.tick(hung(tick))).last(), Some(Some(Stall::Disk)));
         assert_eq!(detector.tick(idle(41)), None);
     }

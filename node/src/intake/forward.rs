@@ -32,17 +32,17 @@ const BACKOFF: Duration = Duration::from_millis(100);
 
 /// The leader to which records are currently forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Target {
+enum ForwardTarget {
     Own { term: u64 },
     Other { leader: u32, term: u64 },
 }
 
-fn target(status: &Status, own: u32) -> Option<Target> {
+fn target(status: &Status, own: u32) -> Option<ForwardTarget> {
     if status.role == Role::Leader {
-        return Some(Target::Own { term: status.term });
+        return Some(ForwardTarget::Own { term: status.term });
     }
     let leader = u32::try_from(status.leader.as_ref()?.id.0).ok()?;
-    (leader != own).then_some(Target::Other { leader, term: status.term })
+    (leader != own).then_some(ForwardTarget::Other { leader, term: status.term })
 }
 
 /// Delivers records to the leader's queue.
@@ -94,8 +94,8 @@ impl Forwarder {
     }
 
     /// Forwards the next records, and returns whether more may be ready immediately.
-    async fn hand_over(&self, to: Target, linger: &mut AdaptiveLinger) -> bool {
-        if matches!(to, Target::Other { .. }) {
+    async fn hand_over(&self, to: ForwardTarget, linger: &mut AdaptiveLinger) -> bool {
+        if matches!(to, ForwardTarget::Other { .. }) {
             linger.wait(|| self.outbox.ready_count()).await;
         }
         let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
@@ -106,7 +106,7 @@ impl Forwarder {
         if records.is_empty() {
             return !applied.is_empty();
         }
-        let Target::Other { leader, .. } = to else {
+        let ForwardTarget::Other { leader, .. } = to else {
             let taken = records.into_iter().take_while(|(_, id, bytes)| self.queue.push(*id, bytes.clone()));
             let numbers: Vec<u64> = taken.map(|(number, _, _)| number).collect();
             let more = !numbers.is_empty();

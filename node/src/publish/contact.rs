@@ -22,12 +22,12 @@ use crate::shared::disk_space::DiskSpaceMonitor;
 /// Tracks how long this node has been in uninterrupted contact with the cluster.
 #[derive(Debug)]
 pub(crate) struct ContactTracker {
-    contact: Mutex<Contact>,
+    contact: Mutex<ContactPeriod>,
 }
 
 /// The current period of uninterrupted contact with the cluster.
 #[derive(Debug, Clone, Copy)]
-struct Contact {
+struct ContactPeriod {
     since: Instant,
     /// When contact with the cluster was last checked. A long gap between checks means that the process was suspended.
     checked: Instant,
@@ -36,7 +36,7 @@ struct Contact {
 impl ContactTracker {
     pub(super) fn new() -> Self {
         let now = Instant::now();
-        Self { contact: Mutex::new(Contact { since: now, checked: now }) }
+        Self { contact: Mutex::new(ContactPeriod { since: now, checked: now }) }
     }
 
     /// Records whether this node is currently in contact with the cluster. A gap of `limit` or more since the previous

@@ -24,11 +24,11 @@ pub(crate) struct Change {
     by: Option<u32>,
     /// The time at which a demoted node is promoted again.
     until_ms: u64,
-    stage: Stage,
+    stage: ChangeStep,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Stage {
+enum ChangeStep {
     Adding(RecordId),
     Promoting(RecordId),
     /// The organisations have decided to promote the new node. The old node must stay until the new one has become a
@@ -43,7 +43,7 @@ enum Stage {
 impl Change {
     /// Returns whether the membership change is complete.
     pub(crate) const fn is_done(&self) -> bool {
-        matches!(self.stage, Stage::Done)
+        matches!(self.stage, ChangeStep::Done)
     }
 }
 
@@ -57,14 +57,14 @@ impl World<'_> {
             &Governance::NodeAdd { organisation, role, keys: successor(by, node) },
         );
         self.start_newcomer(by);
-        self.changes.push(Change { node, by: Some(by), until_ms: 0, stage: Stage::Adding(added) });
+        self.changes.push(Change { node, by: Some(by), until_ms: 0, stage: ChangeStep::Adding(added) });
     }
 
     /// Starts demoting a node to a learner.
     pub(crate) fn demote(&mut self, node: u32, until_ms: u64) {
         let change = Governance::NodeSetRole { node, role: NodeRole::Learner as u8 };
         let demoted = self.decide(&format!("n{node} learns"), &change);
-        self.changes.push(Change { node, by: None, until_ms, stage: Stage::Demoting(demoted) });
+        self.changes.push(Change { node, by: None, until_ms, stage: ChangeStep::Demoting(demoted) });
     }
 
     fn decide(&mut self, description: &str, change: &Governance) -> RecordId {
@@ -78,25 +78,27 @@ impl World<'_> {
             let Change { node, by, until_ms, stage } = self.changes[at];
             let joined = by.unwrap_or(node);
             self.changes[at].stage = match stage {
-                Stage::Adding(record) if self.model.is_judged(&record) => Stage::Promoting(self.promote(joined)),
-                Stage::Demoting(record) if self.model.is_judged(&record) => Stage::Waiting,
-                Stage::Waiting if self.clients.quiet || self.time.ms() >= until_ms => {
-                    Stage::Promoting(self.promote(joined))
+                ChangeStep::Adding(record) if self.model.is_judged(&record) => {
+                    ChangeStep::Promoting(self.promote(joined))
                 }
-                Stage::Promoting(record) if self.model.is_judged(&record) => match by {
-                    Some(_) => Stage::Voting,
-                    None => Stage::Done,
+                ChangeStep::Demoting(record) if self.model.is_judged(&record) => ChangeStep::Waiting,
+                ChangeStep::Waiting if self.clients.quiet || self.time.ms() >= until_ms => {
+                    ChangeStep::Promoting(self.promote(joined))
+                }
+                ChangeStep::Promoting(record) if self.model.is_judged(&record) => match by {
+                    Some(_) => ChangeStep::Voting,
+                    None => ChangeStep::Done,
                 },
-                Stage::Voting if self.votes(joined) => {
+                ChangeStep::Voting if self.votes(joined) => {
                     let reason = RemovalReason::Replaced as u8;
                     let change = Governance::NodeRemove { node, reason };
-                    Stage::Removing(self.decide(&format!("n{node} is removed"), &change))
+                    ChangeStep::Removing(self.decide(&format!("n{node} is removed"), &change))
                 }
                 // Raft may still need the old node's vote, so keep it running until then, as docs/guides/operations.md
                 // advises.
-                Stage::Removing(record) if self.model.is_judged(&record) && self.is_out(node) => {
+                ChangeStep::Removing(record) if self.model.is_judged(&record) && self.is_out(node) => {
                     self.shut_down_removed(node);
-                    Stage::Done
+                    ChangeStep::Done
                 }
                 waiting => waiting,
             };

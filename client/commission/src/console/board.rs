@@ -15,7 +15,7 @@ const SILENCE_MS_MAX: u64 = 120_000;
 
 /// A problem at a station that needs the commission's attention. The variants are ordered from most to least serious.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Problem {
+pub(super) enum StationProblem {
     NotEnrolled,
     NotOpened,
     NoContact,
@@ -28,7 +28,7 @@ pub(super) enum Problem {
     NoVoterList,
 }
 
-impl Problem {
+impl StationProblem {
     /// Returns this value's identifier in the status board's filter, such as `not-opened`.
     pub(super) const fn slug(self) -> &'static str {
         match self {
@@ -64,7 +64,7 @@ impl Problem {
 /// One station's row on the console's status board.
 pub(super) struct BoardRow<'a> {
     pub(super) station: &'a Station,
-    pub(super) problems: BTreeSet<Problem>,
+    pub(super) problems: BTreeSet<StationProblem>,
     /// The status of the station's main unit, as opposed to its mobile boxes.
     pub(super) status: UnitStatus,
     /// Whether the result includes a hand protocol from each of the station's units that must file one.
@@ -142,12 +142,12 @@ impl Survey<'_> {
             |unit| state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|one| !one.blocked);
         let is_counted =
             status == UnitStatus::Closed && units().filter(|unit| state.is_due(*unit, Basis::Hand)).all(has_count);
-        let mut problems: BTreeSet<Problem> = units().flat_map(|unit| self.unit_problems(unit)).collect();
+        let mut problems: BTreeSet<StationProblem> = units().flat_map(|unit| self.unit_problems(unit)).collect();
         let is_enrolled = self.enrolled.contains(&station.number);
         let has_begun = self.now_ms >= station.opens_ms;
         if status == UnitStatus::NotOpened && !is_annulled {
-            problems.extend((!is_enrolled).then_some(Problem::NotEnrolled));
-            problems.extend((is_enrolled && has_begun).then_some(Problem::NotOpened));
+            problems.extend((!is_enrolled).then_some(StationProblem::NotEnrolled));
+            problems.extend((is_enrolled && has_begun).then_some(StationProblem::NotOpened));
         }
         // A station may switch its computer off once its protocols are in the ledger.
         if let Some(live) = live.filter(|_| is_enrolled && !is_counted && !is_annulled) {
@@ -157,24 +157,24 @@ impl Survey<'_> {
         BoardRow { station, problems, status, is_counted, is_annulled, voters, live }
     }
 
-    fn contact_problems(&self, contact: Option<&Contact>, status: UnitStatus, has_begun: bool) -> Vec<Problem> {
+    fn contact_problems(&self, contact: Option<&Contact>, status: UnitStatus, has_begun: bool) -> Vec<StationProblem> {
         let is_silent = contact.is_none_or(|one| self.service_ms.saturating_sub(one.at_ms) > SILENCE_MS_MAX);
         let heartbeat = contact.map(|one| one.heartbeat).filter(|_| status != UnitStatus::Closed);
         let found = [
-            (Problem::NoContact, is_silent && has_begun && self.state.seal(Stage::Results).is_none()),
-            (Problem::Offline, heartbeat.is_some_and(|one| one.is_offline)),
-            (Problem::NoVoterList, heartbeat.is_some_and(|one| !one.has_voter_list)),
+            (StationProblem::NoContact, is_silent && has_begun && self.state.seal(Stage::Results).is_none()),
+            (StationProblem::Offline, heartbeat.is_some_and(|one| one.is_offline)),
+            (StationProblem::NoVoterList, heartbeat.is_some_and(|one| !one.has_voter_list)),
         ];
         found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).collect()
     }
 
-    fn unit_problems(&self, id: UnitId) -> Vec<Problem> {
+    fn unit_problems(&self, id: UnitId) -> Vec<StationProblem> {
         let state = self.state;
         let is_over = self.now_ms >= state.closing_hour_ms(id, &self.legal);
         let Some(unit) = state.unit(id).filter(|unit| unit.status != UnitStatus::NotOpened) else {
             // A mobile box that never left must be declared unused, or the Voting seal is flagged.
             let is_forgotten = id.is_mobile() && is_over && state.is_due(id, Basis::Hand);
-            return is_forgotten.then_some(Problem::NotClosed).into_iter().collect();
+            return is_forgotten.then_some(StationProblem::NotClosed).into_iter().collect();
         };
         let is_closed = unit.status == UnitStatus::Closed;
         let is_finished = is_closed && (state.last_batch_is_in(unit) || state.closed_by_commission(id).is_some());
@@ -182,13 +182,13 @@ impl Survey<'_> {
         let is_embargoed = || self.noticed.contains(&id) && state.is_embargoed(Scope::Unit(id), self.now_ms);
         let is_missing = is_closed && protocol.is_none() && !is_embargoed();
         let found = [
-            (Problem::Suspended, unit.status == UnitStatus::Suspended),
-            (Problem::Offline, unit.offline && !is_closed),
-            (Problem::NotClosed, is_over && !is_finished),
-            (Problem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
-            (Problem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
+            (StationProblem::Suspended, unit.status == UnitStatus::Suspended),
+            (StationProblem::Offline, unit.offline && !is_closed),
+            (StationProblem::NotClosed, is_over && !is_finished),
+            (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
+            (StationProblem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
             (
-                Problem::ProtocolFlagged,
+                StationProblem::ProtocolFlagged,
                 protocol.is_some_and(|one| !one.blocked && self.irregular.contains_key(&one.leaf)),
             ),
         ];

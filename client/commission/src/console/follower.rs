@@ -52,13 +52,13 @@ pub(super) enum Delay {
 }
 
 #[derive(Default)]
-struct Follower {
+struct LedgerFollower {
     auditor: Option<Auditor>,
     irregular: BTreeMap<u64, Verdict>,
 }
 
 pub(super) async fn keep_following(console: &Arc<Console>) -> Infallible {
-    let mut follower = Follower::default();
+    let mut follower = LedgerFollower::default();
     loop {
         let started = Instant::now();
         let own = Arc::clone(console);
@@ -77,7 +77,7 @@ fn set_delay(console: &Console, delay: Delay) {
     Arc::make_mut(&mut console.view.lock()).delay = Some(delay);
 }
 
-impl Follower {
+impl LedgerFollower {
     fn catch_up(&mut self, console: &Console) -> Result<(), Delay> {
         let unreadable = |error: VerifyError| Delay::Unreadable(Arc::new(error));
         let opened = VerifiedSource::open(&*console.plan.source, &console.plan.election).map_err(unreadable)?;

@@ -1,4 +1,4 @@
-use super::board::{Problem, rank_stations};
+use super::board::{StationProblem, rank_stations};
 use super::proposal::{Objection, review};
 use super::queue::{QueueError, QueueItem};
 use super::*;
@@ -153,14 +153,14 @@ fn an_act_that_is_repeated_or_wrongly_signed_is_held_back() {
     assert_eq!(review_by(&world, 1), Err(Objection::RepeatedAct));
 }
 
-fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<Problem>)> {
+fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<StationProblem>)> {
     let rows = rank_stations(&world.state, &BTreeMap::new(), live, world.time_ms);
     rows.into_iter().map(|row| (row.station.number, row.problems.into_iter().collect())).collect()
 }
 
 #[test]
 fn the_board_lists_the_worst_stations_first() {
-    use Problem::*;
+    use StationProblem::*;
     let plan = Plan4::new();
     assert!(problems(&World::defined_4(&plan), None).iter().all(|(_, problems)| problems == &[NotEnrolled]));
 

@@ -1,7 +1,7 @@
 //! Answers the requests that need the registry's [`VoterDirectory`](crate::VoterDirectory): surname checks and
 //! downloads of offline voter lists.
 
-use super::service::{AttestationService, Rejection, RequestKind};
+use super::service::{AttestationService, RegistryRefusal, RequestKind};
 use super::{SurnameRequest, SurnameResponse};
 use crate::surname::SurnameStart;
 use crate::{StationCard, SurnameCheck, VoterListFile};
@@ -17,22 +17,22 @@ impl<A: RegistryAdapter> AttestationService<A> {
         card: Option<&StationCard>,
         headers: &HeaderMap,
         body: &[u8],
-    ) -> Result<Json<SurnameResponse>, Rejection> {
+    ) -> Result<Json<SurnameResponse>, RegistryRefusal> {
         let directory = self.directory.as_ref().filter(|directory| directory.has_names());
-        let directory = directory.ok_or(Rejection::NotOffered)?;
+        let directory = directory.ok_or(RegistryRefusal::NotOffered)?;
         let now_ms = self.clock.now_ms();
-        let payload: SurnameRequest = serde_json::from_slice(body).map_err(|_| Rejection::Malformed)?;
+        let payload: SurnameRequest = serde_json::from_slice(body).map_err(|_| RegistryRefusal::Malformed)?;
         let (key, unit) = self.identify_device(card, &payload.device, now_ms)?;
         let device = key.id();
         if !self.check_signature(&key, headers, body, now_ms)? {
-            return Err(Rejection::SignatureRequired);
+            return Err(RegistryRefusal::SignatureRequired);
         }
         self.take_budget(device, RequestKind::SurnameCheck, now_ms)?;
         if (payload.station, payload.unit, payload.device) != (unit.station, unit.unit, device) {
-            return Err(Rejection::OtherDevice);
+            return Err(RegistryRefusal::OtherDevice);
         }
-        let number: PersonalNumber = payload.personal_number.parse().map_err(|_| Rejection::Malformed)?;
-        let voter = self.voters.find(&number).map_err(|_| Rejection::Unavailable)?;
+        let number: PersonalNumber = payload.personal_number.parse().map_err(|_| RegistryRefusal::Malformed)?;
+        let voter = self.voters.find(&number).map_err(|_| RegistryRefusal::Unavailable)?;
         let surname = voter.and_then(|voter| SurnameStart::new(directory.list(voter.home_station)?.name_of(&number)?));
         let (Some(voter), Some(surname)) = (voter, surname) else {
             return Ok(Json(SurnameResponse { result: SurnameCheck::Unknown }));
@@ -60,27 +60,27 @@ impl<A: RegistryAdapter> AttestationService<A> {
         &self,
         caller: Option<&StationCard>,
         body: &[u8],
-    ) -> Result<Vec<u8>, Rejection> {
-        let directory = Arc::clone(self.directory.as_ref().ok_or(Rejection::NotOffered)?);
+    ) -> Result<Vec<u8>, RegistryRefusal> {
+        let directory = Arc::clone(self.directory.as_ref().ok_or(RegistryRefusal::NotOffered)?);
         let now_ms = self.clock.now_ms();
-        let card = StationCard::from_json(body).map_err(|_| Rejection::Malformed)?;
+        let card = StationCard::from_json(body).map_err(|_| RegistryRefusal::Malformed)?;
         let (key, unit) = self.identify_device(caller, &card.record_key.id(), now_ms)?;
         if (key, unit) != (card.record_key, card.unit_id()) {
-            return Err(Rejection::OtherDevice);
+            return Err(RegistryRefusal::OtherDevice);
         }
         self.take_budget(key.id(), RequestKind::VoterList, now_ms)?;
         if !self.has_valid_key(now_ms) {
-            return Err(Rejection::Unavailable);
+            return Err(RegistryRefusal::Unavailable);
         }
         let election = *self.signer.election();
         let signer = self.signer.key();
         let entropy = self.signer.entropy();
         // The signing key may be in a slow hardware device.
         let sealed = tokio::task::spawn_blocking(move || {
-            let list = directory.list(card.station).ok_or(Rejection::NotOffered)?;
-            let encrypted = list.seal(&card, &election, &*entropy).map_err(|_| Rejection::Malformed)?;
-            VoterListFile::sign(&encrypted, &election, &*signer).map_err(|_| Rejection::Unavailable)
+            let list = directory.list(card.station).ok_or(RegistryRefusal::NotOffered)?;
+            let encrypted = list.seal(&card, &election, &*entropy).map_err(|_| RegistryRefusal::Malformed)?;
+            VoterListFile::sign(&encrypted, &election, &*signer).map_err(|_| RegistryRefusal::Unavailable)
         });
-        sealed.await.map_err(|_| Rejection::Unavailable)?
+        sealed.await.map_err(|_| RegistryRefusal::Unavailable)?
     }
 }

@@ -48,7 +48,7 @@ pub(super) enum RequestKind {
 
 /// The reason the registry refuses an attestation request.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Rejection {
+pub(super) enum RegistryRefusal {
     Malformed,
     UnknownDevice,
     OtherDevice,
@@ -66,7 +66,7 @@ pub(super) enum Rejection {
     NotOffered,
 }
 
-impl Rejection {
+impl RegistryRefusal {
     /// Returns the metrics label under which the request is counted.
     pub(super) const fn label(self) -> &'static str {
         match self {
@@ -80,7 +80,7 @@ impl Rejection {
     }
 }
 
-impl IntoResponse for Rejection {
+impl IntoResponse for RegistryRefusal {
     /// Builds the HTTP error response. It uses a fixed message, because a parser's error could quote the voter's
     /// personal number, and a gateway might log the response.
     fn into_response(self) -> Response {
@@ -114,27 +114,27 @@ impl<A: RegistryAdapter> AttestationService<A> {
         card: Option<&StationCard>,
         headers: &HeaderMap,
         body: &[u8],
-    ) -> Result<Json<ResponseBody>, Rejection> {
+    ) -> Result<Json<ResponseBody>, RegistryRefusal> {
         let now_ms = self.clock.now_ms();
-        let payload: RequestBody = serde_json::from_slice(body).map_err(|_| Rejection::Malformed)?;
+        let payload: RequestBody = serde_json::from_slice(body).map_err(|_| RegistryRefusal::Malformed)?;
         let (key, unit) = self.identify_device(card, &payload.device, now_ms)?;
         let device = key.id();
         let is_signed = self.check_signature(&key, headers, body, now_ms)?;
         self.take_budget(device, RequestKind::Attestation { is_signed }, now_ms)?;
         if (payload.station, payload.unit, payload.device) != (unit.station, unit.unit, device) {
-            return Err(Rejection::OtherDevice);
+            return Err(RegistryRefusal::OtherDevice);
         }
-        let number: PersonalNumber = payload.personal_number.parse().map_err(|_| Rejection::Malformed)?;
+        let number: PersonalNumber = payload.personal_number.parse().map_err(|_| RegistryRefusal::Malformed)?;
         // Nodes would refuse the attestation, so let the station try another instance.
         if !self.has_valid_key(now_ms) {
-            return Err(Rejection::Unavailable);
+            return Err(RegistryRefusal::Unavailable);
         }
-        let Some(voter) = self.voters.find(&number).map_err(|_| Rejection::Unavailable)? else {
+        let Some(voter) = self.voters.find(&number).map_err(|_| RegistryRefusal::Unavailable)? else {
             return Ok(Json(ResponseBody { voter: None }));
         };
         let facts =
             AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method: payload.method };
-        let attestation = self.signer.attest(&facts, now_ms).await.map_err(|_| Rejection::Unavailable)?;
+        let attestation = self.signer.attest(&facts, now_ms).await.map_err(|_| RegistryRefusal::Unavailable)?;
         Ok(Json(ResponseBody { voter: Some(Voter::from(AttestationResponse { voter, attestation })) }))
     }
 
@@ -154,18 +154,18 @@ impl<A: RegistryAdapter> AttestationService<A> {
         card: Option<&StationCard>,
         claimed: &KeyId,
         now_ms: u64,
-    ) -> Result<(PublicKey, UnitId), Rejection> {
+    ) -> Result<(PublicKey, UnitId), RegistryRefusal> {
         let id = card.map_or(*claimed, |card| card.record_key.id());
         if self.revoked.contains(&id) || self.ledger.as_ref().is_some_and(|ledger| ledger.is_revoked(&id)) {
-            return Err(Rejection::Revoked);
+            return Err(RegistryRefusal::Revoked);
         }
         if let Some(card) = card.filter(|_| !self.is_strict) {
             return Ok((card.record_key, card.unit_id()));
         }
-        let key = self.ledger.as_ref().and_then(|ledger| ledger.key(&id)).ok_or(Rejection::UnknownDevice)?;
+        let key = self.ledger.as_ref().and_then(|ledger| ledger.key(&id)).ok_or(RegistryRefusal::UnknownDevice)?;
         match key.scope {
             Scope::Unit(unit) if key.class == HolderClass::Device && key.is_valid_at(now_ms) => Ok((key.key, unit)),
-            _ => Err(Rejection::UnknownDevice),
+            _ => Err(RegistryRefusal::UnknownDevice),
         }
     }
 
@@ -177,19 +177,21 @@ impl<A: RegistryAdapter> AttestationService<A> {
         headers: &HeaderMap,
         body: &[u8],
         now_ms: u64,
-    ) -> Result<bool, Rejection> {
+    ) -> Result<bool, RegistryRefusal> {
         match check_request(headers, body, self.signer.election(), key, now_ms) {
             SignatureStatus::Valid => Ok(true),
-            SignatureStatus::Absent if self.is_strict || self.requires_signatures => Err(Rejection::SignatureRequired),
+            SignatureStatus::Absent if self.is_strict || self.requires_signatures => {
+                Err(RegistryRefusal::SignatureRequired)
+            }
             SignatureStatus::Absent => Ok(false),
-            SignatureStatus::Invalid => Err(Rejection::SignatureInvalid),
-            SignatureStatus::Stale => Err(Rejection::SignatureStale { now_ms }),
+            SignatureStatus::Invalid => Err(RegistryRefusal::SignatureInvalid),
+            SignatureStatus::Stale => Err(RegistryRefusal::SignatureStale { now_ms }),
         }
     }
 
-    pub(super) fn take_budget(&self, device: KeyId, kind: RequestKind, now_ms: u64) -> Result<(), Rejection> {
+    pub(super) fn take_budget(&self, device: KeyId, kind: RequestKind, now_ms: u64) -> Result<(), RegistryRefusal> {
         let mut budgets = self.budgets.lock().unwrap_or_else(PoisonError::into_inner);
         let budget = budgets.entry((device, kind)).or_default();
-        budget.take(self.requests_per_minute, now_ms).map_err(|wait_s| Rejection::RateLimited { wait_s })
+        budget.take(self.requests_per_minute, now_ms).map_err(|wait_s| RegistryRefusal::RateLimited { wait_s })
     }
 }

@@ -81,13 +81,13 @@ fn binding(field: &str) -> Ident {
 }
 
 /// The contents of an `#[error(…)]` attribute.
-struct Format {
+struct ErrorFormat {
     text: LitStr,
     /// The format arguments that follow the format string. Positional arguments have no name.
     arguments: Vec<(Option<Ident>, TokenStream)>,
 }
 
-fn parse_format(input: ParseStream<'_>) -> syn::Result<Format> {
+fn parse_format(input: ParseStream<'_>) -> syn::Result<ErrorFormat> {
     let text = input.parse()?;
     let mut arguments = Vec::new();
     while input.parse::<Option<Token![,]>>()?.is_some() && !input.is_empty() {
@@ -102,7 +102,7 @@ fn parse_format(input: ParseStream<'_>) -> syn::Result<Format> {
         }
         arguments.push((name, bind_fields(tokens)));
     }
-    Ok(Format { text, arguments })
+    Ok(ErrorFormat { text, arguments })
 }
 
 /// Replaces the shorthands `.field` and `.0` with the variables that hold those fields.
@@ -137,7 +137,7 @@ fn bind_fields(tokens: impl IntoIterator<Item = TokenTree>) -> TokenStream {
 
 /// Generates the code that builds a `Message` from one `#[error]` format string. The string is converted to a template:
 /// `{size:?}` becomes `{size}`, and `{}` becomes a numbered placeholder.
-fn coded_message(code: &str, format: &Format) -> syn::Result<TokenStream> {
+fn coded_message(code: &str, format: &ErrorFormat) -> syn::Result<TokenStream> {
     let text = format.text.value();
     let invalid = |reason: &str| Error::new_spanned(&format.text, reason);
     if text.contains("{{") || text.contains("}}") {

@@ -1,6 +1,6 @@
 //! The live board: every station, worst first, with its chair's phone number.
 
-use super::super::board::{BoardRow, Problem, rank_stations};
+use super::super::board::{BoardRow, StationProblem, rank_stations};
 use super::super::names;
 use super::Routes;
 use super::page::Page;
@@ -110,7 +110,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
 /// Renders the number of stations with each problem, as links that filter the board. `area` is appended to each link's
 /// query string.
 fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: Language) -> Markup {
-    let mut counts: BTreeMap<Problem, usize> = BTreeMap::new();
+    let mut counts: BTreeMap<StationProblem, usize> = BTreeMap::new();
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| *counts.entry(*problem).or_default() += 1);
     let link = |slug: &str, title: &str, count: usize| {
         html! {

@@ -31,7 +31,7 @@ pub(super) fn routes() -> Routes {
 }
 
 /// The status of a queue item, from unsigned to recorded in the ledger.
-enum Progress {
+enum ItemStatus {
     /// All of the queue item's records are in the ledger. `leaf` is the leaf index of the last one.
     Recorded {
         leaf: u64,
@@ -44,7 +44,7 @@ enum Progress {
     Signed,
 }
 
-impl Progress {
+impl ItemStatus {
     fn new(page: &Page, item: &QueueItem) -> Self {
         let leaves: Vec<u64> = item.set.drafts().iter().filter_map(|draft| page.state().leaf_of(&draft.id())).collect();
         let verdicts = || leaves.iter().filter_map(|leaf| page.view.irregular.get(leaf));
@@ -144,7 +144,7 @@ fn render_list(page: &Page, form: &FormData) -> Response {
                     tr { th { (language.say("Record")) } th { (language.say("Time")) } th { (language.say("Status")) } }
                 }
                 tbody { @for item in items {
-                    @let progress = Progress::new(page, item);
+                    @let progress = ItemStatus::new(page, item);
                     tr data-progress=(progress.slug()) {
                         td {
                             a href=(page.url(&format!("/queue/{}", item.id))) {
@@ -288,11 +288,11 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
 
 fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<Flag>, Objection>>) -> Markup {
     let language = page.language;
-    let progress = Progress::new(page, item);
+    let progress = ItemStatus::new(page, item);
     let is_open = item.is_open(page.state());
     let deliveries = page.console.deliveries.lock();
-    let is_bad = matches!(progress, Progress::Rejected(_) | Progress::Discarded);
-    let is_recorded = matches!(progress, Progress::Recorded { .. });
+    let is_bad = matches!(progress, ItemStatus::Rejected(_) | ItemStatus::Discarded);
+    let is_recorded = matches!(progress, ItemStatus::Recorded { .. });
     let render_flags = |heading: &str, flags: &[Flag]| {
         html! {
             @if !flags.is_empty() {
@@ -303,11 +303,11 @@ fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<
     html! {
         p.notice.bad[is_bad].pending[!is_bad && !is_recorded] data-progress=(progress.slug()) {
             (progress.describe(page, item))
-            @if matches!(progress, Progress::Unsigned) && deliveries.is_posted(&item.id) {
+            @if matches!(progress, ItemStatus::Unsigned) && deliveries.is_posted(&item.id) {
                 br; (language.say("It has been sent to their console."))
             }
         }
-        @if let Progress::Recorded { flags, .. }
+        @if let ItemStatus::Recorded { flags, .. }
         = &progress { (render_flags(language.say("The ledger has flagged it:"), flags)) }
         @if let Some(error) = deliveries.errors.get(&item.id).filter(|_| is_open) {
             p.notice.bad {
