@@ -17,6 +17,7 @@ use crate::evidence::{Batches, EvidenceCollector, EvidenceFiles, Suspects};
 use crate::intake::admission::Intake;
 use crate::intake::drafts::Drafts;
 use crate::intake::forward::Forwarder;
+use crate::intake::holders::HolderLimits;
 use crate::intake::numbers::Numbers;
 use crate::intake::own_records::{OwnNumbers, OwnRecords};
 use crate::intake::refusals::RefusalCounts;
@@ -129,6 +130,7 @@ impl PartBuilder {
             evidence: Arc::clone(&self.evidence),
             refusals,
             proofs: Arc::default(),
+            holder_limits: HolderLimits::default(),
             admissions: Arc::new(Semaphore::new(self.context.tuning.admissions_max)),
         })
     }

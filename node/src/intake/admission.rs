@@ -12,7 +12,8 @@
 //! A record with counts that must stay secret is turned away whichever rule it breaks. This node may lag behind, or
 //! still hold the record's predecessor, so it first brings its state up to date. If it cannot, it answers "unavailable"
 //! and the author tries again, so an honest record is never refused merely for being early. The same goes for a cell
-//! proof, which is too large and too costly to record a rejection of. See [`super::proofs`].
+//! proof, which is too large and too costly to record a rejection of. See [`super::proofs`], and
+//! [`super::holders`] for the records of holders.
 
 use std::future::ready;
 use std::sync::Arc;
@@ -35,6 +36,7 @@ use tamga_platform::planted;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use super::holders::{HolderLimits, is_holder_record};
 use super::proofs::{ProofOutcome, ProofQueue, ProofSlot};
 use super::refusals::RefusalCounts;
 use crate::evidence::EvidenceCollector;
@@ -65,6 +67,8 @@ enum AdmissionResult {
     Total,
     /// A cell proof record that passes all rules except the cryptographic verification, which is still to be done.
     Proof(Box<Authentic>),
+    /// An authentic Release or ShareComplaint that has not been checked against the rules yet.
+    HolderRecord(Arc<Authentic>),
     /// The rules reject the record, and it must stay out of the ledger because it is a cell proof or would reveal
     /// secret counts.
     TurnedAway {
@@ -85,7 +89,7 @@ impl AdmissionResult {
         match self {
             Self::Total => true,
             Self::TurnedAway { refusal, .. } => !matches!(refusal, Refusal::Embargo),
-            Self::Authentic | Self::Proof(_) | Self::Refused { .. } => false,
+            Self::Authentic | Self::Proof(_) | Self::HolderRecord(_) | Self::Refused { .. } => false,
         }
     }
 }
@@ -111,6 +115,7 @@ pub(crate) struct Intake {
     pub(crate) refusals: RefusalCounts,
     pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) proofs: Arc<ProofQueue>,
+    pub(crate) holder_limits: HolderLimits,
     /// Limits the number of submissions that are processed concurrently.
     pub(crate) admissions: Arc<Semaphore>,
 }
@@ -229,10 +234,7 @@ impl Intake {
         let mut admitted = self.check_admission(&bytes).await;
         if admitted.needs_current_state() && !held {
             if !self.wait_for_current_state().await {
-                return unavailable(
-                    "catching-up",
-                    "this node cannot check the record's counts now; ask again, or another node",
-                );
+                return state_not_current();
             }
             admitted = self.check_now(&bytes).await;
         }
@@ -248,10 +250,16 @@ impl Intake {
                     Err(answer) => return answer,
                 }
             }
+            AdmissionResult::HolderRecord(record) if !held => {
+                if let Err(answer) = self.admit_holder_record(&bytes, record).await {
+                    return answer;
+                }
+            }
             AdmissionResult::Total if !held => return self.submit_total(id, bytes, waiting).await,
             AdmissionResult::Authentic
             | AdmissionResult::Total
             | AdmissionResult::Proof(_)
+            | AdmissionResult::HolderRecord(_)
             | AdmissionResult::TurnedAway { .. } => {}
         }
         if !held && !self.disk_space.gauge.take(bytes.len()) {
@@ -304,7 +312,7 @@ impl Intake {
     }
 
     /// Refuses a submission that breaks the rules and whose content must not become public. It never enters the ledger.
-    async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
+    pub(super) async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
         let evidence = Arc::clone(&self.evidence);
         let submission = bytes.clone();
         self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
@@ -377,7 +385,7 @@ impl Intake {
 
     /// Waits until this node has applied all previously received submissions and all committed Raft entries. Returns
     /// false if that does not happen in time.
-    async fn wait_for_current_state(&self) -> bool {
+    pub(super) async fn wait_for_current_state(&self) -> bool {
         let arrived_ms = self.time.promised_ms();
         let earlier_applied = async {
             while self.outbox.usage().oldest_ms.is_some_and(|oldest_ms| oldest_ms <= arrived_ms) {
@@ -408,6 +416,7 @@ impl Intake {
         }
         match authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()) {
             Ok(proof) if is_cell_proof(&proof) => self.check_proof_rules(proof),
+            Ok(record) if is_holder_record(&record) => AdmissionResult::HolderRecord(Arc::new(record)),
             Ok(authentic) => match self.may_be_recorded(&authentic) {
                 Ok(()) => {
                     let admitted = self.check_counts(&authentic);
@@ -553,6 +562,10 @@ fn elsewhere(code: &'static str, text: &str) -> Answer {
 
 fn busy(text: &str) -> Answer {
     unavailable("busy", text)
+}
+
+pub(super) fn state_not_current() -> Answer {
+    unavailable("catching-up", "this node cannot check the record's counts now; ask again, or another node")
 }
 
 fn failed() -> Answer {

@@ -125,8 +125,10 @@ impl Drafts {
                 // A seal contains the root over all admitted voters and is slow to judge, so only its signer gets a
                 // verdict.
                 Some(Kind::Seal) => signed,
-                // These are slow to judge too.
-                Some(Kind::Release | Kind::ShareComplaint | Kind::AuditPlan) => signed,
+                // A plan is slow to judge too.
+                Some(Kind::AuditPlan) => signed,
+                // Holders need no preview, and one would bypass the limits in `super::holders`.
+                Some(Kind::Release | Kind::ShareComplaint) => false,
                 _ => true,
             };
             let state = this.ledger.state.read();

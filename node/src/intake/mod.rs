@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `admission` | turns submitted bytes into a signed answer |
 //! | `proofs` | queues and verifies cell proofs before they are promised |
+//! | `holders` | limits the records of holders, which are slow to judge |
 //! | `forward` | sends records from the outbox to the leader |
 //! | `inquiry` | answers whether a voter has been admitted |
 //! | `refusals` | counts and summarises refusals at admission |
@@ -20,6 +21,7 @@ pub(crate) mod admission;
 mod admission_table;
 pub(crate) mod drafts;
 pub(crate) mod forward;
+pub(crate) mod holders;
 mod inquiry;
 pub(crate) mod numbers;
 pub(crate) mod own_records;

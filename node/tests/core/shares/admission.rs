@@ -166,3 +166,21 @@ async fn a_false_complaint_is_kept_as_evidence_and_stays_out_of_the_ledger() {
     assert_eq!(copies(), 2);
     alone.core.shutdown().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_holder_that_floods_a_node_has_to_wait_and_adds_nothing_to_the_ledger() {
+    let (alone, _) = start_lone(&SimDisk::new(1), Arc::new(Inline)).await;
+    submit_accepted(&alone, &EVENING.proofs[0]).await;
+    let mut codes = Vec::new();
+    for proposal in &EVENING.early_proposals {
+        codes.push(submit_for_code(&alone, proposal).await);
+    }
+    assert_eq!(codes[..32], ["release-premature"; 32]);
+    assert!(codes.iter().any(|code| code == "busy"), "{codes:?}");
+
+    // Another holder's record is still judged, and voters are still admitted.
+    assert_eq!(submit_for_code(&alone, &EVENING.false_complaint).await, "complaint-unfounded");
+    submit_accepted(&alone, &EVENING.identification).await;
+    assert!(EVENING.early_proposals.iter().all(|proposal| alone.core.lookup(&id_of(proposal)).is_none()));
+    alone.core.shutdown().await;
+}

@@ -26,7 +26,7 @@ use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::SimDisk;
 use tamga_test_election::founding::cosigner_name;
-use tamga_test_election::remote::holder_key;
+use tamga_test_election::remote::{holder_key, proposal};
 use tamga_test_election::version_2::CLOSES_MS;
 use tamga_test_election::version_4::{Plan4, members};
 use tamga_test_election::{self as kit, World, counted, unit};
@@ -52,6 +52,8 @@ pub(super) struct EveningRecords {
     pub(super) proof_without_quorum: Bytes,
     /// Holder 2's complaint about its good share in the proof of station 1.
     pub(super) false_complaint: Bytes,
+    /// Holder 1's proposals, all made before the Voting seal.
+    pub(super) early_proposals: Vec<Bytes>,
     /// A visitor's identification at station 3, which is still open.
     pub(super) identification: Bytes,
 }
@@ -80,6 +82,11 @@ pub(super) static EVENING: LazyLock<EveningRecords> = LazyLock::new(|| {
     let complaint = world.complaint(2, unit(1));
     let complaint = world.draft(Scope::Unit(unit(1)), &[&holder_key(2)], &complaint).sign(&[&holder_key(2)]).unwrap();
     let false_complaint = Submission::public(complaint).to_bytes().into();
+    let propose = |_| {
+        let draft = world.draft(Scope::Election, &[&holder_key(1)], &proposal(&[2]));
+        Bytes::from(Submission::public(draft.sign(&[&holder_key(1)]).unwrap()).to_bytes())
+    };
+    let early_proposals = (0..64).map(propose).collect();
     EveningRecords {
         genesis,
         leaves,
@@ -88,6 +95,7 @@ pub(super) static EVENING: LazyLock<EveningRecords> = LazyLock::new(|| {
         invalid_proof,
         proof_without_quorum,
         false_complaint,
+        early_proposals,
         identification,
     }
 });
