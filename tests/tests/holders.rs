@@ -1,7 +1,7 @@
 //! An election under rules version 4, from its founding to opened totals, with the commands of the manual.
 //!
 //! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
-//! quorum of the other organisations closes a unit, and seals the voting and the results, without the commission.
+//! quorum of the other organisations closes a unit, and seals all later stages, without the commission.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -238,6 +238,20 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     reader.follow(DAY, "Transcribed protocols").await;
 }
 
+/// Has the cheated holder complain while it tries to open the totals.
+async fn complain(reader: &mut Reader, record: &str) {
+    const RELEASE: &str = "tamga holders release kg-2025 --folder bekova --timeout 0";
+    let unconfirmed = expect(reader, 2, RELEASE).await;
+    assert!(unconfirmed.out.contains("no valid share from these units: 1/1"), "{unconfirmed:?}");
+    let confirmed = expect(reader, 2, &format!("{RELEASE} --yes")).await;
+    assert!(confirmed.err.contains(record) && !confirmed.out.contains("INVALID"), "{confirmed:?}");
+
+    reader.substitute("RECORD", record);
+    let by_hand = reader.steps(HOLDERS, "An invalid share").pop().unwrap();
+    let repeated = run_step(reader, &Step { code: 2, ..by_hand }).await;
+    assert!(repeated.err.contains("did not accept this holder's record"), "{repeated:?}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let mut reader = Reader::new();
@@ -252,8 +266,7 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     run(reader, "tamga record submit dishonest.cbor kg-2025 --key chair/record.key --key secretary/record.key").await;
     let fault = expect(reader, 1, "tamga holders verify kg-2025 --folder bekova").await.out;
     assert!(fault.contains(&format!("Unit 1/1 sent an INVALID share in record {dishonest}")), "{fault}");
-    reader.substitute("RECORD", &dishonest);
-    reader.follow(HOLDERS, "An invalid share").await;
+    complain(reader, &dishonest).await;
     assert!(run(reader, "tamga unit kg-2025 --station 1 --unit 1").await.out.contains("needs a new proof"));
     reader.follow(DAY, "A new proof").await;
     reader.follow(HOLDERS, "Each holder checks its shares").await;
@@ -276,8 +289,10 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
     replace_commission(reader, "seal results --yes").await;
-    let archive_seal = reader.steps(DAY, "The last two seals").pop().unwrap();
-    run_step(reader, &archive_seal).await;
+    replace_commission(reader, "seal archive --yes").await;
+    let by_commission = reader.steps(DAY, "The last two seals").pop().unwrap();
+    let too_late = run_step(reader, &Step { code: 2, ..by_commission }).await;
+    assert!(too_late.err.contains("is there already"), "{too_late:?}");
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;

@@ -14,7 +14,7 @@
 //!
 //! Architecture invariants:
 //! - The journal is the only I/O. The caller audits, fetches and submits.
-//! - Shares exist only in memory. A share leaves it only inside a sum, or in a complaint that the operator asks for.
+//! - Shares exist only in memory. A share leaves it only inside a sum, or in a complaint that the operator confirms.
 //! - A set is in the journal before its sum is returned.
 
 mod concerns;

@@ -103,7 +103,7 @@ impl Holder {
 
     /// Builds the complaint about an invalid share.
     ///
-    /// **The complaint reveals this holder's shares from `record`.** Only call this when an operator asks. If
+    /// **The complaint reveals this holder's shares from `record`.** Only call this if an operator agrees. If
     /// complaints were automatic, one bug in the station software could reveal the shares of every station.
     ///
     /// # Errors

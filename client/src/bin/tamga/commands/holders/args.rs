@@ -165,7 +165,8 @@ pub(crate) enum ShareHolderCommand {
     Release {
         #[command(flatten)]
         holder: HolderArgs,
-        /// Open the totals without asking, even if some were released before or protocols are still missing.
+        /// Open the totals without asking, even if some were released before or protocols are still missing. Also
+        /// confirm complaints about invalid shares.
         #[arg(long)]
         yes: bool,
         /// How long to wait for the other holders at each step.

@@ -3,9 +3,9 @@
 use super::NAME;
 use super::args::HolderArgs;
 use super::session::{HolderSession, POLL_EVERY, rejection_error, unpublished_error};
-use super::shares::ShareReport;
+use super::shares::{ShareReport, confirm_complaint, describe_fault};
 use crate::support::confirm::confirm;
-use crate::support::error::{CliResult, Failure, library_error};
+use crate::support::error::{CliResult, Failure, describe_failure, library_error};
 use crate::support::labels::abbreviate_list;
 use crate::support::output::Output;
 use serde::Serialize;
@@ -14,6 +14,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
 use tamga_client::verify::FailureKind;
+use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::words::TextOptions;
@@ -24,6 +25,8 @@ use tamga_words::{Language, say};
 const REJECTED_ROUNDS_MAX: u32 = 5;
 /// How long to wait for a checkpoint that covers this holder's own record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(120);
+/// The maximum number of invalid shares for which this command offers complaints.
+const COMPLAINTS_MAX: usize = 10;
 
 #[derive(Serialize)]
 struct ReleaseReport<'a> {
@@ -73,12 +76,17 @@ fn run_rounds(
 ) -> Result<Round, Failure> {
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
+    let mut has_offered_complaints = false;
     session.refresh()?;
     let wording = TextOptions::for_election(session.state.definition(), output.language());
     let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, wording, output);
     loop {
         let round = session.holder.next_round(&session.builder, &session.state, SystemClock.now_ms(), &mut confirm);
         let round = round.map_err(library_error)?;
+        if !has_offered_complaints && offer_complaints(session, &round, yes, output)? {
+            has_offered_complaints = true;
+            continue;
+        }
         if round.is_finished() {
             return Ok(round);
         }
@@ -108,14 +116,64 @@ fn run_rounds(
     }
 }
 
-/// Submits the holder's next records, then audits the ledger until a published checkpoint covers them. If any were
-/// rejected, returns the verdict of the last rejected record.
+/// Offers a complaint about each invalid share that keeps this holder from a total, and files those that the operator
+/// confirms. Returns whether any complaint was offered.
+fn offer_complaints(
+    session: &mut HolderSession<'_>,
+    round: &Round,
+    yes: bool,
+    output: &Output,
+) -> Result<bool, Failure> {
+    let is_missing = |total: &TotalStatus| matches!(total.stage, TotalStage::SharesMissing { .. });
+    if !round.totals.iter().any(is_missing) {
+        return Ok(false);
+    }
+    let mut faults = session.holder.faults(&session.state);
+    if suggests_software_fault(faults.len(), session.holder.valid_proofs(&session.state)) {
+        return Ok(false);
+    }
+    faults.retain(|fault| {
+        round
+            .totals
+            .iter()
+            .any(|total| matches!(&total.stage, TotalStage::SharesMissing { units } if units.contains(&fault.unit)))
+    });
+    let language = output.language();
+    let mut complaints = Vec::new();
+    for fault in &faults {
+        output.print_notice(&describe_fault(fault, language));
+        if confirm_complaint(yes, language).is_ok() {
+            let complaint = session.holder.complain(&session.builder, &session.state, &fault.record);
+            complaints.push(complaint.map_err(library_error)?);
+        }
+    }
+    // Another holder may just have complained about the same record, so a rejection does not end the command.
+    if let Some(verdict) = submit_and_audit(session, &complaints)? {
+        output.print_notice(&describe_failure(&rejection_error(&verdict, output), language));
+        sleep(POLL_EVERY * 2);
+        session.refresh()?;
+    }
+    Ok(!faults.is_empty())
+}
+
+/// Returns whether so many proofs have invalid shares that a bug is likelier than fraud. Complaints would then publish
+/// the shares of honest stations.
+const fn suggests_software_fault(invalid_proofs: usize, valid_proofs: usize) -> bool {
+    invalid_proofs > COMPLAINTS_MAX || invalid_proofs >= valid_proofs
+}
+
 fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
     output.print_notice(&say!(output.language(), "Submitting this holder's next step. Totals: {count}", count));
+    submit_and_audit(session, &round.records)
+}
+
+/// Submits the records, then audits the ledger until a published checkpoint covers them. If any were rejected, returns
+/// the verdict of the last rejected record.
+fn submit_and_audit(session: &mut HolderSession<'_>, records: &[Submission]) -> Result<Option<String>, Failure> {
     let mut rejection = None;
     let mut size = 0;
-    for record in &round.records {
+    for record in records {
         let judged = session.sender.submit_for_verdict(record)?;
         size = size.max(judged.leaf.map_or(0, |leaf| leaf.get() + 1));
         if !judged.accepted {
@@ -252,6 +310,13 @@ fn describe_total(total: &TotalStatus, is_single_office: bool, language: Languag
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn complaints_are_only_offered_for_isolated_invalid_shares() {
+        assert!(!suggests_software_fault(1, 2) && !suggests_software_fault(10, 2_609));
+        assert!(suggests_software_fault(11, 2_608), "many stations in a national election");
+        assert!(suggests_software_fault(3, 0), "every station in a small election");
+    }
 
     #[test]
     fn a_warning_names_the_constituency_unless_the_election_is_presidential() {

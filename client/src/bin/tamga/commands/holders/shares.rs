@@ -57,9 +57,7 @@ impl ShareReport {
 
     pub(super) fn text(&self, language: Language) -> String {
         let mut lines = vec![say!(language, "Proofs with valid shares: {count}", count = self.valid)];
-        for ShareFault { unit, record, .. } in &self.invalid {
-            lines.push(say!(language, "Unit {unit} sent an INVALID share in record {record}", unit, record));
-        }
+        lines.extend(self.invalid.iter().map(|fault| describe_fault(fault, language)));
         if !self.invalid.is_empty() {
             let advice =
                 language.say("Ask the unit for a new proof. Only use tamga holders complain if it does not send one.");
@@ -112,6 +110,17 @@ pub(super) fn verify_shares(arguments: &HolderArgs, follow: bool, disk: &Arc<dyn
     }
 }
 
+pub(super) fn describe_fault(ShareFault { unit, record, .. }: &ShareFault, language: Language) -> String {
+    say!(language, "Unit {unit} sent an INVALID share in record {record}", unit, record)
+}
+
+pub(super) fn confirm_complaint(yes: bool, language: Language) -> CliResult {
+    let effect = language.say(
+        "the complaint publishes this holder's shares of that record, and keeps its ballots out of the totals until the unit sends a new proof",
+    );
+    confirm(yes, effect, language)
+}
+
 pub(super) fn complain(
     arguments: &HolderArgs,
     record: &RecordId,
@@ -123,10 +132,7 @@ pub(super) fn complain(
     let mut session = HolderSession::open(arguments, disk, output)?;
     session.refresh()?;
     let complaint = session.holder.complain(&session.builder, &session.state, record).map_err(library_error)?;
-    let effect = language.say(
-        "the complaint publishes this holder's shares of that record, and keeps its ballots out of the totals until the unit sends a new proof",
-    );
-    confirm(yes, effect, language)?;
+    confirm_complaint(yes, language)?;
     let holder = session.holder.number(&session.state).map_err(library_error)?;
     let leaf = session.record(&complaint)?;
     output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
