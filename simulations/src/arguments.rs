@@ -25,6 +25,9 @@ pub struct Options {
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]
     pub all_stations: bool,
+    /// Keep all 190,030 remote voters too, so that the proofs cost as much as in a national election.
+    #[arg(long, requires = "all_stations")]
+    pub all_remote_voters: bool,
     /// Run this many anonymous readers during the day. Each fetches a page, table or tile about once a second.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=10_000))]
     pub readers: u32,
@@ -43,6 +46,7 @@ impl From<Arguments> for Options {
             day,
             rules: 4,
             all_stations: false,
+            all_remote_voters: false,
             readers: 0,
             falsify: false,
             manual_audit: false,
@@ -123,7 +127,7 @@ mod tests {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
         assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 4, 3));
-        for wrong in ["--rules 2", "--rules 5", "--election mayor", "--readers 10001"] {
+        for wrong in ["--rules 2", "--rules 5", "--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }
     }

@@ -41,12 +41,16 @@ pub enum RunError {
     PresidentNeedsRules4,
     #[error("--all-stations needs a --scale of at least 0.002, so that every station has voters on its roll")]
     TooFewVoters,
+    #[error("--all-remote-voters needs a --scale of at least 0.15, so that stations also have voters of their own")]
+    TooFewLocalVoters,
     #[error("the paper audit needs --rules 4")]
     PaperAuditNeedsRules4,
 }
 
 /// The smallest scale at which every one of the nation's stations has a voter on its roll.
 const ALL_STATIONS_SCALE_MIN: f64 = 0.002;
+/// The smallest scale that leaves voters for the stations' own constituencies after the national remote vote.
+const ALL_REMOTE_VOTERS_SCALE_MIN: f64 = 0.15;
 
 pub(crate) fn io_error(what: String) -> impl FnOnce(std::io::Error) -> RunError {
     |source| RunError::Io { what, source }
@@ -88,6 +92,9 @@ fn check_options(options: &Options) -> Result<Size, RunError> {
     }
     if (options.falsify || options.manual_audit) && options.rules < 4 {
         return Err(RunError::PaperAuditNeedsRules4);
+    }
+    if options.all_remote_voters && options.day.scale < ALL_REMOTE_VOTERS_SCALE_MIN {
+        return Err(RunError::TooFewLocalVoters);
     }
     match options.all_stations {
         true if options.day.scale < ALL_STATIONS_SCALE_MIN => Err(RunError::TooFewVoters),

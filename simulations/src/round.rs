@@ -178,8 +178,12 @@ impl RunInputs<'_> {
             Some(runoff) => (runoff.keys, runoff.first_tags),
             None => (AuthorKeys::new(&**entropy), Vec::new()),
         };
+        let mut population = Population::with_definition(options.day.seed, size, &founded.definition);
+        if options.all_remote_voters {
+            population.keep_all_remote_voters();
+        }
         let world = World::new(WorldInputs {
-            population: Population::with_definition(options.day.seed, size, &founded.definition),
+            population,
             schedule,
             definition: founded.definition.clone(),
             trust: founded.trust.clone(),

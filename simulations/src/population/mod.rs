@@ -47,6 +47,8 @@ pub struct Population {
     /// Whether all voters get the same ballot. If so, they may vote at any station, and each station publishes all its
     /// counts.
     has_single_ballot: bool,
+    /// The proportion of votes cast before 20:00 that are remote, in parts per million.
+    remote_per_million: u64,
     /// The index of the first voter on each ordinary station's roll, followed by the total number of voters.
     first_voter: Vec<u64>,
     order: Permutation,
@@ -86,7 +88,13 @@ impl Population {
             popularity,
             constituencies,
             has_single_ballot: false,
+            remote_per_million: remote_per_million(VOTED_2025, CURVE[HOURS - 1].1),
         }
+    }
+
+    /// Makes as many voters vote remotely as in 2025, however few voters there are in total.
+    pub(crate) const fn keep_all_remote_voters(&mut self) {
+        self.remote_per_million = remote_per_million(self.size.voting, self.cumulative[HOURS - 1]);
     }
 
     /// Returns the seeded source of randomness.
@@ -196,7 +204,7 @@ impl Population {
             let station = self.nth(StationKind::Abroad, self.randomness.fact("place abroad", voter.0));
             return Visit { voter, station, remote: true };
         }
-        if !self.randomness.happens("remote", voter.0, remote_per_million()) {
+        if !self.randomness.happens("remote", voter.0, self.remote_per_million) {
             return Visit { voter, station: home, remote: false };
         }
         Visit { voter, station: self.remote_place(voter, self.randomness.fact("place", voter.0)), remote: true }
@@ -237,11 +245,11 @@ impl Population {
     }
 }
 
-/// Returns the proportion of votes cast before 20:00 that are remote, in parts per million. All votes cast after 20:00
-/// are remote.
-const fn remote_per_million() -> u64 {
-    let tail = VOTED_2025 - CURVE[HOURS - 1].1;
-    (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)
+/// Returns the proportion of the votes cast before 20:00 that must be remote to reach the remote vote of 2025, in parts
+/// per million. All votes cast after 20:00 are remote.
+const fn remote_per_million(voting: u64, before_closing: u64) -> u64 {
+    let tail = voting - before_closing;
+    (REMOTE_2025 - tail) * 1_000_000 / before_closing
 }
 
 /// Divides the voters among the ordinary stations, and returns the voter number at which each station's roll starts.
@@ -312,5 +320,14 @@ mod tests {
             }
         }
         assert!((1_750..2_050).contains(&remote), "{remote}");
+    }
+
+    #[test]
+    fn a_smaller_election_can_keep_the_national_number_of_remote_voters() {
+        let mut population = Population::new(3, Size::at(0.16).unwrap().with_all_stations());
+        population.keep_all_remote_voters();
+        let sample = (0..population.size.voting).step_by(10);
+        let remote = 10 * sample.filter(|place| population.visit(*place).remote).count() as u64;
+        assert!(remote.abs_diff(REMOTE_2025) < REMOTE_2025 / 50, "{remote}");
     }
 }
