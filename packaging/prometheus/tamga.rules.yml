@@ -2,19 +2,22 @@
 # listener. The scrape job's name must begin with "tamga", or no alert fires when a node stops answering.
 # The metrics are explained in docs/guides/operations.md, "What a node says about itself". Run `tamga-node doctor` for
 # advice.
+#
+# The second group is for the registry service (docs/guides/registry.md, "Monitoring"). Its scrape job's name must begin
+# with "tamga-registry".
 groups:
   - name: tamga
     rules:
       - alert: TamgaNodeNotReady
         # One alert covers both conditions, because a node in a crash loop answers some scrapes and misses others.
-        expr: tamga_ready == 0 or up{job=~"tamga.*"} == 0
+        expr: tamga_ready == 0 or up{job=~"tamga.*", job!~"tamga-registry.*"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }}  is not accepting records"
           description: "Run `tamga-node doctor` on it. /readyz or its log gives the reason."
       - alert: TamgaNodeSilent
-        expr: up{job=~"tamga.*"} == 0
+        expr: up{job=~"tamga.*", job!~"tamga-registry.*"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -78,3 +81,42 @@ groups:
         annotations:
           summary: "Polling stations open within 48 hours, and the roll is not sealed"
           description: "The commission must seal the roll. No station can open until then."
+  - name: tamga-registry
+    rules:
+      - alert: TamgaRegistryNotReady
+        # One alert covers both conditions, because an instance in a crash loop answers some scrapes and misses others.
+        expr: tamga_registry_ready == 0 or up{job=~"tamga-registry.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The registry at {{ $labels.instance }} is down or not ready"
+          description: "/readyz or its log gives the reason. Check that another instance is serving the stations."
+      - alert: TamgaRegistryLedgerStale
+        expr: tamga_registry_ledger_age_seconds > 30
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The registry at {{ $labels.instance }} cannot read the ledger"
+          description: "It still answers stations, but misses new devices, revocations and amendments. Its log names the sources."
+      - alert: TamgaRegistryErrors
+        expr: >-
+          sum without (outcome) (rate(tamga_registry_requests_total{outcome="unavailable"}[5m]))
+          / sum without (outcome) (rate(tamga_registry_requests_total[5m])) > 0.01
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The registry at {{ $labels.instance }} fails more than 1% of requests"
+          description: "It cannot sign attestations. Check its record key, and the hardware device if one holds the key."
+      - alert: TamgaRegistryDeviceRefused
+        expr: sum without (outcome) (increase(tamga_registry_requests_total{outcome=~"revoked|rate_limited"}[10m])) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "The registry at {{ $labels.instance }} keeps refusing revoked or rate-limited devices"
+          description: "Someone may be using a stolen device to guess personal numbers. Tell the commission."
+      - alert: TamgaRegistryConnectionsHigh
+        expr: tamga_registry_connections > 1500
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The registry at {{ $labels.instance }} is close to its limit of 2,048 connections"
+          description: "Check that only the stations' network can reach its port, or add an instance."
