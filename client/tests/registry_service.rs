@@ -6,6 +6,9 @@
 mod installation;
 #[path = "registry_service/library.rs"]
 mod library;
+#[cfg(feature = "pkcs11")]
+#[path = "registry_service/token.rs"]
+mod token;
 
 use crate::common::{ROLL, World, key, unit};
 use installation::{Installation, Instance};

@@ -81,6 +81,8 @@ impl Installation {
     fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
         command.current_dir(self.folder.path()).env_remove("TAMGA_PASSPHRASE").stdin(Stdio::null());
+        // Only SoftHSM reads this variable, and only if the record key is in a token.
+        command.env("SOFTHSM2_CONF", self.path("softhsm2.conf"));
         command.arg("--json").args(arguments.split_whitespace());
         command
     }
