@@ -18,6 +18,7 @@
 //!
 //! - *paced*: 1,000 requests a second. Latency is measured from when a request was due, so a backlog counts.
 //! - *saturated*: 64 clients, each asking again as soon as it has an answer.
+//! - *service CPU*: the processor time that the service alone used in a run, divided by its attestations.
 //! - *start*: from spawning the service until it listens, including the comparison of its roll with the ledger.
 //! - *peak memory*: the service's highest resident size (`VmHWM`) from its start to the end of both runs.
 
@@ -56,6 +57,7 @@ struct Load {
     tags: TagKeys,
     registry_key: PublicKey,
     duration: Duration,
+    service_pid: u32,
 }
 
 fn main() {
@@ -63,7 +65,9 @@ fn main() {
     let names: Vec<String> =
         (0..setting("TAMGA_BENCH_DEVICES", 2_619)).map(|device| format!("bench {device}")).collect();
     println!("preparing {voters} voters and {} devices", names.len());
+    let started = Instant::now();
     let installation = install(voters, &names);
+    println!("prepared in {:.0} s", started.elapsed().as_secs_f64());
     println!("load before: {}", std::fs::read_to_string("/proc/loadavg").unwrap_or_default().trim());
     let started = Instant::now();
     let instance = installation.serve("tls", "--requests-per-minute 1000000");
@@ -83,6 +87,7 @@ fn main() {
         ),
         registry_key: public_key(&key("registry")),
         duration: Duration::from_secs(setting("TAMGA_BENCH_SECONDS", 15)),
+        service_pid: instance.child.id(),
     });
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(measure("paced", &load, Some(PACED_INTERVAL)));
@@ -94,6 +99,13 @@ fn main() {
 
 fn setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
+}
+
+/// Returns the user and system time of a process. Linux reports both in hundredths of a second.
+fn cpu_time(pid: u32) -> Duration {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+    let ticks: u64 = stat.split(' ').skip(13).take(2).map(|field| field.parse::<u64>().unwrap()).sum();
+    Duration::from_millis(ticks * 10)
 }
 
 fn personal_number(voter: u64) -> String {
@@ -121,6 +133,7 @@ fn install(voters: u64, devices: &[String]) -> Installation {
 
 /// Sends one request each `interval`, or as many as possible, and prints the rate and the latencies.
 async fn measure(name: &str, load: &Arc<Load>, interval: Option<Duration>) {
+    let cpu_before = cpu_time(load.service_pid);
     let started = Instant::now();
     let next_request = Arc::new(AtomicU64::new(0));
     let mut clients = JoinSet::new();
@@ -147,6 +160,8 @@ async fn measure(name: &str, load: &Arc<Load>, interval: Option<Duration>) {
     let [median, p99, max] =
         [50, 99, 100].map(|rank| latencies[(latencies.len() - 1) * rank / 100].as_secs_f64() * 1e3);
     println!("{name:<12} {rate:.0} attestations/s; latency: median {median:.1} ms, p99 {p99:.1} ms, max {max:.1} ms");
+    let cpu_ms = cpu_time(load.service_pid).saturating_sub(cpu_before).as_secs_f64() * 1e3;
+    println!("service CPU  {:.2} ms per attestation", cpu_ms / latencies.len() as f64);
 }
 
 impl Load {
