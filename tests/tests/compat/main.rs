@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod client;
+mod version_4;
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -293,6 +294,11 @@ fn todays_program_writes_what_the_earlier_version_wrote() {
 /// contents of `expected.json`.
 fn life(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     let (disk, expected) = block_on(live(rules, tuning));
+    (cut_power(&disk), expected)
+}
+
+/// Returns what is left of the disk if the power fails right after the last recorded sync of the outbox.
+fn cut_power(disk: &SimDisk) -> SimDisk {
     let journal = disk.journal();
     let in_outbox = |path: &Path| path.starts_with(Path::new(SIMULATED).join("outbox"));
     let promised = journal.operations().iter().rposition(|one| one.is_sync() && in_outbox(one.path())).unwrap();
@@ -300,20 +306,31 @@ fn life(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     while replay.done() <= promised {
         replay.step();
     }
-    (replay.crash(Loss::Everything), expected)
+    replay.crash(Loss::Everything)
 }
 
 #[test]
 #[ignore = "writes the folder of this version; see tests/compat/README.md"]
 fn write_the_folder_of_this_version() {
-    let commit = env::var("TAMGA_COMMIT").expect("TAMGA_COMMIT names the commit that is checked out");
-    let folder = folders().join(format!("{}-{commit}", env!("CARGO_PKG_VERSION")));
+    let (left, expected) = life(tamga_client::author::NEW_ELECTIONS_RULES, small_intervals());
+    write_folder(&format!("{}-{}", env!("CARGO_PKG_VERSION"), commit()), &left, expected);
+}
+
+fn commit() -> String {
+    env::var("TAMGA_COMMIT").expect("TAMGA_COMMIT names the commit that is checked out")
+}
+
+/// Returns settings under which even a short run leaves a saved state, an on-disk index and a compacted log.
+fn small_intervals() -> Tuning {
+    Tuning { save_entries: 8, compact_entries: 50, log_entries_kept: 20, ..alone_tuning() }
+}
+
+fn write_folder(name: &str, disk: &SimDisk, mut expected: Value) {
+    let folder = folders().join(name);
     assert!(!folder.exists(), "{} is there; nobody edits it", folder.display());
-    // Small intervals, so that the folder has a saved state, an on-disk index and a compacted log.
-    let tuning = Tuning { save_entries: 8, compact_entries: 50, log_entries_kept: 20, ..alone_tuning() };
-    let (left, mut expected) = life(tamga_client::author::NEW_ELECTIONS_RULES, tuning);
     expected["version"] = env!("CARGO_PKG_VERSION").into();
-    pack(&left, &folder);
+    expected["commit"] = commit().into();
+    pack(disk, &folder);
     let expected = serde_json::to_string_pretty(&expected).unwrap();
     fs::write(folder.join("expected.json"), expected + "\n").unwrap();
 }
@@ -375,21 +392,34 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
             alone = setup(3).start().await.unwrap();
         }
     }
-    let size = alone.core.store().size();
-    let status = alone.core.status();
-    let roots = alone.core.store().roots_at(size).unwrap();
     let sampled = promises.iter().step_by(23).chain(promises.last());
     let records: Vec<Value> = sampled.map(|promise| told(&alone, promise)).collect();
     let next: Vec<String> =
         (VOTERS + 1..VOTERS + 3).map(|voter| hex::encode(election.identification(1, 1, voter, START_MS))).collect();
-    let others = (2..=NODES).map(|node| {
+    let mut expected = describe_node(&alone, &setup(3), secrets);
+    expected["published"] = published.into();
+    expected["records"] = records.into();
+    expected["next"] = next.into();
+    disk.record();
+    let last = election.identification(1, 1, VOTERS, START_MS);
+    let promise = alone.submit(last, Duration::ZERO).await.unwrap();
+    expected["pending"] = json!([hex::encode(promise.record.0)]);
+    (disk, expected)
+}
+
+/// Returns the fields of `expected.json` that describe the node's keys and progress. `keys` returns a node's keys.
+fn describe_node(alone: &Alone, setup: &AloneSetup, keys: fn(u32) -> NodeSecrets) -> Value {
+    let size = alone.core.store().size();
+    let status = alone.core.status();
+    let roots = alone.core.store().roots_at(size).unwrap();
+    let others = (2..=setup.nodes).map(|node| {
         let name = alone.core.trust().node(node).unwrap().keys.cosigner_name.clone();
-        json!({ "name": name, "key": hex::encode(secrets(node).cosigner.to_bytes()) })
+        json!({ "name": name, "key": hex::encode(keys(node).cosigner.to_bytes()) })
     });
-    let own = secrets(1);
-    let mut expected = json!({
-        "genesis": hex::encode(election.genesis().to_bytes()),
-        "nodes": NODES,
+    let own = keys(1);
+    json!({
+        "genesis": hex::encode(setup.genesis.to_bytes()),
+        "nodes": setup.nodes,
         "secrets": {
             "cosigner": hex::encode(own.cosigner.to_bytes()),
             "log": hex::encode(own.log.to_bytes()),
@@ -397,22 +427,14 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
             "batch": hex::encode(own.batch.to_bytes()),
         },
         "others": others.collect::<Vec<_>>(),
-        "clock_ms": clock_ms(&clock),
+        "clock_ms": setup.seams.clock.now_ms(),
         "size": size.get(),
         "sha256_root": hex::encode(roots.sha256.to_bytes()),
         "blake3_root": hex::encode(roots.blake3.to_bytes()),
         "term": status.term,
         "cosigned_size": status.cosigned_size,
         "published_size": status.published_size,
-        "published": published,
-        "records": records,
-        "next": next,
-    });
-    disk.record();
-    let last = election.identification(1, 1, VOTERS, START_MS);
-    let promise = alone.submit(last, Duration::ZERO).await.unwrap();
-    expected["pending"] = json!([hex::encode(promise.record.0)]);
-    (disk, expected)
+    })
 }
 
 fn clock_ms(clock: &ManualClock) -> u64 {
