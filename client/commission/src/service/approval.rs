@@ -196,7 +196,7 @@ fn check(
         Err(ApprovalProblem::AlreadyQueued { line, station })
     } else if request.members.len() > pending.appointed.len() {
         Err(ApprovalProblem::TooManyKeys { line, station })
-    } else if !request.is_valid(election) {
+    } else if !request.is_valid_except(election, &pending.registered) {
         // One invalid proof would make the ledger reject the other stations in the same record.
         Err(ApprovalProblem::InvalidKey { line, station })
     } else {

@@ -43,7 +43,8 @@ impl StationFile {
     fn superseded_keys(&self, request: &EnrolmentRequest, keys: &KeyIndex) -> (Option<KeyId>, Vec<KeyId>) {
         let unit = request.unit();
         let is_dropped = |key: &PublicKey| request.keys().all(|own| own != *key);
-        let mut device = keys.valid_carried_keys(HolderClass::Device, Scope::Unit(unit)).next();
+        let is_foreign = |id: &KeyId| request.keys().all(|own| own.id() != *id);
+        let mut device = keys.valid_carried_keys(HolderClass::Device, Scope::Unit(unit)).find(is_foreign);
         let mut members = BTreeSet::new();
         for other in self.computers.iter().filter(|other| other.request.unit() == unit) {
             let status = other.status(keys);
@@ -58,11 +59,12 @@ impl StationFile {
         }
         // New keys replace these in order, so a leftover carried key must not come before an enrolled one.
         let carried = keys.valid_carried_keys(HolderClass::Member, member_scope(unit));
-        (device, members.into_iter().chain(carried).collect())
+        let leftover: Vec<KeyId> = carried.filter(|id| is_foreign(id) && !members.contains(id)).collect();
+        (device, members.into_iter().chain(leftover).collect())
     }
 }
 
-fn member_status(key: &PublicKey, unit: UnitId, keys: &KeyIndex) -> KeyStatus {
+pub(super) fn member_status(key: &PublicKey, unit: UnitId, keys: &KeyIndex) -> KeyStatus {
     keys.status(key, HolderClass::Member, member_scope(unit))
 }
 

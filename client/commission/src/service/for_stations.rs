@@ -4,10 +4,11 @@
 //! by its own key, and the code is spent for the unit. A request never displaces another computer's.
 
 use super::calls::Contact;
+use super::for_commissions::member_status;
 use super::key_index::{KeyIndex, KeyStatus};
 use super::server::{EnrolmentService, encode_result};
 use super::store::{Computer, StationFile, Store};
-use tamga_ledger::ids::Digest;
+use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{
@@ -108,17 +109,29 @@ impl EnrolmentService {
         self.check_unit(unit, store).map(|()| generation)
     }
 
+    /// Checks a request's proofs of possession, and that it has a quorum of members.
+    fn check_keys(&self, request: &EnrolmentRequest) -> Result<(), Rejection> {
+        let status = |key: &PublicKey| member_status(key, request.unit(), &self.keys.read());
+        let members = request.members.iter().map(|member| member.key);
+        let registered: Vec<PublicKey> = members.filter(|key| status(key) != KeyStatus::Unregistered).collect();
+        if !request.is_valid_except(&self.settings.election, &registered) {
+            return Err(Rejection::RequestInvalid);
+        }
+        // A computer whose carried keys cannot open the desk must not spend the code, which it needs for new keys.
+        // Later revisions come from an open desk, whose members may be replacing revoked keys one at a time.
+        let is_lost = |key: &&PublicKey| request.revision <= 1 && status(key) == KeyStatus::Revoked;
+        if request.members.len() - registered.iter().filter(is_lost).count() < self.quorum as usize {
+            return Err(Rejection::NoQuorum { quorum: self.quorum });
+        }
+        Ok(())
+    }
+
     /// Saves an enrolment request, unless `waiting_max` other computers at the station are already awaiting
     /// registration.
     pub(super) fn enrol(&self, request: EnrolmentRequest, waiting_max: usize) -> Result<(), Rejection> {
         // The proofs of possession are verified only for someone who has the code, and without holding the lock.
         self.check_code(&request, &self.store.lock())?;
-        if !request.is_valid(&self.settings.election) {
-            return Err(Rejection::RequestInvalid);
-        }
-        if request.members.len() < self.quorum as usize {
-            return Err(Rejection::NoQuorum { quorum: self.quorum });
-        }
+        self.check_keys(&request)?;
         let mut store = self.store.lock();
         let generation = self.check_code(&request, &store)?;
         let station = request.unit().station;

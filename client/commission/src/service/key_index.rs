@@ -34,7 +34,8 @@ pub(super) struct KeyIndex {
     /// The keys that a second round carries over from the first, by role and scope. Carried keys have no registration
     /// receipts.
     carried: BTreeMap<(HolderClass, Scope), Vec<KeyId>>,
-    revoked: BTreeSet<KeyId>,
+    /// The revoked keys, each with the leaf of the record that revoked it.
+    revoked: BTreeMap<KeyId, u64>,
     registry_keys: Vec<PublicKey>,
     /// The receipt of each record that has been applied, by leaf.
     receipts: BTreeMap<u64, HexBytes>,
@@ -91,7 +92,7 @@ impl KeyIndex {
                 self.registry_keys.push(granted.key);
             }
         }
-        self.revoked.extend(revoked_keys(record));
+        self.revoked.extend(revoked_keys(record).into_iter().map(|id| (id, leaf)));
         if record.kind == Kind::KeyReplacement as u16
             && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
         {
@@ -107,29 +108,34 @@ impl KeyIndex {
     /// counts as unregistered.
     pub(super) fn status(&self, key: &PublicKey, class: HolderClass, scope: Scope) -> KeyStatus {
         let id = key.id();
-        match self.keys.get(&id).filter(|found| found.class == class && found.scope == scope) {
-            None => KeyStatus::Unregistered,
-            Some(_) if self.revoked.contains(&id) => KeyStatus::Revoked,
-            Some(_) => KeyStatus::Valid,
+        let is_registered = self.keys.get(&id).is_some_and(|found| found.class == class && found.scope == scope);
+        let is_carried = self.carried.get(&(class, scope)).is_some_and(|carried| carried.contains(&id));
+        if !is_registered && !is_carried {
+            KeyStatus::Unregistered
+        } else if self.revoked.contains_key(&id) {
+            KeyStatus::Revoked
+        } else {
+            KeyStatus::Valid
         }
     }
 
-    /// Returns the registration receipts for the given keys and for the registry's keys. Revoked keys are skipped.
+    /// Returns the receipts for the given keys and for the registry's keys: the revocation of each revoked key, and the
+    /// registration of each other key.
     pub(super) fn receipts_for(&self, keys: impl Iterator<Item = PublicKey>) -> Vec<HexBytes> {
         let ids = keys.chain(self.registry_keys.iter().copied()).map(|key| key.id());
-        let valid = ids.filter(|id| !self.revoked.contains(id));
-        let leaves: BTreeSet<u64> = valid.filter_map(|id| Some(self.keys.get(&id)?.leaf)).collect();
+        let leaf_of = |id: KeyId| self.revoked.get(&id).copied().or_else(|| Some(self.keys.get(&id)?.leaf));
+        let leaves: BTreeSet<u64> = ids.filter_map(leaf_of).collect();
         leaves.iter().filter_map(|leaf| self.receipts.get(leaf).cloned()).collect()
     }
 
     /// Returns the registry's keys that are not revoked.
     pub(super) fn valid_registry_keys(&self) -> Vec<PublicKey> {
-        self.registry_keys.iter().copied().filter(|key| !self.revoked.contains(&key.id())).collect()
+        self.registry_keys.iter().copied().filter(|key| !self.revoked.contains_key(&key.id())).collect()
     }
 
     /// Iterates over the first round's keys that are still valid in the given role.
     pub(super) fn valid_carried_keys(&self, class: HolderClass, scope: Scope) -> impl Iterator<Item = KeyId> + '_ {
-        self.carried.get(&(class, scope)).into_iter().flatten().copied().filter(|id| !self.revoked.contains(id))
+        self.carried.get(&(class, scope)).into_iter().flatten().copied().filter(|id| !self.revoked.contains_key(id))
     }
 
     pub(super) const fn history(&self) -> &HexBytes {

@@ -3,13 +3,15 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod carry_over;
+
 use super::for_stations::WAITING_MAX;
 use super::*;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, Territory};
-use tamga_ledger::ids::{Digest, ElectionId, Signature};
+use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
 use tamga_ledger::kinds::{HolderClass, KeyRegistration, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::trust::Trust;
@@ -62,7 +64,8 @@ async fn start_service(world: &World, trust: &Trust, folder: &Path) -> RunningSe
     let plan = ServicePlan {
         folder: folder.to_owned(),
         address: address.clone(),
-        addresses: Addresses::default(),
+        // A desk needs a node's address. No node runs here, so the service's own address stands in for it.
+        addresses: Addresses { nodes: vec![(1, address.clone())], ..Addresses::default() },
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
@@ -391,11 +394,16 @@ async fn a_forgotten_passphrase_and_a_broken_computer_replace_exactly_the_old_ke
 
 /// Starts a second round in which station 1 carries over a device key (seed 9,000) and `members` members' keys.
 async fn second_round(members: u32) -> Country {
-    let carry = |seed, class, scope, kind: Kind| CarriedKey::new(public(&key(seed)), class, scope, vec![kind as u16]);
+    let members: Vec<PublicKey> = (9_001..=9_000 + members).map(|seed| public(&key(seed))).collect();
+    second_round_with_keys(public(&key(9_000)), &members).await
+}
+
+async fn second_round_with_keys(device: PublicKey, members: &[PublicKey]) -> Country {
+    let carry = |key, class, scope, kind: Kind| CarriedKey::new(key, class, scope, vec![kind as u16]);
     let mut carried = CarriedKeys::new(ElectionId([1; 32]), 5, Digest([2; 32]));
-    let seeds = 9_001..=9_000 + members;
-    carried.keys = seeds.map(|seed| carry(seed, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
-    carried.keys.push(carry(9_000, HolderClass::Device, Scope::Unit(unit(1)), Kind::Identification));
+    carried.keys =
+        members.iter().map(|key| carry(*key, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
+    carried.keys.push(carry(device, HolderClass::Device, Scope::Unit(unit(1)), Kind::Identification));
     carried.keys.sort_by_key(|carried| carried.key);
     let mut plan = Plan4::new();
     plan.extra.carried_keys = Some(carried);

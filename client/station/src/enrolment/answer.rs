@@ -6,10 +6,10 @@ use super::messages::{HexBytes, to_json};
 use super::registry_pin::RegistryPin;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use tamga_author::registry::granted_keys;
+use tamga_author::registry::{granted_keys, revoked_keys};
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::history::History;
-use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
+use tamga_ledger::ids::{Digest, ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, KeyReplacement, Kind};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::submission::record_of;
@@ -90,7 +90,7 @@ pub struct Answer {
     pub addresses: Addresses,
     /// The organisations' governance decisions, with their proofs.
     pub history: HexBytes,
-    /// The receipts of the records that registered the station's keys and the registry's keys.
+    /// The receipts of the records that registered or revoked the station's keys and the registry's keys.
     pub receipts: Vec<HexBytes>,
     /// The election's data. It is only included for a computer that does not have it yet.
     pub election: Option<ElectionData>,
@@ -100,10 +100,12 @@ pub struct Answer {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct ProvenKeys {
-    /// All keys whose registration is proven, regardless of their role.
+    /// All keys that are registered or carried over, and not known to be revoked, regardless of their role.
     pub all: BTreeSet<PublicKey>,
     /// The keys that may sign an offline voter list, or a registry instance's TLS key.
     pub registry: BTreeSet<PublicKey>,
+    /// The keys whose revocation is proven.
+    pub revoked: BTreeSet<KeyId>,
 }
 
 impl VerifiedElection {
@@ -115,7 +117,7 @@ impl VerifiedElection {
 }
 
 impl Answer {
-    /// Verifies the receipts, and returns the keys that they register.
+    /// Verifies the receipts, and returns the keys that they register or that the definition carries over.
     ///
     /// # Errors
     /// [`EnrolmentError::AnswerInvalid`] if a receipt is invalid, or its record was rejected.
@@ -123,12 +125,14 @@ impl Answer {
         let trust = election.follow(&self.history)?;
         let mut keys = ProvenKeys::default();
         let carried = election.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
+        keys.all.extend(carried.clone().map(|key| key.key));
         keys.registry.extend(carried.filter(|key| key.class == HolderClass::Registry).map(|key| key.key));
         for receipt in &self.receipts {
             let receipt = Receipt::from_bytes(&receipt.0).and_then(|receipt| receipt.verify(&trust)).ok();
             let accepted = receipt.filter(|receipt| receipt.entry().verdict.is_accepted());
             let record =
                 accepted.and_then(|receipt| record_of(receipt.entry())).ok_or(EnrolmentError::AnswerInvalid)?;
+            keys.revoked.extend(revoked_keys(&record));
             for granted in granted_keys(&record) {
                 keys.all.insert(granted.key);
                 if granted.class == HolderClass::Registry {
@@ -141,6 +145,8 @@ impl Answer {
                 keys.all.extend(replacement.keys.iter().map(|replaced| replaced.key));
             }
         }
+        keys.all.retain(|key| !keys.revoked.contains(&key.id()));
+        keys.registry.retain(|key| !keys.revoked.contains(&key.id()));
         Ok(keys)
     }
 }

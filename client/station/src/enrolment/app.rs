@@ -181,6 +181,11 @@ impl App {
         NonZeroU32::new(self.number.get() - 1)
     }
 
+    /// Returns the folder of the election that this computer served before the current one.
+    pub(super) fn previous_folder(&self) -> Option<Folder> {
+        self.computer.root.open_election(self.previous_election()?).ok()
+    }
+
     /// Switches the computer to another election. Does nothing if the computer is unlocked and its election day is not
     /// finished yet.
     ///

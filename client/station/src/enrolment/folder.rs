@@ -171,6 +171,16 @@ impl Folder {
         Ok(MemberKey { public, wrapped_device_key: Digest(*apply_pad(device.as_bytes(), &key, &settings.device)) })
     }
 
+    /// Copies a member's key file from another election's folder. The key stays encrypted under their passphrase.
+    pub(super) fn copy_member_key(&self, from: &Self, key: &PublicKey) -> Result<(), EnrolmentError> {
+        let source = from.key_path(key);
+        let bytes = from.disk.read(&source, FILE_BYTES_MAX).map_err(EnrolmentError::in_file(&source))?;
+        let folder = self.key_folder(key);
+        self.disk.create_dir_all(&folder).map_err(EnrolmentError::in_file(&folder))?;
+        let path = self.key_path(key);
+        self.disk.replace(&path, &bytes).map_err(EnrolmentError::in_file(&path))
+    }
+
     pub(super) fn generate_key(&self) -> SigningKey {
         SigningKey::from_bytes(&Zeroizing::new(random_bytes(&*self.entropy)))
     }

@@ -17,6 +17,7 @@
 //! | `folder` | what the computer saves, so that it starts again after a power cut |
 //! | `elections` | one folder for each election that the computer serves |
 //! | `session` | the steps of enrolment, as changes to that saved state |
+//! | `carry_over` | starts a second round with the first round's keys |
 //! | `app` | [`StationApp`]: serves the enrolment pages, and then the desk |
 //! | `sync` | sends requests and heartbeats, and fetches the offline voter list |
 //! | `replace` | replaces a member's key with the remaining members' signatures |
@@ -27,6 +28,7 @@
 
 mod answer;
 mod app;
+mod carry_over;
 mod code;
 mod connection;
 mod elections;

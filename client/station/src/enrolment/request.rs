@@ -117,7 +117,16 @@ impl EnrolmentRequest {
     /// Whether the names are printable, the keys are distinct, and the ledger would accept every proof of possession.
     #[must_use]
     pub fn is_valid(&self, election: &ElectionId) -> bool {
-        let is_registrable = |grant: &KeyGrant| sign::is_acceptable(&grant.key) && check_grant(election, grant).is_ok();
+        self.is_valid_except(election, &[])
+    }
+
+    /// Like [`is_valid`](Self::is_valid), but skips the proofs of the keys in `registered`. A key that is carried over
+    /// from the first round only has that round's proof, and is never registered again.
+    #[must_use]
+    pub fn is_valid_except(&self, election: &ElectionId, registered: &[PublicKey]) -> bool {
+        let is_registrable = |grant: &KeyGrant| {
+            registered.contains(&grant.key) || (sign::is_acceptable(&grant.key) && check_grant(election, grant).is_ok())
+        };
         self.members.len() <= MEMBERS_MAX
             && self.members.iter().all(|member| Seat::is_valid_name(&member.seat.name))
             && self.keys().collect::<BTreeSet<_>>().len() == self.members.len() + 1

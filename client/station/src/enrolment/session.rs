@@ -172,6 +172,8 @@ impl Session {
         let addresses = addresses.without_unsigned_registries(&self.settings.election, &registry_keys)?;
         self.update(|settings| {
             for member in &mut settings.members {
+                // A carried key that has been revoked since will never be approved, so the member needs a new one.
+                member.pending.take_if(|key| keys.revoked.contains(&key.public.key.id()));
                 if let Some(key) = member.pending.take_if(|key| keys.all.contains(&key.public.key)) {
                     member.current = Some(key);
                 }

@@ -72,7 +72,7 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
             let main = if session.is_sent() {
                 key_form::render_waiting(app, session, language, form)
             } else {
-                setup::render(session, language, form)
+                setup::render(app, session, language, form)
             };
             (main, Some(session.settings.unit), session.is_rehearsal())
         }

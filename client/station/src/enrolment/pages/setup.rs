@@ -5,9 +5,11 @@ use super::{
     Shared, action, describe, finish_step, read_new_passphrase, read_seat, render_new_passphrase, render_role,
 };
 use crate::enrolment::app::{App, Stage};
+use crate::enrolment::carry_over::CarryOver;
 use crate::enrolment::code::{EnrolmentCode, fingerprint};
 use crate::enrolment::connection::ServiceConnection;
 use crate::enrolment::error::{EnrolmentError, Rejection};
+use crate::enrolment::folder::MemberKey;
 use crate::enrolment::messages::Role;
 use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::{Invitation, Session};
@@ -31,6 +33,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
         .route("/{language}/enrolment/start", post(start))
         .route("/{language}/enrolment/confirm", post(confirm))
+        .route("/{language}/enrolment/keep-keys", post(keep_keys))
         .route("/{language}/enrolment/member", post(add_member))
         .route("/{language}/enrolment/absent", post(mark_absent))
         .route("/{language}/enrolment/send", post(send))
@@ -128,9 +131,9 @@ async fn start_online(app: &App, sheet: Invitation) -> Result<Session, Enrolment
 
 /// Renders the setup step that follows entering the enrolment code: confirming the election, choosing a member's
 /// passphrase, or sending the request.
-pub(super) fn render(session: &Session, language: Language, form: &FormData) -> Markup {
+pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
     if !session.is_confirmed {
-        return render_election(session, language);
+        return render_election(app, session, language, form);
     }
     let members = &session.settings.members;
     let keys = members.iter().filter(|member| member.newest_key().is_some()).count();
@@ -164,7 +167,7 @@ pub(super) fn render(session: &Session, language: Language, form: &FormData) -> 
     }
 }
 
-fn render_election(session: &Session, language: Language) -> Markup {
+fn render_election(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
     let station = session.settings.unit.station;
     html! {
         h1 { (language.say("Check the election")) }
@@ -175,10 +178,35 @@ fn render_election(session: &Session, language: Language) -> Markup {
         }
         p { (language.say("Compare this genesis digest with the one on the sheet and in the official announcement.")) }
         p.digest #digest { (grouped(&session.settings.election.to_string())) }
-        form method="post" action=(action(language, "confirm")) {
-            button #confirm-election autofocus { (language.say("The digest is the same")) }
+        @if let Some(carry_over) = CarryOver::find(app, session) {
+            (render_carry_over(&carry_over, language, form))
+        } @else {
+            form method="post" action=(action(language, "confirm")) {
+                button #confirm-election autofocus { (language.say("The digest is the same")) }
+            }
         }
         (render_restart(language.say("The digest differs: start again"), language))
+    }
+}
+
+/// Renders the choice between keeping the first round's keys and creating new ones. Either confirms the genesis digest.
+fn render_carry_over(carry_over: &CarryOver, language: Language, form: &FormData) -> Markup {
+    let option = |(index, key): (usize, &Option<MemberKey>)| {
+        key.as_ref().map(|key| (index.to_string(), key.public.seat.name.clone()))
+    };
+    let options = carry_over.keys.iter().enumerate().filter_map(option).collect();
+    html! {
+        p { (language.say("This station's keys carry over from the first round. To keep them, any one member types their passphrase. No key form is needed.")) }
+        form method="post" action=(action(language, "keep-keys")) autocomplete="off" {
+            (form.render_errors(language))
+            (FormField::select("member", language.say("Commission member"), options).state(form))
+            (FormField::password("passphrase", language.say("Passphrase")).state(form))
+            button #keep-keys { (language.say("The digest is the same: keep our keys")) }
+            " "
+            button.quiet #confirm-election formaction=(action(language, "confirm")) formnovalidate {
+                (language.say("The digest is the same: create new keys"))
+            }
+        }
     }
 }
 
@@ -254,6 +282,17 @@ async fn confirm(State(app): Shared, PageLanguage(language): PageLanguage, form:
         session.is_confirmed = true;
         Ok(())
     });
+    finish_step(&app, language, form, outcome)
+}
+
+async fn keep_keys(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    let member = form.text("member").parse().unwrap_or(usize::MAX);
+    let carried = app.carry_keys_over(member, form.get("passphrase").unwrap_or_default()).await;
+    if let Err(error) = carried {
+        let field = if matches!(error, EnrolmentError::PassphraseWrong) { "passphrase" } else { "" };
+        form.reject(field, describe(&error, language));
+    }
+    let outcome = app.open_desk().await;
     finish_step(&app, language, form, outcome)
 }
 
