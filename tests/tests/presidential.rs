@@ -25,22 +25,30 @@ const SHOWN_BALLOTS_MIN: usize = 10;
 /// A voter's home station and their number on its roll.
 type Voter = (u32, usize);
 
+#[derive(Clone, Copy)]
 struct Station {
     number: u32,
     listed: usize,
     /// How many voters from the start of its own roll vote here.
     local: usize,
     visitors: &'static [Voter],
-    /// Three candidates, against all, invalid.
-    counts: [usize; 5],
+    /// The candidates, against all, invalid.
+    counts: &'static [usize],
 }
 
 /// Stations 5001 and 5002 have too few ballots to show their counts, and station 9001 is abroad.
 const STATIONS: [Station; 4] = [
-    Station { number: 1001, listed: 13, local: 11, visitors: &[(9001, 9)], counts: [5, 4, 2, 0, 1] },
-    Station { number: 5001, listed: 7, local: 6, visitors: &[], counts: [2, 3, 1, 0, 0] },
-    Station { number: 5002, listed: 5, local: 5, visitors: &[], counts: [3, 1, 1, 0, 0] },
-    Station { number: 9001, listed: 9, local: 8, visitors: &[(1001, 12), (5001, 7)], counts: [4, 4, 1, 1, 0] },
+    Station { number: 1001, listed: 13, local: 11, visitors: &[(9001, 9)], counts: &[5, 4, 2, 0, 1] },
+    Station { number: 5001, listed: 7, local: 6, visitors: &[], counts: &[2, 3, 1, 0, 0] },
+    Station { number: 5002, listed: 5, local: 5, visitors: &[], counts: &[3, 1, 1, 0, 0] },
+    Station { number: 9001, listed: 9, local: 8, visitors: &[(1001, 12), (5001, 7)], counts: &[4, 4, 1, 1, 0] },
+];
+/// The same voters return for the second round, and the first round's runner-up wins.
+const SECOND_ROUND: [Station; 4] = [
+    Station { counts: &[5, 6, 0, 1], ..STATIONS[0] },
+    Station { counts: &[2, 4, 0, 0], ..STATIONS[1] },
+    Station { counts: &[3, 2, 0, 0], ..STATIONS[2] },
+    Station { counts: &[4, 5, 1, 0], ..STATIONS[3] },
 ];
 
 fn personal_number((station, number): Voter) -> String {
@@ -119,13 +127,14 @@ impl Guide {
     fn select_station(&mut self, &Station { number, listed, local, visitors, counts }: &Station) {
         let visitors = visitors.len();
         let voters = local + visitors;
+        let invalid = counts[counts.len() - 1];
         let (option, invalid, valid) = match voters < SHOWN_BALLOTS_MIN {
             true => ("--remote 1=", 0, 0),
-            false => ("--counts ", counts[4], voters - counts[4]),
+            false => ("--counts ", invalid, voters - invalid),
         };
         let lines = [listed, local, visitors, voters, 0, voters, invalid, valid];
-        self.reader
-            .substitute("--counts COUNTS", &format!("{option}{}", counts.map(|count| count.to_string()).join(",")));
+        let join = |figures: &[usize]| figures.iter().map(usize::to_string).collect::<Vec<_>>().join(",");
+        self.reader.substitute("--counts COUNTS", &format!("{option}{}", join(counts)));
         let scanned = if number == 1001 { voters } else { 0 };
         self.reader.substitute("STATION", &number.to_string());
         for (placeholder, figures) in [
@@ -135,13 +144,14 @@ impl Guide {
             ("VOTERS", &[voters]),
             ("SCANNED", &[scanned]),
             ("LINES", &lines),
+            ("COUNTS", counts),
         ] {
-            self.reader.substitute(placeholder, &figures.iter().map(usize::to_string).collect::<Vec<_>>().join(","));
+            self.reader.substitute(placeholder, &join(figures));
         }
     }
 
-    async fn follow_as_each_station(&mut self, heading: &str) {
-        for station in &STATIONS {
+    async fn follow_as_each_station(&mut self, stations: &[Station], heading: &str) {
+        for station in stations {
             self.select_station(station);
             self.follow(heading).await;
         }
@@ -174,6 +184,10 @@ async fn define(guide: &mut Guide, closes_ms: u64) {
     }
     let second_day = guide.format_time(closes_ms + 14 * DAY_MS, "%F").await;
     guide.reader.substitute("2027-02-07", &second_day);
+    // The second round is held on the same day, so that its count need not wait. Its late voters are only flagged.
+    let first_day = guide.format_time(closes_ms, "%F").await;
+    guide.reader.set("FIRST_DAY", &first_day);
+    guide.reader.substitute("--day 2027-02-07", "--day $FIRST_DAY");
     guide.reader.substitute("\"08:00\"", "\"00:00\"");
     guide.reader.substitute("+03:00", "+06:00");
 
@@ -223,7 +237,7 @@ async fn found(guide: &mut Guide, round: &str) -> String {
 
 async fn enrol(guide: &mut Guide) {
     guide.follow("The registry, territorial commissions and scanners").await;
-    guide.follow_as_each_station("Each station creates keys").await;
+    guide.follow_as_each_station(&STATIONS, "Each station creates keys").await;
     guide.follow("The commission registers keys").await;
     let mut table = "pin,station\n".to_owned();
     for &Station { number: station, listed, .. } in &STATIONS {
@@ -288,12 +302,24 @@ async fn vote(guide: &mut Guide, stations: &[Station]) {
     }
 }
 
+/// The first of the `stations` has the scanner.
+async fn close_polls(guide: &mut Guide, stations: &[Station]) {
+    guide.select_station(&stations[0]);
+    guide.follow("A scanner sends its last batch").await;
+    guide.follow_as_each_station(stations, "Each station closes and signs its protocol").await;
+}
+
+async fn publish_counts(guide: &mut Guide, stations: &[Station]) {
+    guide.follow_as_each_station(stations, "Each station submits its protocol").await;
+    guide.select_station(&stations[0]);
+    guide.follow("Members publish the scanner's count").await;
+}
+
 async fn count(guide: &mut Guide, closes_ms: u64) {
     // The extension keeps this station's embargo in force, however long the steps before have taken.
     let until = guide.format_time(closes_ms + 60 * MINUTE_MS, "%F %R").await;
     let extension = guide.record_act(1, &format!("extend '{until}' ROUND --station 9001")).await;
-    guide.follow("A scanner sends its last batch").await;
-    guide.follow_as_each_station("Each station closes and signs its protocol").await;
+    close_polls(guide, &STATIONS).await;
 
     guide.select_station(&STATIONS[3]);
     let submit = guide.reader.steps(PAGE, "Each station submits its protocol").remove(0);
@@ -303,14 +329,13 @@ async fn count(guide: &mut Guide, closes_ms: u64) {
 
     tokio::time::sleep(Duration::from_millis((closes_ms + 1_000).saturating_sub(SystemClock.now_ms()))).await;
     announce_after_renewed_embargo(guide, &until).await;
-    guide.follow_as_each_station("Each station submits its protocol").await;
-    guide.follow("Members publish the scanner's count").await;
+    publish_counts(guide, &STATIONS).await;
 }
 
 /// A station drafts its protocol after closing, so it has no notice when an act then extends the voting `until` later.
 async fn announce_after_renewed_embargo(guide: &mut Guide, until: &str) {
     guide.select_station(&STATIONS[0]);
-    guide.run("rm STATION/protocol.cbor").await;
+    guide.run("rm STATION/ROUND-protocol.cbor").await;
     let draft = guide.reader.steps(PAGE, "Each station closes and signs its protocol").pop().unwrap();
     guide.run_step(&draft).await;
     let extension = guide.record_act(3, &format!("extend '{until}' ROUND --station 1001")).await;
@@ -330,13 +355,17 @@ async fn issue_code(guide: &mut Guide, voter: Voter) -> String {
     guide.run(&command).await.json()["code"].as_str().unwrap().to_owned()
 }
 
-async fn establish_result(guide: &mut Guide) {
+async fn open_hidden_total(guide: &mut Guide) {
     guide.follow("The commission seals the voting").await;
     let mut release = guide.reader.steps(PAGE, "Two holders open the hidden total").remove(0);
     let [first, second] =
-        ["university", "observers"].map(|name| release.command.replace("HOLDER", &format!("{name}/round-1-holder")));
+        ["university", "observers"].map(|name| release.command.replace("HOLDER", &format!("{name}/ROUND-holder")));
     release.command = format!("{first} & {second} && wait $!");
     guide.run_step(&release).await;
+}
+
+async fn establish_result(guide: &mut Guide) {
+    open_hidden_total(guide).await;
     let complaint = submitted_id(&guide.follow("An organisation complains").await);
     guide.reader.substitute("RECORD", &complaint);
     guide.follow("The territorial commission decides").await;
@@ -348,6 +377,23 @@ async fn establish_result(guide: &mut Guide) {
     assert_eq!(result["counts"], json!([14, 12, 5, 1, 1]), "{result:#}");
     assert_eq!(result["remote_counts"], json!([5, 4, 2, 0, 0]), "{result:#}");
     assert_eq!((&result["turnout"]["voters"], &result["turnout"]["roll"]), (&json!(33), &json!(34)), "{result:#}");
+}
+
+async fn establish_second_result(guide: &mut Guide) {
+    open_hidden_total(guide).await;
+    let mut steps = guide.reader.steps(PAGE, "Tables, results and audit");
+    // That section shows the first round's figures.
+    steps.retain(|step| step.command != "tamga results ROUND");
+    for step in &steps {
+        guide.run_step(step).await;
+    }
+    guide.follow("The winner").await;
+
+    let results = guide.run("tamga results ROUND --json").await.json();
+    let result = &results["certain"]["constituencies"][0];
+    assert_eq!(result["outcome"], "elected", "{result:#}");
+    assert_eq!(result["counts"], json!([14, 17, 1, 1]), "{result:#}");
+    assert_eq!(result["remote_counts"], json!([5, 6, 0, 0]), "{result:#}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -377,8 +423,8 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
         "the code is the tag in the voter's identification"
     );
 
-    // Its subsection needs the second round's ledger.
-    let later = guide.reader.steps(PAGE, "Keys revoked since then");
+    // Its subsections need the second round's ledger.
+    let later = ["Keys revoked since then", "The winner"].map(|heading| guide.reader.steps(PAGE, heading)).concat();
     let mut printed = String::new();
     for step in guide.reader.steps(PAGE, "9. The second round").iter().filter(|step| !later.contains(step)) {
         printed += &guide.run_step(step).await.out;
@@ -389,12 +435,13 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     // The registry's key signs this roll without having been registered again.
     guide.follow("4. Submit the roll").await;
     guide.follow("5. Appoint the holders and seal the roll").await;
-    // The same voters are admitted again, with the station's keys of the first round. They are two weeks early, which
-    // is only flagged.
-    vote(guide, &STATIONS[..1]).await;
+    // The same voters are admitted again, with the stations' keys of the first round.
+    vote(guide, &SECOND_ROUND).await;
     assert_ne!(issue_code(guide, (1001, 1)).await, first_code);
     guide.follow("Keys revoked since then").await;
-    guide.run("tamga audit round-2").await;
+    close_polls(guide, &SECOND_ROUND).await;
+    publish_counts(guide, &SECOND_ROUND).await;
+    establish_second_result(guide).await;
 
     let mut skipped = guide.reader.steps(PAGE, "");
     skipped.retain(|step| !guide.covered.contains(&step.place));
