@@ -293,7 +293,8 @@ fn each_fault_of_a_table_is_told_in_the_language() {
     assert!(!Path::new(&out).exists(), "nothing is half-imported");
 }
 
-/// Checks the text that the commission reads before it closes a unit whose members cannot (rules version 2).
+/// Checks the text that signers read before they close a unit whose members cannot. It must not name the commission,
+/// because a quorum of organisations may sign instead.
 #[test]
 fn a_closure_by_the_commission_is_told_in_the_language() {
     let scribe = RecordBuilder::new("ab".repeat(32).parse().unwrap(), Arc::new(OsEntropy));
@@ -302,9 +303,9 @@ fn a_closure_by_the_commission_is_told_in_the_language() {
     let closure = scribe.unit_closure(&key, unit, ClosureReason::Members).unwrap();
     let record = closure.signed.parse().unwrap();
     for (language, words) in [
-        (Language::Ky, "пункт 3/2: комиссия добуш берүү пунктун жабат: мүчөлөрү кол коё албайт"),
-        (Language::Ru, "пункт 3/2: комиссия закрывает пункт голосования: члены комиссии не могут подписать"),
-        (Language::En, "unit 3/2: the commission closes the unit: its members cannot sign"),
+        (Language::Ky, "пункт 3/2: добуш берүү пункту жабык деп жарыяланды: мүчөлөрү кол коё албайт"),
+        (Language::Ru, "пункт 3/2: пункт голосования объявлен закрытым: члены комиссии не могут подписать"),
+        (Language::En, "unit 3/2: the unit is declared closed: its members cannot sign"),
     ] {
         assert_eq!(record_in_words(&record, language).unwrap().unwrap(), words);
     }

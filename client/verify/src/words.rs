@@ -221,7 +221,8 @@ fn closure(body: &UnitClosure, language: Language) -> String {
         Some(ClosureReason::Other) => language.say("another reason"),
         None => "?",
     };
-    let what = language.say("the commission closes the unit");
+    // Under rules version 4, a quorum of organisations may sign instead of the commission, so the text names neither.
+    let what = language.say("the unit is declared closed");
     format!("{what}: {why}")
 }
 

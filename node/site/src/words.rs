@@ -228,7 +228,7 @@ named! {
         Governance: "Decision of the organisations";
         Seal: "Stage seal";
         RefusalSummary: "Summary of rejections";
-        UnitClosure: "Station closed by the commission";
+        UnitClosure: "Station declared closed";
         Statement: "Statement";
         Holders: "Holders appointed";
         CellProof: "Proof of hidden counts";

@@ -428,7 +428,7 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
         Some(Kind::ShareComplaint) => language.say("complaint about a share"),
         Some(Kind::Release) => language.say("release of totals"),
         Some(Kind::Seal) => language.say("stage seal"),
-        Some(Kind::UnitClosure) => language.say("closure of a unit by the commission"),
+        Some(Kind::UnitClosure) => language.say("declaration that a unit is closed"),
         Some(Kind::Statement) => language.say("statement"),
         Some(Kind::RefusalSummary) => language.say("summary of rejections"),
         Some(Kind::ProtocolNotice) => language.say("notice of a protocol"),

@@ -70,7 +70,7 @@ pub enum AnomalyKind {
     ActFlagged,
     /// Voters were added to a sealed roll, or are on several rolls.
     RollFlagged,
-    /// A unit was closed by the commission, reopened after closing, or never opened.
+    /// A unit was declared closed by the commission or a quorum, reopened after closing, or never opened.
     UnitFlagged,
     /// A record was rejected for a reason that no other anomaly kind covers.
     OtherRefused,

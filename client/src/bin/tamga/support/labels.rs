@@ -94,7 +94,7 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'st
         AnomalyKind::KeysRevoked => language.say("keys revoked"),
         AnomalyKind::ActFlagged => language.say("acts that conflict with the computed result, rank or deadline"),
         AnomalyKind::RollFlagged => language.say("late or duplicate additions to rolls"),
-        AnomalyKind::UnitFlagged => language.say("units closed by the commission, reopened or never opened"),
+        AnomalyKind::UnitFlagged => language.say("units declared closed, reopened or never opened"),
         AnomalyKind::TimeSetBack => language.say("steps back in the ledger's time"),
         AnomalyKind::OtherRefused => language.say("other rejected records"),
         AnomalyKind::OtherFlagged => language.say("other flags"),
