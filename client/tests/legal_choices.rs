@@ -77,6 +77,20 @@ fn the_election_of_2027_sets_every_choice_and_confirms_none() {
 }
 
 #[test]
+fn the_reference_page_gives_the_source_of_every_choice() {
+    let page = include_str!("../../docs/reference/legal-choices.md");
+    let (_, table) = page.split_once("## Articles and sources").unwrap();
+    let text = shipped_text("kg-2027-president");
+    let (_, sources) = text.split_once("\n[law.sources]\n").unwrap();
+    let keys: Vec<&str> = sources.lines().map_while(|line| line.split_once(" = ")).map(|(key, _)| key).collect();
+    assert_eq!(keys.len(), Choice::ALL.len());
+    for key in keys {
+        let row = table.lines().find(|row| row.starts_with(&format!("| `{key}`")));
+        assert!(row.is_some_and(|row| row.ends_with("| no |")), "{key}: {row:?}");
+    }
+}
+
+#[test]
 fn each_mistake_gives_one_error_on_its_line() {
     let text = shipped_text(SMALL);
     let on_own_line = [
