@@ -75,6 +75,16 @@ impl Case {
         ran.out
     }
 
+    /// Runs a command that succeeds, with its pins in the desk's own folder, and returns its output.
+    fn output_with_pins(&self, arguments: &[&str]) -> String {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
+        command.args(arguments).current_dir(self.desk.path(""));
+        let output = command.envs(["XDG_CONFIG_HOME", "HOME", "APPDATA"].map(|name| (name, self.desk.path("home"))));
+        let output = output.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
     /// Saves the ledger as `copy`, and a bundle about this subject as `bundle`.
     fn bundle(&self, subject: &str) {
         self.save_ledger("copy");
@@ -249,6 +259,21 @@ fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
         assert_says(&page, &["identified, from other stations"], &[]);
         assert_says(&(text + &page).to_lowercase(), &[], &["constituency 1", "home constituency", "округ 1"]);
     }
+
+    let annulment = case.act("4", Scope::Constituency(1), ActEffect::Annul);
+    case.save_ledger("copy");
+    let refused = case.run("paper-audit size copy --constituency 1");
+    assert_says(&refused.err, &["the election has no decided outcome"], &["constituency"]);
+
+    // A receipt does not say what kind of election it belongs to, but a pin does.
+    case.output(&format!("prove copy --record {annulment} --out receipt"));
+    let genesis = case.world.state.election_id().to_string();
+    let verify = ["verify", "receipt", "--genesis", &genesis, "--lang", "en", "--html", "receipt.html"];
+    assert_says(&case.output_with_pins(&verify), &["constituency 1"], &[]);
+    case.output_with_pins(&["trust", "add", "president", &genesis, "./copy"]);
+    assert_says(&case.output_with_pins(&verify), &["\n  the election\n"], &["constituency"]);
+    let page = std::fs::read_to_string(case.desk.path("receipt.html")).unwrap();
+    assert_says(&page, &[], &["constituency 1", "округ 1"]);
 }
 
 #[test]
@@ -262,14 +287,7 @@ fn signers_read_no_constituency_in_a_presidential_election() {
     );
     assert_says(&drafted, &["position 3 in the election"], &["constituency"]);
 
-    let run_offline = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        command.args(arguments).current_dir(case.desk.path(""));
-        let output = command.envs(["XDG_CONFIG_HOME", "HOME", "APPDATA"].map(|name| (name, case.desk.path("home"))));
-        let output = output.output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
-    };
+    let run_offline = |arguments: &[&str]| case.output_with_pins(arguments);
     // A draft does not say what kind of election it belongs to, but a pin does.
     assert_says(&run_offline(&["record", "show", "draft"]), &["position 3 in constituency 1"], &[]);
     run_offline(&["trust", "add", "president", &case.world.state.election_id().to_string(), "./copy"]);

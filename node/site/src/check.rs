@@ -21,8 +21,15 @@ const NODE: &str = "https://NODE";
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
 
 /// Embeds the verification script's translated messages as a non-executable JSON element.
-pub(super) fn embed_script_messages(lang: Lang) -> Markup {
-    html! { script #said type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
+///
+/// If the site's election fills a single office, the key `singleOffice` holds its id. The script also verifies files
+/// from other elections, so it leaves out the constituency only for that id.
+pub(super) fn embed_script_messages(scene: &Scene) -> Markup {
+    let mut messages = script_messages(scene.lang);
+    if scene.is_single_office() {
+        messages["singleOffice"] = json!(scene.site.core.trust().election_id().to_string());
+    }
+    html! { script #said type="application/json" { (PreEscaped(messages.to_string())) } }
 }
 
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
@@ -134,7 +141,7 @@ fn nodes(scene: &Scene) -> Markup {
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
         (code_field(&scene))
-        (embed_script_messages(scene.lang))
+        (embed_script_messages(&scene))
         (forms(scene.lang, ""))
         @if !scene.view().voting_sealed { p.aside { (scene.t(words::OWN)) ": " (scene.say("Voting has not been sealed yet.")) } }
         p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
@@ -232,7 +239,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
             body data-site=(host) {
                 main #main {
                     h1 { (lang.phrase(words::VERIFY)) }
-                    (embed_script_messages(lang))
+                    (embed_script_messages(&scene))
                     (forms(lang, ""))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {

@@ -180,7 +180,7 @@ fn verification(scene: &Scene, leaf: LeafIndex) -> Markup {
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
             h2 #verify { (scene.t(words::VERIFY)) }
-            (check::embed_script_messages(scene.lang))
+            (check::embed_script_messages(scene))
             p.script-only hidden { button #verify-record type="button" { (scene.t(words::VERIFY_RECORD)) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {

@@ -400,6 +400,7 @@ script! {
     courtIncomplete: "The bundle has no records about its subject, or lacks some of the records that it lists.";
     courtStation: "The bundle is about station {0}.";
     courtConstituency: "The bundle is about constituency {0}.";
+    courtElection: "The bundle is about the whole election.";
     courtRecords: "The bundle is about selected records ({0}).";
     courtIncluded: "All of the bundle's entries ({0}) are among the ledger's {1} entries, checked with both SHA-256 and BLAKE3. \
          Entries about its subject: {2}.";

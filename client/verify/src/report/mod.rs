@@ -40,7 +40,7 @@ pub use nist::{NIST_FILE, nist_report, nist_report_with};
 pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 pub use programs::{Program, programs};
-pub use receipt::receipt_page;
+pub use receipt::{receipt_page, render_receipt};
 pub use sheet::text_page;
 pub use tamga_tables::write::no_formula;
 pub use unit::{

@@ -3,7 +3,7 @@
 use super::sheet::{clock, details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
 use crate::court::{kind_name, verdict_in_words};
 use crate::evidence::Language;
-use crate::words::{place_in_words, record_in_words};
+use crate::words::{TextOptions, record_in_wording};
 use maud::{Markup, html};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::receipt::VerifiedReceipt;
@@ -13,16 +13,24 @@ use tamga_ledger::trust::Trust;
 /// Renders the HTML page for a receipt that was verified under `trust`.
 #[must_use]
 pub fn receipt_page(receipt: &VerifiedReceipt, trust: &Trust) -> String {
-    sheet(&trust.election().title.ky, |language| section(receipt, trust, language))
+    render_receipt(receipt, trust, false)
 }
 
-fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Markup {
+/// Like [`receipt_page`], but leaves out the only constituency if `is_single_office` is set. A receipt does not include
+/// the election's definition, so the caller has to know this from elsewhere.
+#[must_use]
+pub fn render_receipt(receipt: &VerifiedReceipt, trust: &Trust, is_single_office: bool) -> String {
+    sheet(&trust.election().title.ky, |language| section(receipt, trust, TextOptions { language, is_single_office }))
+}
+
+fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Markup {
+    let language = wording.language;
     let election = trust.election();
     html! {
         (head(language.say("Receipt"), &election.title, election.real == 0, language))
         p.yes { (language.say("Verified: the record is in the published ledger.")) }
         h2 { (language.say("What is claimed")) }
-        (facts(&claim_rows(receipt, language)))
+        (facts(&claim_rows(receipt, wording)))
         p { (clock(language)) }
         h2 { (language.say("What was checked")) }
         (list(&[
@@ -44,14 +52,15 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
     }
 }
 
-fn claim_rows(receipt: &VerifiedReceipt, language: Language) -> Vec<(&'static str, String)> {
+fn claim_rows(receipt: &VerifiedReceipt, wording: TextOptions) -> Vec<(&'static str, String)> {
+    let language = wording.language;
     let entry = receipt.entry();
     let record = record_of(entry);
     let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let mut claimed = vec![(language.say("Description"), kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
-        claimed.push((language.say("Where"), place_in_words(record.scope, language)));
-        if let Ok(Some(said)) = record_in_words(record, language) {
+        claimed.push((language.say("Where"), wording.describe_place(record.scope)));
+        if let Ok(Some(said)) = record_in_wording(record, wording) {
             claimed.push((language.say("Record content"), without_ids(&said.replace("\n  ", "; "))));
         }
     }

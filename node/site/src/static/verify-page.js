@@ -20,6 +20,7 @@
     return `${document.documentElement.lang === "en" ? date : date.split("-").reverse().join(".")} ${time.slice(0, 8)}`;
   }
   const PROTOCOL = 12;
+  const CONSTITUENCY_SCOPE = 1;
   const BASES = ["byMachine", "byHand", "recount", "transcribed"];
   /** What kind of record it is; of a protocol also who has counted. */
   function whatOf(parsed) {
@@ -27,7 +28,8 @@
     return basis ? say(basis) : SAID.kinds[parsed.kind] ?? say("recordNamed", parsed.kind);
   }
   /** Where it is about. Of a record that shows counts too early there is a stub, which does not say it. */
-  function placeOf({ scope }) {
+  function placeOf({ scope }, report) {
+    if (scope?.[0] === CONSTITUENCY_SCOPE && report.omitsConstituency(scope[1])) return say("atElection");
     return scope ? say(["atElection", "atConstituency", "atStation", "atUnit"][scope[0]], ...scope.slice(1)) : say("atHidden");
   }
 
@@ -38,9 +40,13 @@
     bad(key, ...values) { this.add("bad", key, ...values); }
     open(key, ...values) { this.add("open", key, ...values); }
 
+    /** Returns whether this is the only constituency of a presidential election, which the text does not name. */
+    omitsConstituency(number) { return this.isSingleOffice === true && Number(number) === 1; }
+
     /** What is proven, in one sentence. */
     proves(parsed) {
-      this.sentence = say(parsed.verdict === REFUSED ? "provesRefused" : "proves", whatOf(parsed), placeOf(parsed), clock(parsed.time));
+      const key = parsed.verdict === REFUSED ? "provesRefused" : "proves";
+      this.sentence = say(key, whatOf(parsed), placeOf(parsed, this), clock(parsed.time));
     }
 
     show() {
@@ -129,6 +135,7 @@
     }
     if (history) await Tamga.follow(genesis, history);
     report.assumed = !pinned;
+    report.isSingleOffice = genesis.id === SAID.singleOffice;
     if (pinned) report.good("pinned", genesis.id);
     else report.open(said, genesis.id);
     if (!genesis.real) report.open("rehearsal");
@@ -242,11 +249,14 @@
     await Court.included(bundle, note);
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);
-    report.good(["", "courtStation", "courtConstituency", "courtRecords"][bundle.what], bundle.number || asked.length);
-    for (const { leaf, parsed, number, date } of Court.annulments(asked)) report.open("courtAnnuls", number, date, placeOf(parsed), leaf);
+    const constituency = report.omitsConstituency(bundle.number) ? "courtElection" : "courtConstituency";
+    report.good(["", "courtStation", constituency, "courtRecords"][bundle.what], bundle.number || asked.length);
+    for (const { leaf, parsed, number, date } of Court.annulments(asked)) {
+      report.open("courtAnnuls", number, date, placeOf(parsed, report), leaf);
+    }
     report.good("courtIncluded", entries.length, note.size, asked.length);
     for (const { leaf, parsed } of asked.slice(0, SHOWN_MAX)) {
-      const place = placeOf(parsed);
+      const place = placeOf(parsed, report);
       report.good("courtEntry", leaf, whatOf(parsed), place, clock(parsed.time), verdictOf(parsed), Tamga.hex(parsed.id));
     }
     if (asked.length > SHOWN_MAX) report.open("courtMore", asked.length - SHOWN_MAX);

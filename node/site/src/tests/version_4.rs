@@ -133,6 +133,7 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
 
     assert!(election.world.file_protocol(4, &protocol_4(4, &[], &REMOTE)).is_accepted());
     election.assert_page("constituencies/1", &["Hidden counts are not proven", "files a new proof"], &[]);
+    election.assert_page("verify", &[], &["singleOffice"]);
     election.assert_page("stations/4", &["Hidden ballots without a proof: 10."], &["Proven: no hidden"]);
 
     let proof = election.world.prove(unit(4), &REMOTE);
@@ -186,6 +187,8 @@ fn the_home_page_shows_the_half_line_and_then_the_winner() {
     election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes have been counted"]);
     election.assert_page("results", &["Uncounted ballots cannot change this outcome", "№ 4"], &["Remedy"]);
 
+    let single_office = format!("\"singleOffice\":\"{}\"", election.world.state.election_id());
+    election.assert_page("verify", &[&single_office], &[]);
     let general = ["for all constituencies", "One constituency: candidates, votes and winners"];
     election.assert_page("api", &["Candidates, votes and the winner", "/api/v1/constituencies/1"], &general);
 

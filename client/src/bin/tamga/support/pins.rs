@@ -17,6 +17,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
+use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 
 pub(crate) const PINS_FILE: &str = "trust.toml";
@@ -37,8 +38,8 @@ pub(crate) struct Pin {
     pub(crate) title: Option<PinnedTitle>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rehearsal: Option<bool>,
-    /// Whether the election is known to be for a single office. If so, descriptions of its drafts omit the
-    /// constituency.
+    /// Whether the election is known to be for a single office. If so, descriptions of its drafts and receipts
+    /// omit the constituency.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) single_office: bool,
     /// All of the election's pinned server addresses, including `source`. The list is omitted if there is only one
@@ -77,6 +78,13 @@ impl Pin {
             _ => title,
         }
     }
+}
+
+/// Returns the wording options for describing a draft or a receipt without access to the ledger. The election is only
+/// treated as single-office (presidential) if the user has pinned it as such.
+pub(crate) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> TextOptions {
+    let pins = Pins::read(disk).unwrap_or_default();
+    TextOptions { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
 }
 
 /// The pinned elections, by name.

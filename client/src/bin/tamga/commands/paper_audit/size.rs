@@ -6,6 +6,7 @@ use crate::support::error::{CliResult, Failure, unknown_constituency, usage_erro
 use crate::support::output::Output;
 use serde::Serialize;
 use std::sync::Arc;
+use tamga_client::report::is_single_office;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, Outcome, certain_results};
 use tamga_paper_audit::{Estimate, estimate, forecast, words};
@@ -48,11 +49,18 @@ pub(super) fn estimate_selected(arguments: &SizeArgs, state: &State) -> Result<V
     for number in numbers.iter().copied() {
         let result = results.iter().find(|result| result.constituency == number);
         if !can_be_audited(result.ok_or_else(|| unknown_constituency(number))?) {
-            return Err(usage_error!(
-                "cli.outcome_undecided",
-                "constituency {number} has no decided outcome to audit: see tamga results",
-                number
-            ));
+            return Err(if is_single_office(state.definition()) {
+                usage_error!(
+                    "cli.election_undecided",
+                    "the election has no decided outcome to audit: see tamga results"
+                )
+            } else {
+                usage_error!(
+                    "cli.outcome_undecided",
+                    "constituency {number} has no decided outcome to audit: see tamga results",
+                    number
+                )
+            });
         }
     }
     if numbers.is_empty() {

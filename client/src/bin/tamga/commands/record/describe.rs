@@ -2,19 +2,16 @@
 
 use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
-use crate::support::pins::Pins;
 use crate::support::preview::DraftOutlook;
 use serde::Serialize;
 use tamga_client::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
 use tamga_client::report::issuer_word;
 use tamga_client::verify::{VerifiedSource, definition};
-use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys, RemovalReason,
     RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
-use tamga_platform::disk::Disk;
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
 
@@ -261,13 +258,6 @@ pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], langua
         return general;
     }
     definition(opened).ok().flatten().map_or(general, |definition| TextOptions::for_election(&definition, language))
-}
-
-/// Returns the wording options for describing a draft without access to the ledger. The election is only treated as
-/// single-office (presidential) if the user has pinned it as such.
-pub(super) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> TextOptions {
-    let pins = Pins::read(disk).unwrap_or_default();
-    TextOptions { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
 }
 
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it

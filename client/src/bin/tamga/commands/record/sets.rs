@@ -1,7 +1,7 @@
 //! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
 //! Signers use the same commands as for a single record, and sign all of them at once.
 
-use super::describe::{describe_record, pinned_wording, read_wording};
+use super::describe::{describe_record, read_wording};
 use super::family::CommandFamily;
 use super::proposal::Proposal;
 use super::signatures::{find_signature_files, signature_path, signed_path};
@@ -16,6 +16,7 @@ use crate::support::keys::load_record_key;
 use crate::support::labels::translate_verdict;
 use crate::support::ledger::record_builder;
 use crate::support::output::{Output, advance};
+use crate::support::pins::pinned_wording;
 use crate::support::preview::{first_sequence, number_draft, preview_or_warn};
 use crate::support::sender::NodeClient;
 use crate::support::signers::signer_names;

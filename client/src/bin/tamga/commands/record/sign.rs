@@ -1,6 +1,6 @@
 //! `tamga record show`, `sign` and `merge`. They need no network.
 
-use super::describe::{RecordSummary, pinned_wording};
+use super::describe::RecordSummary;
 use super::family::CommandFamily;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -9,6 +9,7 @@ use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
+use crate::support::pins::pinned_wording;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;

@@ -10,14 +10,13 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
 use crate::support::files::{companion_path, write_file};
 use crate::support::output::{Output, headline};
-use crate::support::pins::pinned_name;
+use crate::support::pins::{pinned_name, pinned_wording};
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::place_in_words;
 use tamga_client::court::{kind_name, verdict_in_words};
-use tamga_client::report::{receipt_page, text_page};
+use tamga_client::report::{render_receipt, text_page};
 use tamga_client::source::{LedgerFiles, Source, SourceError};
 use tamga_client::verify::{FailureKind, NoReceipt, ProofFile, TransitChange, VerifyError, read_proof, trust_of};
 use tamga_ledger::court::COURT_BYTES_MAX;
@@ -30,6 +29,7 @@ use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
+use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 
 #[derive(Serialize)]
@@ -93,12 +93,13 @@ pub(crate) fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output)
         _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
     let verified = verified.map_err(|error| downgrade_if_altered(error.into(), &changes))?;
+    let wording = pinned_wording(trust.election_id(), &**disk, output.language());
     if let Some(path) = &arguments.html {
-        write_file(disk, path, receipt_page(&verified, &trust).as_bytes())?;
+        write_file(disk, path, render_receipt(&verified, &trust, wording.is_single_office).as_bytes())?;
     }
     let content = build_output(&verified, &trust);
     output.print_verified("verify", &content, || {
-        let mut text = format_receipt(&content, &verified, &trust, output.language());
+        let mut text = format_receipt(&content, &verified, &trust, wording);
         if !changes.is_empty() {
             text += &format!("\n  {}", describe_repairs(&changes, output.language()));
         }
@@ -252,7 +253,8 @@ fn build_output(verified: &VerifiedReceipt, trust: &Trust) -> ReceiptOutput {
     }
 }
 
-fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &Trust, language: Language) -> String {
+fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> String {
+    let language = wording.language;
     let entry = verified.entry();
     let title = &trust.election().title;
     let mut lines = vec![
@@ -260,7 +262,7 @@ fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &T
         format!("{} {} ({})", language.say("record"), content.record, kind_name(content.kind, language)),
     ];
     if let Some(record) = record_of(entry) {
-        lines.push(place_in_words(record.scope, language));
+        lines.push(wording.describe_place(record.scope));
     }
     let place = language.say("is entry");
     lines.push(format!(

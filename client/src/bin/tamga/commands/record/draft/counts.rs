@@ -19,6 +19,7 @@ use tamga_client::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, r
 use tamga_client::drafting::{
     BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
 };
+use tamga_client::report::is_single_office;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, PublicKey};
@@ -263,8 +264,15 @@ pub(super) fn open_total(
     add_parts(&mut builder, paths, opened, disk)?;
     let body = builder.build().map_err(draft_error)?;
     if let Some(papers) = builder.exposed_ballots() {
-        eprintln!(
-            "tamga: {}",
+        let warning = if is_single_office(state.definition()) {
+            say!(
+                output.language(),
+                "WARNING: some ballots ({papers}) are in only one of the two totals, machine or hand. Together, the \
+                 totals would reveal how those ballots were marked. The machine total is preliminary and can stay \
+                 unopened",
+                papers
+            )
+        } else {
             say!(
                 output.language(),
                 "WARNING: in constituency {number}, some ballots ({papers}) are in only one of the two totals, \
@@ -273,7 +281,8 @@ pub(super) fn open_total(
                 number,
                 papers
             )
-        );
+        };
+        eprintln!("tamga: {warning}");
     }
     Ok(body)
 }

@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::election::import::{RowFault, TypedProtocol};
-use tamga_client::report::ProtocolFigure;
+use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -266,6 +266,7 @@ fn figure_label(
                 None => language.say("invalid").to_owned(),
             }
         }
+        ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
         ProtocolFigure::Papers(_) => language.say("all ballots of the constituency").to_owned(),
     }
 }
