@@ -46,30 +46,46 @@ pub struct AdmissionRow {
     pub visitors: Vec<u32>,
 }
 
+/// The voters whom one unit admitted, by constituency.
+#[derive(Clone, Copy, Default)]
+pub(super) struct PublishedVoters<'a> {
+    own_constituency: u32,
+    local: u64,
+    visitors: &'a [u32],
+}
+
+impl PublishedVoters<'_> {
+    pub(super) fn count(&self, constituency: u32) -> u64 {
+        let local = if constituency == self.own_constituency { self.local } else { 0 };
+        let visitors = (constituency as usize).checked_sub(1).and_then(|column| self.visitors.get(column));
+        local + u64::from(visitors.copied().unwrap_or(0))
+    }
+}
+
 impl State {
     /// Returns how many voters of `constituency` the unit admitted. Returns `None` before the Voting seal, and before
     /// version 4 of the rules.
     #[must_use]
     pub fn admitted_voters(&self, unit: UnitId, constituency: u32) -> Option<u64> {
-        self.has_final_admissions().then(|| self.published_voters(unit, constituency))
+        self.has_final_admissions().then(|| self.published_voters(unit).count(constituency))
     }
 
     pub(super) fn has_final_admissions(&self) -> bool {
         self.has_rules_4() && self.seals.contains_key(&Stage::Voting)
     }
 
-    /// Returns how many voters of `constituency` the unit admitted, according to public figures. The public figures are
-    /// incomplete until the whole admission table has been recorded.
-    pub(super) fn published_voters(&self, unit: UnitId, constituency: u32) -> u64 {
-        let Some(recorded) = self.units.get(&unit) else { return 0 };
+    /// Returns the voters whom the unit admitted, according to public figures. The public figures are incomplete until
+    /// the whole admission table has been recorded.
+    pub(super) fn published_voters(&self, unit: UnitId) -> PublishedVoters<'_> {
+        let Some(recorded) = self.units.get(&unit) else { return PublishedVoters::default() };
         if !self.needs_admission_table() {
-            return if constituency == 1 { recorded.identified() } else { 0 };
+            return PublishedVoters { own_constituency: 1, local: recorded.identified(), visitors: &[] };
         }
-        let is_own = self.definition.shown_constituency(unit.station) == constituency;
-        let local = if is_own { recorded.identified_local } else { 0 };
-        let column = (constituency as usize).checked_sub(1);
-        let visitors = column.and_then(|column| self.details(unit)?.published_visitors.get(column).copied());
-        u64::from(local) + u64::from(visitors.unwrap_or(0))
+        PublishedVoters {
+            own_constituency: self.definition.shown_constituency(unit.station),
+            local: recorded.identified_local.into(),
+            visitors: self.details(unit).map_or(&[][..], |details| &details.published_visitors),
+        }
     }
 
     /// Returns the units whose row of the admission table is missing or out of date, in ascending order. The Voting

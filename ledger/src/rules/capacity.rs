@@ -6,6 +6,7 @@
 //! capacity a bound on the ballots of a unit whose protocol is missing.
 
 use super::acts::{ActEffect, in_force};
+use super::admissions::PublishedVoters;
 use super::ballots::Basis;
 use super::protocols::ProtocolInForce;
 use crate::record::{Scope, UnitId};
@@ -60,12 +61,39 @@ impl Reconciliation {
     }
 }
 
+/// One unit's capacities for all constituencies. Reading one needs no lookup in the state, which matters because every
+/// checkpoint bounds each missing protocol for each constituency.
+#[derive(Clone, Copy)]
+pub(crate) struct Capacities<'a> {
+    voters: PublishedVoters<'a>,
+    shown: u32,
+    /// The extra ballots that the unit may count for its shown constituency, beyond the voters whom it admitted.
+    shown_allowance: u64,
+    /// The extra ballots that the unit may count for each other constituency.
+    other_allowance: u64,
+    /// The capacities that legal acts have granted, by constituency.
+    raised: Option<&'a BTreeMap<u32, u32>>,
+}
+
+impl Capacities<'_> {
+    pub(crate) fn get(&self, constituency: u32) -> u64 {
+        let allowance = if constituency == self.shown { self.shown_allowance } else { self.other_allowance };
+        let raised = self.raised.and_then(|raised| raised.get(&constituency).copied());
+        (self.voters.count(constituency) + allowance).max(u64::from(raised.unwrap_or(0)))
+    }
+}
+
 impl State {
     /// Returns the maximum number of ballots that the unit's hand protocol may report for `constituency`. Returns
     /// `None` before the Voting seal, and before version 4 of the rules.
     #[must_use]
     pub fn capacity(&self, unit: UnitId, constituency: u32) -> Option<u64> {
-        self.has_final_admissions().then(|| self.final_capacity(unit, constituency))
+        self.capacities(unit).map(|capacities| capacities.get(constituency))
+    }
+
+    /// Like [`capacity`](Self::capacity), for all constituencies.
+    pub(crate) fn capacities(&self, unit: UnitId) -> Option<Capacities<'_>> {
+        self.has_final_admissions().then(|| self.current_capacities(unit))
     }
 
     /// Returns the number of ballots for `constituency` in the unit's hand protocol, or `None` if the unit has no hand
@@ -143,8 +171,9 @@ impl State {
         for (id, protocol) in self.units.iter().filter_map(|(id, unit)| Some((*id, unit.protocol(Basis::Hand)?))) {
             let numbers = || self.definition.constituencies().iter().map(|constituency| constituency.number);
             let ballots = |number| self.ballots_in(protocol, id, number);
-            above_admitted += u64::from(numbers().any(|number| ballots(number) > self.published_voters(id, number)));
-            above_capacity += u64::from(numbers().any(|number| ballots(number) > self.final_capacity(id, number)));
+            let capacities = self.current_capacities(id);
+            above_admitted += u64::from(numbers().any(|number| ballots(number) > capacities.voters.count(number)));
+            above_capacity += u64::from(numbers().any(|number| ballots(number) > capacities.get(number)));
         }
         let figures =
             [(FlagCode::ProtocolsAboveAdmitted, above_admitted), (FlagCode::ProtocolsAboveCapacity, above_capacity)];
@@ -183,23 +212,21 @@ impl State {
         self.update_blocked(unit);
     }
 
-    /// Computes the unit's capacity without waiting for the Voting seal. The result can still change until the
+    /// Computes the unit's capacities without waiting for the Voting seal. The result can still change until the
     /// admission table is complete.
-    fn final_capacity(&self, unit: UnitId, constituency: u32) -> u64 {
-        let raised = self.details(unit).and_then(|details| details.raised_capacity.get(&constituency).copied());
-        let computed = self.published_voters(unit, constituency) + self.allowance(unit, constituency);
-        computed.max(u64::from(raised.unwrap_or(0)))
+    fn current_capacities(&self, unit: UnitId) -> Capacities<'_> {
+        let is_unused = self.is_unused(unit);
+        Capacities {
+            voters: self.published_voters(unit),
+            shown: self.definition.shown_constituency(unit.station),
+            shown_allowance: if is_unused { 0 } else { self.offline_allowance(unit) },
+            other_allowance: if is_unused { 0 } else { self.definition.choices().wrong_ballots_max.into() },
+            raised: self.details(unit).map(|details| &details.raised_capacity),
+        }
     }
 
-    /// Returns how many extra ballots the unit may count for `constituency`, beyond the number of voters whom it
-    /// admitted from that constituency.
-    fn allowance(&self, unit: UnitId, constituency: u32) -> u64 {
-        if self.is_unused(unit) {
-            return 0;
-        }
-        if constituency != self.definition.shown_constituency(unit.station) {
-            return u64::from(self.definition.choices().wrong_ballots_max);
-        }
+    /// Returns how many voters the unit may have served without the ledger knowing.
+    fn offline_allowance(&self, unit: UnitId) -> u64 {
         let offline = self.election.as_ref().map_or(0, |election| u64::from(election.offline_identifications_max));
         let closed_by_members = self.units.get(&unit).is_some_and(|unit| unit.closing.is_some());
         // A unit that fell silent may have served its whole roll on paper.

@@ -3,6 +3,7 @@
 use super::Reason;
 use crate::kinds::{Basis, Stage};
 use crate::record::UnitId;
+use crate::rules::capacity::Capacities;
 use crate::state::{Legal, ProtocolInForce, State, UnitState};
 
 /// All units in the election's definition, in ascending order, each with its status in the hand count. This is computed
@@ -25,6 +26,8 @@ pub(super) struct TallyUnit<'a> {
     /// The hand protocol that gives the unit's ballot counts, or the reason why there is none.
     pub(super) protocol: Result<&'a ProtocolInForce, Reason>,
     pub(super) recorded: Option<&'a UnitState>,
+    /// `None` before the Voting seal, and before rules version 4.
+    capacities: Option<Capacities<'a>>,
 }
 
 impl<'a> TallyUnits<'a> {
@@ -40,7 +43,7 @@ impl<'a> TallyUnits<'a> {
     /// Returns the most ballots that a protocol of `unit` can contribute to a constituency.
     pub(super) fn capacity(&self, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
         if self.state.has_rules_4() {
-            return self.state.capacity(unit.id, constituency).unwrap_or(0);
+            return unit.capacities.as_ref().map_or(0, |capacities| capacities.get(constituency));
         }
         self.estimate_capacity(unit, constituency)
     }
@@ -75,7 +78,7 @@ impl<'a> TallyUnit<'a> {
             Some(protocol) => Ok(protocol),
         };
         let shown = state.definition().shown_constituency(id.station);
-        Self { id, shown, is_annulled: legal.is_annulled(id), protocol, recorded }
+        Self { id, shown, is_annulled: legal.is_annulled(id), protocol, recorded, capacities: state.capacities(id) }
     }
 
     /// Returns the unit's protocol if it is part of the result.
