@@ -4,6 +4,7 @@ use crate::MILLION;
 use crate::assertion::Claim;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Outcome;
@@ -202,7 +203,7 @@ pub struct UnitCount {
     /// The leaf index of the record that reports the audit board's count.
     pub leaf: u64,
     /// The organisations that signed the count.
-    pub board: Vec<String>,
+    pub board: Arc<[String]>,
     /// How the audit board's count compares with the unit's protocol.
     pub finding: Finding,
     /// The audit board's count minus the protocol's, for each candidate, then "against all", then invalid ballots.

@@ -8,11 +8,16 @@ use crate::report::{AssertionStatus, AuditStatus, ConstituencyAudit, Decision, F
 use crate::risk::{Sample, clean_draws};
 use crate::{MILLION, ONE};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use tamga_ledger::definition::{Base, Definition};
 use tamga_ledger::kinds::BallotCondition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{FrozenContest, Legal, PaperAudit, RecordedAuditCount, State};
 use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
+
+/// The organisations that signed each count, by the count's leaf. A count appears in the sample of every constituency
+/// that the unit has ballots for, so sharing the names halves the memory that a national audit's status needs.
+type Boards = BTreeMap<u64, Arc<[String]>>;
 
 /// Computes the state of the paper audit, or returns `None` if none has been planned. Constituencies whose vote was
 /// annulled after the plan are left out.
@@ -24,11 +29,14 @@ pub fn status(state: &State) -> Option<AuditStatus> {
         return None;
     }
     let legal = state.legal();
+    let counts = state.paper_audits().iter().flat_map(|audit| audit.counts.values());
+    let boards: Boards = counts.map(|count| (count.leaf, count.board.as_slice().into())).collect();
     let audit_constituency = |result: &CertainResult| {
         let current = state.paper_audit_of(result);
         let latest = || state.paper_audits().iter().rfind(|audit| audit.frozen.contest(result.constituency).is_some());
         let audit = current.or_else(latest).filter(|_| result.outcome != Outcome::Annulled)?;
-        let mut report = Evaluation::new(state, &legal, audit, audit.frozen.contest(result.constituency)?).finish();
+        let contest = audit.frozen.contest(result.constituency)?;
+        let mut report = Evaluation::new(state, &legal, audit, contest).finish(&boards);
         if current.is_none() {
             report.decision = Decision::Restart;
             report.risk_ppm = MILLION;
@@ -95,7 +103,7 @@ impl<'a> Evaluation<'a> {
         Self { audit, contest, legal, has_line, population, observations, restored_ballots }
     }
 
-    fn finish(self) -> ConstituencyAudit {
+    fn finish(self, boards: &Boards) -> ConstituencyAudit {
         let Self { audit, contest, population, .. } = &self;
         let limit_ppm = audit.plan.risk_limit_ppm;
         let margins: Vec<i128> = population.assertions.iter().map(|one| self.current_margin(one)).collect();
@@ -132,7 +140,7 @@ impl<'a> Evaluation<'a> {
             units_counted: self.observations.iter().flatten().count() as u32,
             initial_draws,
             draws: draws.len() as u32,
-            sample: self.describe_sample(&draws),
+            sample: self.describe_sample(&draws, boards),
         }
     }
 
@@ -198,7 +206,7 @@ impl<'a> Evaluation<'a> {
         all.filter(|(batch, _)| !self.legal.is_annulled(batch.unit))
     }
 
-    fn describe_sample(&self, draws: &[usize]) -> Vec<SampledUnit> {
+    fn describe_sample(&self, draws: &[usize], boards: &Boards) -> Vec<SampledUnit> {
         let mut times: BTreeMap<usize, u32> = BTreeMap::new();
         let mut order = Vec::new();
         for index in draws {
@@ -217,13 +225,13 @@ impl<'a> Evaluation<'a> {
                 draws: times.get(&index).copied().unwrap_or(0),
                 ballots: batch.ballots,
                 is_hidden: batch.counts.is_none(),
-                count: self.audit.counts.get(&batch.unit).map(|count| self.compare(index, count)),
+                count: self.audit.counts.get(&batch.unit).map(|count| self.compare(index, count, boards)),
             }
         };
         order.into_iter().map(describe).collect()
     }
 
-    fn compare(&self, index: usize, count: &RecordedAuditCount) -> UnitCount {
+    fn compare(&self, index: usize, count: &RecordedAuditCount, boards: &Boards) -> UnitCount {
         let batch = &self.population.batches[index];
         let observation = Observation::new(count, batch, self.contest.constituency);
         let difference = |found: u64, reported: u64| saturate(i128::from(found) - i128::from(reported));
@@ -246,7 +254,8 @@ impl<'a> Evaluation<'a> {
         };
         let error = self.population.error(index, observation) * u128::from(MILLION);
         let taint_ppm = error.div_ceil(self.population.weight(index).max(1)) as u32;
-        UnitCount { leaf: count.leaf, board: count.board.clone(), finding, differences, line_difference, taint_ppm }
+        let board = boards.get(&count.leaf).cloned().unwrap_or_default();
+        UnitCount { leaf: count.leaf, board, finding, differences, line_difference, taint_ppm }
     }
 }
 

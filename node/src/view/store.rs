@@ -5,10 +5,14 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::io::{BufReader, BufWriter};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use flate2::Compression;
+use flate2::read::DeflateDecoder;
+use flate2::write::DeflateEncoder;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -22,7 +26,7 @@ use tamga_platform::panic_text;
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
-const LAYOUT: u32 = 6;
+const LAYOUT: u32 = 7;
 /// The size of sled's cache. It is small because there are few keys.
 const CACHE_BYTES: u64 = 8 << 20;
 
@@ -160,6 +164,21 @@ struct StoredSupplement {
     head: TreeHead,
     units: u64,
     rest: Supplement,
+}
+
+impl StoredSupplement {
+    /// Encodes the value as compressed JSON. A paper audit of every station takes 12 MB without compression, and sled
+    /// would keep many versions of it, both in memory and on disk.
+    fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
+        let mut writer = BufWriter::new(DeflateEncoder::new(Vec::new(), Compression::fast()));
+        serde_json::to_writer(&mut writer, self)?;
+        let encoder = writer.into_inner().map_err(|error| serde_json::Error::io(error.into_error()))?;
+        encoder.finish().map_err(serde_json::Error::io)
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        serde_json::from_reader(BufReader::new(DeflateDecoder::new(bytes))).ok()
+    }
 }
 
 impl SledViews {
@@ -335,7 +354,7 @@ impl SledViews {
     ) -> Result<(), ViewStoreError> {
         let mut rest = supplement.clone();
         let units = std::mem::take(&mut rest.units);
-        batch.insert("supplement", serde_json::to_vec(&StoredSupplement { head, units: units.len() as u64, rest })?);
+        batch.insert("supplement", StoredSupplement { head, units: units.len() as u64, rest }.to_bytes()?);
         for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
             let UnitId { station, unit } = details.unit;
             batch.insert(format!("details/{station:010}/{unit:010}").as_bytes(), serde_json::to_vec(&**details)?);
@@ -372,7 +391,8 @@ impl ViewStore for SledViews {
     }
 
     fn load_supplement(&self, head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
-        let stored = self.read::<StoredSupplement>("supplement")?.filter(|stored| stored.head == *head);
+        let bytes = self.database.get("supplement").map_err(self.error())?;
+        let stored = bytes.and_then(|bytes| StoredSupplement::from_bytes(&bytes)).filter(|stored| stored.head == *head);
         let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetailsView>("details/")?) else {
             return Ok(None);
         };

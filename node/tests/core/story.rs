@@ -14,6 +14,7 @@ use tamga_node::core::{Answer, CoreError};
 use tamga_node::testing::{TestElection, secrets};
 use tamga_node::view::{SledViews, ViewStore as _};
 use tamga_platform::disk::OsDisk;
+use tamga_site::view::Supplement;
 
 use crate::cluster::{Cluster, eventually, eventually_or, id_of, now_ms};
 
@@ -319,13 +320,18 @@ async fn the_index_on_disk_is_the_published_view_or_nothing() {
 
     let index = folder.path().join("index");
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
-    views.put(&view).unwrap();
+    // Without compression, sled would move these 5 MB to a separate file that it never syncs.
+    let rows = vec![r#"{"constituency":1,"local":1000,"remote":100}"#; 110_000].join(",");
+    let supplement: Arc<Supplement> = serde_json::from_str(&format!(r#"{{"home_turnout":[{rows}]}}"#)).unwrap();
+    views.put_with_supplement(&view, &supplement).unwrap();
+    assert_eq!(std::fs::read_dir(index.join("blobs")).unwrap().count(), 0);
     drop(views);
     // sled's background threads keep its file open and locked a little longer. A real node opens its index only once.
     let is_free = || std::fs::File::open(index.join("db")).unwrap().try_lock().is_ok();
     eventually("the index is closed", is_free).await;
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     assert_eq!(views.load(&view.head).unwrap().as_ref(), Some(&view));
+    assert!(views.load_supplement(&view.head).unwrap() == Some(supplement));
     // A view for a different head is rejected and deleted.
     let mut head = view.head;
     head.roots.sha256 = Hash::new([1; 32]);
