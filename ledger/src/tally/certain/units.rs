@@ -27,7 +27,7 @@ pub(super) struct TallyUnit<'a> {
     pub(super) protocol: Result<&'a ProtocolInForce, Reason>,
     pub(super) recorded: Option<&'a UnitState>,
     /// `None` before the Voting seal, and before rules version 4.
-    capacities: Option<Capacities<'a>>,
+    pub(super) capacities: Option<Capacities<'a>>,
 }
 
 impl<'a> TallyUnits<'a> {
