@@ -249,7 +249,7 @@ async fn complain(reader: &mut Reader, record: &str) {
     reader.substitute("RECORD", record);
     let by_hand = reader.steps(HOLDERS, "An invalid share").pop().unwrap();
     let repeated = run_step(reader, &Step { code: 2, ..by_hand }).await;
-    assert!(repeated.err.contains("did not accept this holder's record"), "{repeated:?}");
+    assert!(repeated.err.contains("complaint-exists"), "{repeated:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -292,7 +292,7 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     replace_commission(reader, "seal archive --yes").await;
     let by_commission = reader.steps(DAY, "The last two seals").pop().unwrap();
     let too_late = run_step(reader, &Step { code: 2, ..by_commission }).await;
-    assert!(too_late.err.contains("is there already"), "{too_late:?}");
+    assert!(too_late.err.contains("the Archive seal is already recorded"), "{too_late:?}");
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
     run(reader, "tamga audit kg-2025").await;
