@@ -145,3 +145,21 @@ fn a_busy_node_is_asked_again_and_a_damaged_one_is_not() {
     assert!(source.fetch(&Resource::Checkpoint).unwrap_err().to_string().contains("status 503"));
     server.join().unwrap();
 }
+
+#[test]
+fn a_preview_waits_until_the_node_has_budget_for_it() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let source = HttpSource::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+    let server = std::thread::spawn(move || {
+        for (status, body) in [(429, ""), (200, r#"{"sequence": 7, "refusal": null}"#)] {
+            let (mut stream, _) = listener.accept().unwrap();
+            // The request ends with its JSON body, which has no nested object.
+            BufReader::new(&stream).read_until(b'}', &mut Vec::new()).unwrap();
+            let head = format!("HTTP/1.1 {status} X\r\nRetry-After: 1\r\nConnection: close\r\n");
+            write!(stream, "{head}Content-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+        }
+    });
+    let question = DraftQuestion { record: &record(), numbers: 1, reservation: None, language: Language::En };
+    assert_eq!(source.draft(&question).unwrap().unwrap().sequence, 7);
+    server.join().unwrap();
+}

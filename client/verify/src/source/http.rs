@@ -87,17 +87,7 @@ impl HttpSource {
     /// Fetches one file and returns the response's HTTP status and body. Retries for a while if the server says that it
     /// is busy.
     fn get(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>), SourceError> {
-        let mut patience = BUSY_WAIT_MAX;
-        loop {
-            let (status, body, retry_after) = self.get_once(path, max)?;
-            match retry_after.filter(|pause| *pause <= patience && is_busy(status, &body)) {
-                Some(pause) => {
-                    std::thread::sleep(pause);
-                    patience -= pause;
-                }
-                None => return Ok((status, body)),
-            }
-        }
+        retry_while_busy(|| self.get_once(path, max))
     }
 
     /// Sends one GET request, and returns the response's status code, body and `Retry-After` delay.
@@ -106,8 +96,7 @@ impl HttpSource {
         let unreadable = |error: ureq::Error| Self::unreadable(&place, &error);
         let mut response = self.reading.get(&place).call().map_err(unreadable)?;
         let status = response.status().as_u16();
-        let retry_after = response.headers().get("retry-after").and_then(|value| value.to_str().ok()?.parse().ok());
-        let retry_after = retry_after.map(|seconds: u64| Duration::from_secs(seconds.max(1)));
+        let retry_after = retry_delay(&response);
         // The limit of a small file, such as a partial tile, must not cut off an explanation.
         let max = if retry_after.is_some() && status != 200 { max.max(LOOKUP_BYTES_MAX) } else { max };
         // Read one byte past the limit to tell "too large" from "exactly at the limit".
@@ -137,6 +126,29 @@ impl HttpSource {
             }
         }
     }
+}
+
+/// Repeats a request while the server says that it is busy, for up to [`BUSY_WAIT_MAX`]. `send` returns a response's
+/// status code, body and `Retry-After` delay.
+fn retry_while_busy(
+    send: impl Fn() -> Result<(u16, Vec<u8>, Option<Duration>), SourceError>,
+) -> Result<(u16, Vec<u8>), SourceError> {
+    let mut patience = BUSY_WAIT_MAX;
+    loop {
+        let (status, body, retry_after) = send()?;
+        match retry_after.filter(|pause| *pause <= patience && is_busy(status, &body)) {
+            Some(pause) => {
+                std::thread::sleep(pause);
+                patience -= pause;
+            }
+            None => return Ok((status, body)),
+        }
+    }
+}
+
+fn retry_delay(response: &ureq::http::Response<ureq::Body>) -> Option<Duration> {
+    let seconds: u64 = response.headers().get("retry-after")?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds.max(1)))
 }
 
 /// Whether an HTTP response means that the server is temporarily overloaded. A 503 status with any other cause is
@@ -240,15 +252,19 @@ impl Source for HttpSource {
         let Some((path, question)) = question.to_request() else { return Ok(None) };
         let place = format!("{}/{path}", self.base);
         let unreadable = |what: String| SourceError::Unreadable { place: place.clone(), what };
-        // The answer is unsigned and users act on it, so the server's certificate must be known.
-        let request = self.strict.post(&place).header("Content-Type", "application/json");
-        let request = request.header("Accept-Language", language.select("ky", "ru", "en"));
-        let sent = request.send(question.to_string());
-        let mut response = sent.map_err(|error| Self::unreadable(&place, &error))?;
-        let mut body = Vec::new();
-        let read = response.body_mut().as_reader().take(LOOKUP_BYTES_MAX).read_to_end(&mut body);
-        read.map_err(|error| unreadable(error.to_string()))?;
-        match response.status().as_u16() {
+        // Callers that get no answer send their record unchecked, so a busy node is worth waiting for.
+        let (status, body) = retry_while_busy(|| {
+            // The answer is unsigned and users act on it, so the server's certificate must be known.
+            let request = self.strict.post(&place).header("Content-Type", "application/json");
+            let request = request.header("Accept-Language", language.select("ky", "ru", "en"));
+            let sent = request.send(question.to_string());
+            let mut response = sent.map_err(|error| Self::unreadable(&place, &error))?;
+            let mut body = Vec::new();
+            let read = response.body_mut().as_reader().take(LOOKUP_BYTES_MAX).read_to_end(&mut body);
+            read.map_err(|error| unreadable(error.to_string()))?;
+            Ok((response.status().as_u16(), body, retry_delay(&response)))
+        })?;
+        match status {
             200 => serde_json::from_slice(&body).map(Some).map_err(|error| unreadable(error.to_string())),
             // Older nodes, mirrors and file servers lack this endpoint or are read-only.
             403 | 404 | 405 | 501 => Ok(None),
