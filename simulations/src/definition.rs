@@ -27,8 +27,9 @@ pub fn election() -> &'static ElectionFile {
     &FILE
 }
 
-/// The validity period of an attestation in a simulated election.
-const ATTESTATION_VALIDITY_MS: u64 = 60_000;
+/// The validity period of an attestation in a simulated election. On an overloaded machine, an identification can wait
+/// up to a minute for the device's previous record and another minute for its own verdict.
+const ATTESTATION_VALIDITY_MS: u64 = 150_000;
 
 /// Returns the citation of the decree that called the election. The decree's text gives neither a number nor a signing
 /// date, so those fields hold an explanatory note instead.
