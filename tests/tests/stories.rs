@@ -33,6 +33,7 @@ mod mirror;
 mod one_voter;
 mod pages;
 mod paper_audit;
+mod paper_protocols;
 mod presidential;
 mod publishing;
 mod repair;

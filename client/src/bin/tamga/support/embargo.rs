@@ -15,7 +15,7 @@ use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// The election's definition and legal acts. They are cached because one command may check a hundred records.
+/// The election's definition and legal acts. They are cached because one command may check thousands of records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
 
 /// Returns the current time, allowing for a local clock that is behind. The result is never earlier than the oldest

@@ -4,6 +4,7 @@ pub(crate) mod args;
 pub(crate) mod audit;
 pub(crate) mod audit_cache;
 pub(crate) mod checkpoint_view;
+pub(crate) mod concurrent;
 pub(crate) mod confirm;
 pub(crate) mod definition;
 pub(crate) mod embargo;

@@ -5,6 +5,7 @@
 //! | a node | reserved by the nodes for this draft | reported by the node, unverified |
 //! | a copy, a mirror or an older node | the next after the published ones; may clash with another draft | unknown |
 
+use super::concurrent::map_in_rounds;
 use super::embargo::is_held_by_embargo;
 use super::error::{CliResult, Failure, draft_error, library_error, localized_error};
 use super::ledger::record_builder;
@@ -23,6 +24,11 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
+
+/// The longest list of drafts for which numbers are reserved. Nodes reserve at most 128 numbers in advance.
+const RESERVED_MAX: usize = 100;
+/// How far ahead of the author's next sequence number a longer list starts.
+const LONG_LIST_GAP: u64 = 100_000;
 
 /// A draft's sequence number and, if known, its expected verdict.
 #[derive(Serialize)]
@@ -95,18 +101,49 @@ pub(crate) fn number_drafts(
     (sequence, key): (Option<u64>, Option<&Key>),
     output: &Output,
 ) -> Result<Vec<(Draft, DraftOutlook)>, Failure> {
-    let language = output.language();
+    let drafts = assign_sequences(opened, drafts, (sequence, key), output)?;
+    let outlooks = preview_drafts(opened, &drafts, output)?;
+    Ok(drafts.into_iter().zip(outlooks).collect())
+}
+
+/// Assigns consecutive sequence numbers to several drafts by one author.
+///
+/// Nodes cannot reserve numbers for a long list. Its numbers start far ahead instead, so that the author's other
+/// records do not take them while the list is being signed.
+pub(crate) fn assign_sequences(
+    opened: &VerifiedSource<'_>,
+    drafts: Vec<Draft>,
+    (sequence, key): (Option<u64>, Option<&Key>),
+    output: &Output,
+) -> Result<Vec<Draft>, Failure> {
     let Some(first) = drafts.first() else { return Ok(Vec::new()) };
-    let next = first_sequence(opened, first.record(), drafts.len(), (sequence, key), output)?;
-    let ready = |(draft, sequence): (Draft, u64)| {
-        let draft = draft.with_sequence(sequence).map_err(library_error)?;
-        let answer = if is_proof(draft.record()) { None } else { preview_quietly(opened, &draft, 0, language) };
+    let is_long = sequence.is_none() && drafts.len() > RESERVED_MAX;
+    let (count, gap) = if is_long { (1, LONG_LIST_GAP) } else { (drafts.len(), 0) };
+    let start = first_sequence(opened, first.record(), count, (sequence, key), output)?.saturating_add(gap);
+    if is_long {
+        output.print_notice(output.language().say(
+            "WARNING: submitting this many records invalidates the author's other drafts. Submit those first, and \
+             draft no others until these are in the ledger",
+        ));
+    }
+    let number = |(draft, offset): (Draft, u64)| draft.with_sequence(start.saturating_add(offset));
+    drafts.into_iter().zip(0..).map(number).collect::<Result<_, _>>().map_err(library_error)
+}
+
+/// Asks a node for the expected verdicts of numbered drafts. Fails if one of them can never be accepted.
+pub(crate) fn preview_drafts(
+    opened: &VerifiedSource<'_>,
+    drafts: &[Draft],
+    output: &Output,
+) -> Result<Vec<DraftOutlook>, Failure> {
+    let language = output.language();
+    map_in_rounds(drafts, &output.progress("reading"), |draft| {
+        let answer = if is_proof(draft.record()) { None } else { preview_quietly(opened, draft, 0, language) };
         if let Some(refusal) = answer.as_ref().and_then(|answer| answer.refusal.as_ref()) {
             ensure_not_permanent(refusal)?;
         }
-        Ok((draft, DraftOutlook { sequence, expected: answer.as_ref().map(format_expected_verdict) }))
-    };
-    drafts.into_iter().zip(next..).map(ready).collect()
+        Ok(DraftOutlook { sequence: draft.record().sequence, expected: answer.as_ref().map(format_expected_verdict) })
+    })
 }
 
 /// Obtains `count` consecutive sequence numbers for the author of the draft `first`, and returns the lowest. If

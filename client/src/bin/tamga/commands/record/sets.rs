@@ -4,40 +4,30 @@
 use super::describe::{describe_record, read_wording};
 use super::family::CommandFamily;
 use super::proposal::Proposal;
+use super::send_set::send_set;
 use super::signatures::{find_signature_files, signature_path, signed_path};
 use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
 use crate::support::args::NodeArgs;
-use crate::support::embargo::{embargo_end_ms, is_held_by_embargo};
-use crate::support::error::{
-    CliResult, Failure, describe_failure, draft_error, embargo_error, invalid_file, library_error, usage_error,
-};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
-use crate::support::labels::translate_verdict;
 use crate::support::ledger::record_builder;
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
-use crate::support::preview::{first_sequence, number_draft, preview_or_warn};
-use crate::support::sender::NodeClient;
+use crate::support::preview::{first_sequence, number_draft};
 use crate::support::signers::signer_names;
 use crate::support::source::open_source;
 use serde::Serialize;
-use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet, place_in_words};
-use tamga_client::drafting::discloses_counts;
-use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet};
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::Key;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{Kind, ProtocolNotice};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::kinds::ProtocolNotice;
 use tamga_platform::disk::Disk;
 use tamga_verify::words::TextOptions;
-use tamga_words::{Language, say};
+use tamga_words::Language;
 
 /// The contents of a file with several records.
 pub(crate) enum SetFile {
@@ -153,8 +143,19 @@ pub(super) fn propose_set(
         return Ok(());
     }
     output.print_early(&content.text(&names, &format!("→ {path}"), language));
-    let signed = merge_signatures(set.clone(), &sign_locally(&set, signers)?)?;
-    send_set(family, &signed, opened, &NodeArgs { nodes: Vec::new() }, output)
+    sign_and_send(family, set, signers, opened, output)
+}
+
+/// Signs the drafts with the keys of all their signers, and submits them.
+pub(crate) fn sign_and_send(
+    family: CommandFamily,
+    set: DraftSet,
+    signers: &[Key],
+    opened: &VerifiedSource<'_>,
+    output: &Output,
+) -> CliResult {
+    let signatures = sign_locally(&set, signers)?;
+    send_set(family, &merge_signatures(set, &signatures)?, opened, &NodeArgs { nodes: Vec::new() }, output)
 }
 
 pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliResult {
@@ -262,137 +263,4 @@ fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSe
         ));
     }
     set.merge(signatures).map_err(library_error)
-}
-
-/// The outcome of submitting a file with several records.
-#[derive(Serialize)]
-struct SetOutcome {
-    records: Vec<RecordOutcome>,
-    /// Whether every record is in the ledger.
-    accepted: bool,
-    /// The size of a published checkpoint that covers the last submitted record that reached the ledger.
-    published: Option<u64>,
-}
-
-#[derive(Serialize)]
-struct RecordOutcome {
-    record: String,
-    kind: Option<Kind>,
-    leaf: Option<u64>,
-    /// The verdict, or `None` if the record was skipped instead of submitted.
-    verdict: Option<String>,
-    accepted: bool,
-    #[serde(skip)]
-    scope: Scope,
-}
-
-/// Submits the records in order. If a protocol is rejected, its cell proofs are skipped, but the other records are
-/// still submitted. Running this again creates no duplicates.
-fn send_set(
-    family: CommandFamily,
-    set: &SignedSet,
-    opened: &VerifiedSource<'_>,
-    nodes: &NodeArgs,
-    output: &Output,
-) -> CliResult {
-    let language = output.language();
-    let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
-    let bar = output.progress("submitting");
-    let mut records = Vec::new();
-    let mut stopped = HashSet::new();
-    let mut embargoed_scope = None;
-    let mut last = None;
-    for (done, submission) in (1..).zip(set.submissions()) {
-        let record = submission.signed.parse().map_err(library_error)?;
-        let id = submission.signed.id();
-        let kind = Kind::from_number(record.kind);
-        let (leaf, verdict, accepted) = match kind {
-            Some(Kind::ProtocolNotice) if embargoed_scope != Some(record.scope) => continue,
-            Some(Kind::CellProof) if stopped.contains(&record.scope) => (None, None, false),
-            _ if is_held_by_embargo(opened, &record)? => {
-                embargoed_scope = Some(record.scope);
-                let mut all = set.submissions().iter().filter_map(|other| other.signed.parse().ok());
-                if !all.any(|other| other.kind == Kind::ProtocolNotice as u16) {
-                    crate::support::embargo::suggest_notice(opened, &record, output);
-                }
-                (None, None, false)
-            }
-            _ => send_record(submission, &record, &sender, opened, language)?,
-        };
-        if !accepted && kind == Some(Kind::Protocol) {
-            stopped.insert(record.scope);
-        }
-        last = leaf.map(|leaf| (id, leaf)).or(last);
-        let leaf = leaf.map(LeafIndex::get);
-        records.push(RecordOutcome { record: id.to_string(), kind, leaf, verdict, accepted, scope: record.scope });
-        advance(&bar, done, set.submissions().len() as u64);
-    }
-    bar.finish_and_clear();
-    output.print_early(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
-    let published = last.and_then(|(id, leaf)| sender.wait_for_publication(&id, Some(leaf), output).size);
-    let outcome = SetOutcome { accepted: records.iter().all(|one| one.accepted), records, published };
-    let held_until = embargoed_scope.map(|scope| embargo_end_ms(opened, scope)).transpose()?;
-    outcome.report(family, held_until, output)
-}
-
-/// Submits one record. A record that discloses vote counts is held back if the node predicts that the ledger would
-/// reject it.
-fn send_record(
-    submission: &Submission,
-    record: &Record,
-    sender: &NodeClient,
-    opened: &VerifiedSource<'_>,
-    language: Language,
-) -> Result<(Option<LeafIndex>, Option<String>, bool), Failure> {
-    if discloses_counts(opened, record).map_err(draft_error)?
-        && opened.files.source().find(&submission.signed.id())?.is_none()
-        && let Some(refusal) = preview_or_warn(opened, record, 0, None, language)?.and_then(|answer| answer.refusal)
-    {
-        let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
-        return Ok((None, Some(format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string()))), false));
-    }
-    let judged = sender.submit_for_verdict(submission)?;
-    Ok((judged.leaf, Some(judged.verdict), judged.accepted))
-}
-
-impl RecordOutcome {
-    fn line(&self, language: Language) -> String {
-        let kind = match self.kind {
-            Some(Kind::Protocol) => language.say_as("set", "protocol"),
-            Some(Kind::CellProof) => language.say_as("set", "proof"),
-            Some(Kind::ProtocolNotice) => language.say_as("set", "notice"),
-            _ => language.say_as("prove", "record"),
-        };
-        let verdict = match &self.verdict {
-            Some(verdict) => translate_verdict(verdict, language),
-            None => language.say("not sent yet").to_owned(),
-        };
-        let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "entry")));
-        format!("{}, {kind}{}: {verdict}", place_in_words(self.scope, language), leaf.unwrap_or_default())
-    }
-}
-
-impl SetOutcome {
-    /// Prints the outcome of submitting the records. `held_until` is the end of the embargo, if a protocol has to wait
-    /// for it.
-    fn report(&self, family: CommandFamily, held_until: Option<u64>, output: &Output) -> CliResult {
-        let language = output.language();
-        let text = || match (held_until, self.published) {
-            (Some(end_ms), _) => {
-                let reason = describe_failure(&embargo_error(end_ms), language);
-                say!(language, "{reason}. Then submit the same file again", reason)
-            }
-            (None, Some(size)) => say!(language, "  published: the checkpoint of size {size} covers them", size),
-            (None, None) => format!("  {}", language.say("not published yet")),
-        };
-        if self.accepted {
-            output.print_verified(family.name(), self, text);
-            return Ok(());
-        }
-        if self.records.iter().any(|one| !one.accepted && one.verdict.is_some()) {
-            return Err(output.report_refutation(family.name(), self, text));
-        }
-        output.print(family.name(), "unchecked", self, text);
-        Err(Failure::Reported(FailureKind::Unchecked))
-    }
 }

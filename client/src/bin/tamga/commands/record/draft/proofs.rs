@@ -7,7 +7,7 @@ use crate::support::ledger::{
     read_accepted_records, read_published_record, record_builder, require_definition, require_rules_4,
 };
 use crate::support::output::Output;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tamga_client::author::Draft;
 use tamga_client::counting::{Opening, ShareRecipients, hide_cells};
 use tamga_client::drafting::collect_hidden_counts;
@@ -19,6 +19,9 @@ use tamga_ledger::kinds::{Body as _, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
+
+/// The holders' keys. They are cached because one command may draft proofs for hundreds of units.
+static RECIPIENTS: OnceLock<ShareRecipients> = OnceLock::new();
 
 /// Reads the holders' keys from the last Holders record before the Roll seal. Verifies the record's receipt, because a
 /// dishonest source could otherwise substitute its own keys and decrypt the shares.
@@ -90,7 +93,12 @@ fn draft_proofs(
     if openings.is_empty() {
         return Ok(Vec::new());
     }
-    record_builder(opened)
-        .draft_cell_proofs(signers, unit, &read_share_recipients(opened, output)?, openings)
-        .map_err(library_error)
+    let recipients = match RECIPIENTS.get() {
+        Some(recipients) => recipients,
+        None => {
+            let recipients = read_share_recipients(opened, output)?;
+            RECIPIENTS.get_or_init(|| recipients)
+        }
+    };
+    record_builder(opened).draft_cell_proofs(signers, unit, recipients, openings).map_err(library_error)
 }

@@ -96,6 +96,9 @@ pub(crate) struct ProtocolsEnterArgs {
     /// smaller shared pool, which anyone can exhaust.
     #[arg(long, value_name = "FILE", conflicts_with = "sequence")]
     pub(crate) reserve_with: Option<PathBuf>,
+    /// The record.key of every signer, to sign and submit the draft immediately.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    pub(crate) submit_with: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
 }

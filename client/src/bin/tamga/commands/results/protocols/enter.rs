@@ -12,13 +12,15 @@ use crate::commands::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
 use crate::commands::record::draft::counts::create_seed_if_missing;
 use crate::commands::record::draft::proofs::draft_protocol_proofs;
 use crate::commands::record::draft::protocol::{build_protocol, explain_broken_protocol};
+use crate::commands::record::family::CommandFamily;
+use crate::commands::record::sets::sign_and_send;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
 use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
-use crate::support::output::Output;
-use crate::support::preview::number_drafts;
+use crate::support::output::{Output, advance};
+use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, read_protocol_table, report_unusable_table};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
@@ -26,7 +28,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{DraftSet, check_protocol};
+use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_client::counting::Opening;
 use tamga_client::election::import::{ImportError, RowFault, RowFaults, TypedProtocol, complete};
 use tamga_client::verify::VerifiedSource;
@@ -37,9 +39,10 @@ use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
-/// The maximum number of drafts per run. Two limits constrain this value: nodes reserve at most 128 sequence numbers in
-/// advance, and the ledger rejects a sequence number that is 256 or more below the author's highest.
-const DRAFTS_MAX: usize = 100;
+/// The maximum number of drafts per run.
+const DRAFTS_MAX: usize = 10_000;
+/// An upper bound on the bytes that one signature adds to a file of records.
+const SIGNATURE_BYTES: usize = 128;
 /// The name of the file that holds all drafted protocols. It does not end in `.cbor`, because scripts submit every
 /// `.cbor` file.
 const SET_FILE: &str = "protocols.drafts";
@@ -93,31 +96,36 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         ));
     }
     let scans = find_scans(&typed.protocols, &arguments.scans, disk)?.map_err(unusable)?;
-    let key =
-        arguments.reserve_with.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
+    let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
+    let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
+    let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
     for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {
         disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
     let mut drafts = Vec::new();
-    for (one, scan) in typed.protocols.iter().zip(&scans) {
+    let bar = output.progress("reading");
+    for (done, (one, scan)) in (1..).zip(typed.protocols.iter().zip(&scans)) {
         let (body, openings) = transcribe(one, scan, arguments, (&opened, &definition, form), disk)?;
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
+        advance(&bar, done, rows as u64);
     }
-    if drafts.len() > DRAFTS_MAX {
-        return Err(usage_error!(
-            "cli.too_many_records",
-            "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
-            count = drafts.len(),
-            most = DRAFTS_MAX
-        ));
+    bar.finish_and_clear();
+    ensure_drafts_fit(&drafts)?;
+    let numbering = (arguments.sequence, reserving_key.as_ref().or(keys.first()));
+    let set = DraftSet::new(assign_sequences(&opened, drafts, numbering, output)?).map_err(library_error)?;
+    let file = arguments.out.join(SET_FILE);
+    if !keys.is_empty() {
+        // Submitting asks for each expected verdict anyway. The file lets the user resume after an interruption.
+        write_file(disk, &file, &set.to_bytes())?;
+        output.print_early(&format!("{}→ {}", left_out.text(output.language()), file.display()));
+        return sign_and_send(CommandFamily::Record, set, &keys, &opened, output);
     }
-    let drafts = number_drafts(&opened, drafts, (arguments.sequence, key.as_ref()), output)?;
-    let mut entered = EnterOutput { drafts: Vec::new(), file: arguments.out.join(SET_FILE), left_out };
-    let set = DraftSet::new(drafts.iter().map(|(draft, _)| draft.clone()).collect()).map_err(library_error)?;
-    write_file(disk, &entered.file, &set.to_bytes())?;
-    let protocols = drafts.iter().filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
+    let outlooks = preview_drafts(&opened, set.drafts(), output)?;
+    write_file(disk, &file, &set.to_bytes())?;
+    let mut entered = EnterOutput { drafts: Vec::new(), file, left_out };
+    let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
     for (one, (draft, outlook)) in typed.protocols.iter().zip(protocols) {
         let mut path = entered.file.clone();
         if !has_rules_4(&opened) {
@@ -133,6 +141,25 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         });
     }
     output.print(NAME, "written", &entered, || entered.text(output.language()));
+    Ok(())
+}
+
+/// Fails if there are too many drafts, or if they would not fit into one file once they are signed.
+fn ensure_drafts_fit(drafts: &[Draft]) -> CliResult {
+    let signed_bytes = |draft: &Draft| {
+        draft.bytes().len() + draft.confidential().len() + SIGNATURE_BYTES * draft.record().signers.len()
+    };
+    let count = drafts.len();
+    let mean_bytes = drafts.iter().map(signed_bytes).sum::<usize>().div_ceil(count.max(1));
+    let most = DRAFTS_MAX.min(SET_BYTES_MAX / mean_bytes.max(1));
+    if count > most {
+        return Err(usage_error!(
+            "cli.too_many_records",
+            "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
+            count,
+            most
+        ));
+    }
     Ok(())
 }
 
@@ -166,15 +193,16 @@ fn find_scans(
     folder: &Path,
     disk: &Arc<dyn Disk>,
 ) -> Result<Result<Vec<PathBuf>, ImportError>, Failure> {
-    let names = disk.list(folder).map_err(|error| read_error(folder, error))?;
+    let mut names = disk.list(folder).map_err(|error| read_error(folder, error))?;
+    names.sort_unstable();
+    let starting_with =
+        |start: &String| names.get(names.partition_point(|name| name < start)).filter(|name| name.starts_with(start));
     let mut found = Vec::new();
     let mut missing = RowFaults::default();
     for TypedProtocol { row, unit: UnitId { station, unit }, .. } in protocols {
         let short = (*unit == 1).then(|| format!("{station}."));
         let prefixes = [Some(format!("{station}-{unit}.")), short];
-        let scan =
-            prefixes.iter().flatten().find_map(|start| names.iter().find(|name| name.starts_with(start.as_str())));
-        match scan {
+        match prefixes.iter().flatten().find_map(starting_with) {
             Some(name) => found.push(folder.join(name)),
             None => {
                 let name = folder.join(format!("{station}-{unit}.*")).display().to_string();
