@@ -41,7 +41,9 @@ class Rehearsal:
 
     def run(self, program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         command = [str(self.programs / program), *arguments]
-        return subprocess.run(command, cwd=self.folder, env=self.environment, capture_output=True, text=True)
+        return subprocess.run(
+            command, cwd=self.folder, env=self.environment, capture_output=True, text=True, check=False
+        )
 
     def tamga(self, *arguments: str) -> Any:
         """Runs `tamga` and returns its JSON output. Exits if the command fails."""

@@ -8,10 +8,10 @@ use std::thread;
 /// The number of items in a round. An HTTP source keeps this many connections open.
 const ROUND_SIZE: usize = 8;
 
-/// Applies `work` to every item, and returns the results in the items' order. Stops after the first round with an error.
+/// Applies `work` to every item, and returns the results in the items' order. Stops after a round with an error.
 ///
 /// A round starts only when the previous one has finished, so a slow item never falls far behind the others. Callers
-/// that submit records rely on this: the ledger rejects a sequence number that is 256 or more below its author's highest.
+/// that submit records rely on this: the ledger rejects a sequence number 256 or more below its author's highest.
 pub(crate) fn map_in_rounds<T: Sync, R: Send, E: Send>(
     items: &[T],
     bar: &ProgressBar,
