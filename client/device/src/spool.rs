@@ -105,7 +105,8 @@ pub struct Spool {
     disk: Arc<dyn Disk>,
     path: PathBuf,
     election: ElectionId,
-    file: Box<dyn DiskFile>,
+    /// `None` only after a compaction has failed on Windows.
+    file: Option<Box<dyn DiskFile>>,
     end: u64,
     /// The record id and file location of each undelivered submission, in order of arrival.
     waiting: BTreeMap<u64, (RecordId, FrameLocation)>,
@@ -139,7 +140,7 @@ impl Spool {
             disk,
             path: path.to_owned(),
             election,
-            file,
+            file: Some(file),
             end: 0,
             waiting: BTreeMap::new(),
             waiting_bytes: 0,
@@ -279,9 +280,13 @@ impl Spool {
         submission.ok_or_else(|| self.damaged(location.offset, "a kept submission is not what was written"))
     }
 
+    fn file(&self) -> Result<&dyn DiskFile, SpoolError> {
+        self.file.as_deref().ok_or(SpoolError::Failed)
+    }
+
     fn body(&self, location: FrameLocation) -> Result<Vec<u8>, SpoolError> {
         let mut bytes = vec![0; location.length];
-        self.file.read_exact_at(&mut bytes, location.offset).map_err(|error| self.io("read", error))?;
+        self.file()?.read_exact_at(&mut bytes, location.offset).map_err(|error| self.io("read", error))?;
         Ok(bytes)
     }
 
@@ -313,8 +318,8 @@ impl Spool {
         }
         self.failed = true;
         // A crash before the sync completes may tear the frame, which the next open truncates.
-        self.file.write_all_at(&frame, self.end).map_err(|error| self.io("write", error))?;
-        self.file.sync_data().map_err(|error| self.io("sync", error))?;
+        self.file()?.write_all_at(&frame, self.end).map_err(|error| self.io("write", error))?;
+        self.file()?.sync_data().map_err(|error| self.io("sync", error))?;
         self.failed = false;
         let location = FrameLocation { offset: self.end + FRAME_HEAD_BYTES as u64, length: body.len() };
         self.end += frame.len() as u64;
@@ -343,8 +348,13 @@ impl Spool {
             bytes.extend_from_slice(&frame(KEPT, &body));
         }
         self.failed = true;
+        // Windows cannot replace an open file on every file system. Elsewhere the old file stays open, so that its
+        // records can still be delivered if replacing it fails.
+        if cfg!(windows) {
+            self.file = None;
+        }
         self.disk.replace(&self.path, &bytes).map_err(|error| self.io("replace", error))?;
-        self.file = self.disk.open(&self.path, Open::ReadWrite).map_err(|error| self.io("open", error))?;
+        self.file = Some(self.disk.open(&self.path, Open::ReadWrite).map_err(|error| self.io("open", error))?);
         self.failed = false;
         (self.waiting, self.newest, self.end) = (places, newest, bytes.len() as u64);
         Ok(())
@@ -356,20 +366,20 @@ impl Spool {
 
     /// Loads the file, truncates a torn final frame and returns how many bytes were removed.
     fn recover(&mut self) -> Result<u64, SpoolError> {
-        let length = self.file.len().map_err(|error| self.io("read", error))?;
+        let length = self.file()?.len().map_err(|error| self.io("read", error))?;
         if length > SPOOL_BYTES_MAX + BODY_BYTES_MAX as u64 {
             return Err(self.damaged(SPOOL_BYTES_MAX, "longer than a spool can be"));
         }
         if length < HEADER_BYTES {
             // The file is new, or a crash interrupted its creation. Either way, it holds no records.
             let header = self.header();
-            self.file.write_all_at(&header, 0).map_err(|error| self.io("write", error))?;
-            self.file.sync_data().map_err(|error| self.io("sync", error))?;
+            self.file()?.write_all_at(&header, 0).map_err(|error| self.io("write", error))?;
+            self.file()?.sync_data().map_err(|error| self.io("sync", error))?;
             self.end = HEADER_BYTES;
             return Ok(length);
         }
         let mut bytes = vec![0; usize::try_from(length).unwrap_or(0)];
-        self.file.read_exact_at(&mut bytes, 0).map_err(|error| self.io("read", error))?;
+        self.file()?.read_exact_at(&mut bytes, 0).map_err(|error| self.io("read", error))?;
         self.check_header(&bytes)?;
         let mut at = HEADER_BYTES as usize;
         while let Some((kind, body)) = parse(bytes.get(at..).unwrap_or_default()) {
@@ -381,12 +391,12 @@ impl Spool {
         }
         self.end = at as u64;
         if self.end < length {
-            self.file.set_len(self.end).map_err(|error| self.io("cut", error))?;
+            self.file()?.set_len(self.end).map_err(|error| self.io("cut", error))?;
         }
         // An earlier process's writes may be only in the page cache. They count as stored from now on, so force them to
         // disk.
-        self.file.write_again(0, self.end).map_err(|error| self.io("write", error))?;
-        self.file.sync_data().map_err(|error| self.io("sync", error))?;
+        self.file()?.write_again(0, self.end).map_err(|error| self.io("write", error))?;
+        self.file()?.sync_data().map_err(|error| self.io("sync", error))?;
         Ok(length - self.end)
     }
 
