@@ -348,8 +348,8 @@ impl Spool {
             bytes.extend_from_slice(&frame(KEPT, &body));
         }
         self.failed = true;
-        // Windows cannot replace an open file on every file system. Elsewhere the old file stays open, so that its
-        // records can still be delivered if replacing it fails.
+        // On Windows, replacing an open file can fail. Elsewhere the old file stays open, so that its records can still
+        // be delivered if the replacement fails.
         if cfg!(windows) {
             self.file = None;
         }
