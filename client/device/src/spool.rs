@@ -348,9 +348,8 @@ impl Spool {
             bytes.extend_from_slice(&frame(KEPT, &body));
         }
         self.failed = true;
-        // On Windows, replacing an open file can fail. Elsewhere the old file stays open, so that its records can still
-        // be delivered if the replacement fails.
-        if cfg!(windows) {
+        // Where possible, the old file stays open, so that its records can still be delivered if replacing it fails.
+        if !tamga_platform::disk::CAN_REPLACE_OPEN_FILES {
             self.file = None;
         }
         self.disk.replace(&self.path, &bytes).map_err(|error| self.io("replace", error))?;

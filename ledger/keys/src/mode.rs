@@ -1,9 +1,8 @@
 //! Checks that secret files are not accessible to other users.
 
-#[cfg(target_os = "linux")]
-mod acl;
-
 use std::path::Path;
+
+use tamga_platform::permissions::exposed_mode;
 
 use crate::error::{KeyFileError, io_error};
 
@@ -20,21 +19,4 @@ use crate::error::{KeyFileError, io_error};
 pub fn check_mode(path: &Path) -> Result<(), KeyFileError> {
     let metadata = std::fs::metadata(path).map_err(io_error("look at", path))?;
     exposed_mode(path, &metadata).map_or(Ok(()), |mode| Err(KeyFileError::Mode { path: path.to_owned(), mode }))
-}
-
-/// Returns the file's mode if other users have access to the file.
-#[cfg(unix)]
-#[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "only Linux has these ACLs"))]
-fn exposed_mode(path: &Path, metadata: &std::fs::Metadata) -> Option<u32> {
-    use std::os::unix::fs::MetadataExt as _;
-    let mode = metadata.mode() & 0o7777;
-    let is_exposed = mode & 0o077 != 0;
-    #[cfg(target_os = "linux")]
-    let is_exposed = acl::grants_others(path, metadata.uid()).unwrap_or(is_exposed);
-    is_exposed.then_some(mode)
-}
-
-#[cfg(windows)]
-const fn exposed_mode(_: &Path, _: &std::fs::Metadata) -> Option<u32> {
-    None
 }

@@ -200,10 +200,8 @@ impl Passphrases {
                     .map_err(|error| PassphraseError::Unreadable { from: from.clone(), what: error.to_string() })?;
                 read(path, from)
             }
-            // Every descriptor has a path, so reading one needs no unsafe code. Windows has no such paths.
             PassphraseSource::Descriptor(number) => {
-                let folder = if cfg!(target_os = "linux") { "/proc/self/fd" } else { "/dev/fd" };
-                read(Path::new(&format!("{folder}/{number}")), format!("file descriptor {number}"))
+                read(&tamga_platform::paths::descriptor_path(number), format!("file descriptor {number}"))
             }
             PassphraseSource::Terminal => match rpassword::prompt_password(prompt) {
                 Ok(text) => Ok(Passphrase::new(&Zeroizing::new(text))),

@@ -17,6 +17,10 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// Whether [`Disk::replace`] and [`Disk::rename`] work while the target is open. On Windows, that depends on the file
+/// system.
+pub const CAN_REPLACE_OPEN_FILES: bool = !cfg!(windows);
+
 /// The access mode for [`Disk::open`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Open {
@@ -279,7 +283,7 @@ impl Disk for OsDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        fs::rename(from, to)
+        os::rename(from, to)
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
@@ -296,7 +300,7 @@ impl Disk for OsDisk {
 
     fn lock(&self, path: &Path) -> io::Result<LockGuard> {
         let file = os::options_with_mode(0o600).read(true).write(true).create(true).truncate(false).open(path)?;
-        file.try_lock()?;
+        os::lock(&file)?;
         Ok(Box::new(OsLock(file)))
     }
 }

@@ -28,7 +28,8 @@
 //!
 //! [`calendar`] formats and parses timestamps, and defines Bishkek time. `open_files` raises the open-file limit for
 //! programs that serve many connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
-//! [`process`] runs shell commands, opens the browser and waits for stop signals.
+//! [`process`] runs shell commands, opens the browser and waits for stop signals. [`paths`] locates the user's
+//! folders, and [`permissions`] finds out whether a file is private.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -41,6 +42,8 @@ pub mod disk;
 pub mod entropy;
 #[cfg(unix)]
 pub mod open_files;
+pub mod paths;
+pub mod permissions;
 pub mod planted;
 pub mod port;
 pub mod process;

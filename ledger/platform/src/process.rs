@@ -3,6 +3,20 @@
 use std::io;
 use std::process::{Command, Stdio};
 
+/// Whether people usually start programs with a double click, in a window that closes when the program exits.
+pub const STARTS_BY_DOUBLE_CLICK: bool = cfg!(windows);
+
+/// Runs a program's main function with as much stack as on Linux. The main thread gets only 1 MiB on Windows.
+pub fn run_with_large_stack<T: Send + 'static>(main: fn() -> T) -> T {
+    const STACK_BYTES: usize = 8 << 20;
+    if cfg!(windows)
+        && let Ok(thread) = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(main)
+    {
+        return thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    }
+    main()
+}
+
 /// Returns a command that runs `line` in the system's shell: `cmd` on Windows, and `sh` elsewhere.
 #[must_use]
 pub fn shell_command(line: &str) -> Command {

@@ -22,7 +22,7 @@ pub(crate) fn parse_command_line() -> Arguments {
     let pins = Pins::read(&OsDisk);
     let mut args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());
     // A double click starts the program without arguments, in a window that would close before anyone read the help.
-    if cfg!(windows) && args.len() == 1 {
+    if tamga_platform::process::STARTS_BY_DOUBLE_CLICK && args.len() == 1 {
         args.push("start".into());
     }
     let error = match parse_args(&args) {

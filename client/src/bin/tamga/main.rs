@@ -30,17 +30,8 @@ use support::source::report_unknown_certificates;
 use support::source::waiting::set_first_checkpoint_wait;
 use tamga_platform::disk::{Disk, OsDisk};
 
-/// The stack size of the thread that runs the program on Windows, where the main thread gets only 1 MiB. The value
-/// matches the default on Linux.
-const STACK_BYTES: usize = 8 << 20;
-
 fn main() -> ExitCode {
-    if cfg!(windows)
-        && let Ok(thread) = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(run)
-    {
-        return thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-    }
-    run()
+    tamga_platform::process::run_with_large_stack(run)
 }
 
 fn run() -> ExitCode {

@@ -4,11 +4,18 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::windows::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::Path;
+use std::time::Duration;
 
 /// The flag that `CreateFile` requires in order to open a folder.
 const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 const ERROR_INVALID_FUNCTION: i32 = 1;
+const ERROR_ACCESS_DENIED: i32 = 5;
+const ERROR_SHARING_VIOLATION: i32 = 32;
 const ERROR_NOT_SUPPORTED: i32 = 50;
+
+/// An operation that another process blocks is retried for two seconds.
+const RETRIES: u32 = 40;
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// Ignores the mode: a new file inherits the access control list of its folder.
 pub(super) fn options_with_mode(_mode: u32) -> OpenOptions {
@@ -48,4 +55,59 @@ pub(super) fn sync_folder(folder: &File) -> io::Result<()> {
 /// Always fails. Only nodes monitor free space, and they run on Linux.
 pub(super) fn free_bytes(_folder: &Path) -> io::Result<u64> {
     Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Renames a file. Retries briefly, because virus scanners and search indexers hold new files open for a moment.
+pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
+    let is_open =
+        |error: &io::Error| matches!(error.raw_os_error(), Some(ERROR_ACCESS_DENIED | ERROR_SHARING_VIOLATION));
+    retry_while(is_open, || std::fs::rename(from, to))
+}
+
+/// Locks a file. Retries briefly, because Windows may release a killed process's locks only after a delay.
+pub(super) fn lock(file: &File) -> io::Result<()> {
+    retry_while(|error| error.kind() == io::ErrorKind::WouldBlock, || Ok(file.try_lock()?))
+}
+
+fn retry_while(is_transient: impl Fn(&io::Error) -> bool, operation: impl Fn() -> io::Result<()>) -> io::Result<()> {
+    for _ in 0..RETRIES {
+        match operation() {
+            Err(error) if is_transient(&error) => std::thread::sleep(RETRY_PAUSE),
+            result => return result,
+        }
+    }
+    operation()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::{Disk as _, OsDisk};
+
+    fn drop_soon(value: impl Send + 'static) {
+        std::thread::spawn(move || {
+            std::thread::sleep(RETRY_PAUSE * 4);
+            drop(value);
+        });
+    }
+
+    #[test]
+    fn a_file_is_replaced_once_a_scanner_has_closed_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("state");
+        OsDisk.replace(&path, b"one").unwrap();
+        let scanner = OpenOptions::new().read(true).share_mode(0).open(&path).unwrap();
+        assert!(OsDisk.replace(&path, b"two").is_err());
+        drop_soon(scanner);
+        OsDisk.replace(&path, b"two").unwrap();
+        assert_eq!(OsDisk.read(&path, 3).unwrap(), b"two");
+    }
+
+    #[test]
+    fn a_lock_that_is_released_late_is_taken() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("LOCK");
+        drop_soon(OsDisk.lock(&path).unwrap());
+        OsDisk.lock(&path).unwrap();
+    }
 }

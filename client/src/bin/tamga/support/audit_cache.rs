@@ -7,7 +7,6 @@
 
 use super::args::AuditCacheArgs;
 use super::checkpoint_view::{CheckpointView, EarlierAudit};
-use super::files::{cache_folder, config_folder};
 use super::output::{Output, advance};
 use super::pins::Pins;
 use std::io;
@@ -21,6 +20,7 @@ use tamga_ledger::tree::TreeSize;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::paths::{cache_folder, config_folder};
 
 const CACHE_KEY_FILE: &str = "memory.key";
 /// The subfolder that caches one earlier state of the ledger: the one that the user most recently asked for.

@@ -1,4 +1,4 @@
-//! Reads and writes files with errors that name the path, and locates the user's configuration and cache folders.
+//! Reads and writes files with errors that name the path.
 
 use super::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use serde::Serialize;
@@ -41,28 +41,6 @@ pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String
 /// Returns the BLAKE3 digest of a document, scan or photograph.
 pub(crate) fn hash_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Failure> {
     Ok(Digest(*blake3::hash(&read_file(disk, path, HASHED_FILE_BYTES_MAX)?).as_bytes()))
-}
-
-/// Returns the user's configuration folder for this program.
-pub(crate) fn config_folder() -> Option<PathBuf> {
-    user_folder("XDG_CONFIG_HOME", ".config", "Library/Application Support", "APPDATA")
-}
-
-/// Returns the user's cache folder for this program.
-pub(crate) fn cache_folder() -> Option<PathBuf> {
-    user_folder("XDG_CACHE_HOME", ".cache", "Library/Caches", "LOCALAPPDATA")
-}
-
-fn user_folder(variable: &str, unix: &str, mac: &str, windows: &str) -> Option<PathBuf> {
-    let path = |name: &str| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let parent = if cfg!(windows) {
-        path(windows)
-    } else if cfg!(target_os = "macos") {
-        path("HOME").map(|home| home.join(mac))
-    } else {
-        path(variable).or_else(|| Some(path("HOME")?.join(unix)))
-    };
-    Some(parent?.join("tamga"))
 }
 
 /// Returns the path of a companion file, such as `FILE.entry` or `FILE.genesis`, that `tamga prove` writes next to a

@@ -10,13 +10,13 @@
 //! | Windows | `%APPDATA%\tamga` |
 
 use super::error::{Failure, invalid_file, read_error, usage_error, write_error};
-use super::files::config_folder;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
+use tamga_platform::paths::config_folder;
 use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 

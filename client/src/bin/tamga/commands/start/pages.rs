@@ -1,7 +1,6 @@
 //! The start page, and the page that shows the result of a command.
 
 use super::job::{Job, JobKind};
-use crate::support::files::cache_folder;
 use crate::support::pins::Pins;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Path, State};
@@ -19,6 +18,7 @@ use tamga_client::station::pages::kit::{
 };
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::paths::cache_folder;
 use tamga_words::{Language, say};
 
 /// The largest file that the page accepts. `tamga verify` reads larger ones.

@@ -4,7 +4,6 @@
 use super::NAME;
 use super::args::StationArgs;
 use crate::support::error::{CliResult, library_error, usage_error};
-use crate::support::files::config_folder;
 use crate::support::output::Output;
 use serde::Serialize;
 use std::path::Path;
@@ -13,6 +12,7 @@ use tamga_client::station::enrolment::{StationApp, StationPlan};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_platform::paths::config_folder;
 use tamga_platform::process::open_browser;
 use tamga_words::say;
 

@@ -2,7 +2,6 @@
 
 use super::args::{TrustAddArgs, TrustCommand};
 use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
-use crate::support::files::config_folder;
 use crate::support::ledger::has_rules_4;
 use crate::support::output::Output;
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins};
@@ -14,6 +13,7 @@ use tamga_client::report::is_single_office;
 use tamga_client::verify::{VerifiedSource, VerifyError, definition};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
+use tamga_platform::paths::config_folder;
 use tamga_words::{Language, say};
 
 const NAME_CHARS_MAX: usize = 64;
