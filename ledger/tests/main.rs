@@ -1,5 +1,4 @@
-//! The ledger's tests by topic, in one program so that they are linked only once. The store, the vectors and later
-//! rules versions have their own programs.
+//! The ledger's tests by topic, in one program so that they are linked only once. The vectors have their own.
 //!
 //! To run one topic, use `cargo test -p tamga-ledger --test ledger tally`.
 
@@ -18,7 +17,10 @@ mod legal;
 mod papers;
 mod refusals;
 mod rules;
+mod rules_v2;
+mod rules_v4;
 mod saved;
 mod stations;
+mod store;
 mod stories;
 mod tally;

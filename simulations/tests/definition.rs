@@ -1,7 +1,5 @@
 //! Checks that the simulation's constants match the shipped definition.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use tamga_ledger::definition::Definition;
 use tamga_simulations::definition::{
     StationKind, constituencies, constituency_of, election, kind_of, plan, same_sex_max,

@@ -3,11 +3,7 @@
 //! This checks that the records are canonical and signed by the right keys, that none is flagged, that exactly the
 //! expected ones are rejected, and that the tally equals the votes cast.
 
-#![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
-
-mod dry;
-
-use dry::DryRun;
+use crate::dry::DryRun;
 use tamga_ledger::kinds::Kind;
 use tamga_simulations::truth::Truth;
 

@@ -1,11 +1,7 @@
 //! A region loses its connection. Its stations continue offline, and later deliver all their records at once. Some of
 //! their voters were admitted elsewhere in the meantime.
 
-#![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
-
-mod dry;
-
-use dry::DryRun;
+use crate::dry::DryRun;
 use tamga_author::author::{IdentificationFacts, Mode, phase};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;

@@ -1,7 +1,5 @@
 //! Runs both rounds of a small presidential election on real nodes.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use clap::Parser as _;
 use serde_json::Value;
 use std::sync::OnceLock;

@@ -1,7 +1,5 @@
 //! A few devices reconnect to real nodes after an outage. Nothing is lost, and nobody is admitted twice online.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use clap::Parser as _;
 use tamga_simulations::reconnect::{Arguments, run};
 

@@ -1,11 +1,7 @@
 //! Runs the attack on vote secrecy against a small election. On an honest day it must gain nothing, at any checkpoint
 //! or from any node's disk. It must also find each leak that these tests plant. An ignored test runs a larger day.
 
-#![allow(clippy::unwrap_used, unreachable_pub, reason = "test code")]
-
-mod dry;
-
-use dry::DryRun;
+use crate::dry::DryRun;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_ledger::commitment::{Blinding, Counts, commit};

@@ -1,19 +1,11 @@
 //! Tests the device client against mock nodes, over real sockets.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-#[path = "../../tests/common/mod.rs"]
-mod common;
-use common::mirror;
-#[path = "client/failover.rs"]
 mod failover;
-mod node;
-#[path = "client/shares.rs"]
 mod shares;
 
-use common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
-use mirror::StoreSource;
-use node::{MockNode, NodeBehaviour};
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
+use crate::node::{MockNode, NodeBehaviour};
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use std::sync::Arc;

@@ -1,16 +1,9 @@
 //! Crashes a device at every disk operation and at many offsets within each write. Each stored record must end up in
 //! the ledger exactly once, and no number may be used twice.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-#[path = "../../tests/common/mod.rs"]
-mod common;
-use common::mirror;
-mod node;
-
-use common::{ORGANISATIONS, World, key};
-use mirror::StoreSource;
-use node::{MockNode, NodeBehaviour};
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, World, key};
+use crate::node::{MockNode, NodeBehaviour};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,13 +1,7 @@
 //! Tests of the device's spool, one for each hazard.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-#[path = "../../tests/common/mod.rs"]
-mod common;
-use common::mirror;
-
-use common::{ORGANISATIONS, World, phase_filler};
-use mirror::StoreSource;
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, World, phase_filler};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::phase;

@@ -1,32 +1,18 @@
 //! A unit's day at its desk: online, offline, after power cuts, in a browser and through a country's own identification
 //! device. The ledger's real rules judge every record.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-#[path = "../../tests/common/mod.rs"]
-mod common;
-use common::mirror;
-use common::pages::{Browser, http, serve, signatures};
-#[path = "station/answers.rs"]
 mod answers;
-#[path = "station/confirmation.rs"]
 mod confirmation;
-#[path = "station/evening.rs"]
 mod evening;
-#[path = "station/interrupted.rs"]
 mod interrupted;
-mod node;
-#[path = "station/registry.rs"]
 mod registry;
-#[path = "station/sealing.rs"]
 mod sealing;
-#[path = "station/town.rs"]
 mod town;
-#[path = "station/version_4.rs"]
 mod version_4;
 
-use common::{EMBARGO_MS, ORGANISATIONS, ROLL, World, genesis_plan, key, unit};
-use node::NodeBehaviour;
+use crate::common::pages::{Browser, http, serve, signatures};
+use crate::common::{EMBARGO_MS, ORGANISATIONS, ROLL, genesis_plan, key, unit};
+use crate::node::NodeBehaviour;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;

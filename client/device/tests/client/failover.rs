@@ -1,9 +1,9 @@
 //! A device among sick nodes, in simulated time and over in-memory connections.
 
-use super::common::{ORGANISATIONS, World, key};
-use super::mirror::StoreSource;
-use super::node::{MockNode, NodeBehaviour};
 use super::records;
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, World, key};
+use crate::node::{MockNode, NodeBehaviour};
 use std::future::pending;
 use std::path::Path;
 use std::sync::{Arc, Mutex};

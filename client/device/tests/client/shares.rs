@@ -1,8 +1,8 @@
 //! A holder gets all of its ciphertexts as long as each one is intact on some node.
 
-use super::node::generated::shares_server::{Shares, SharesServer};
-use super::node::generated::{GetSharesReply, GetSharesRequest};
 use super::*;
+use crate::node::generated::shares_server::{Shares, SharesServer};
+use crate::node::generated::{GetSharesReply, GetSharesRequest};
 use bytes::Bytes;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tamga_device::{FetchedShares, WantedShare};

@@ -2,8 +2,8 @@
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
-use super::mirror::StoreSource;
-use super::{ORGANISATIONS, World, key};
+use crate::common::mirror::StoreSource;
+use crate::common::{ORGANISATIONS, World, key};
 use bytes::Bytes;
 use serde_json::json;
 use std::collections::BTreeMap;

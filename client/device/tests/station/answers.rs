@@ -1,8 +1,8 @@
 //! Several tabs and a device share one desk: what each says about a ballot applies to its own voter.
 
+use super::town::{Town, report};
+use super::{Browser, pages};
 use crate::common::pages::http;
-use crate::town::{Town, report};
-use crate::{Browser, pages};
 use tamga_client::author::open_phase;
 
 const FIRST: &str = "10000000000001";

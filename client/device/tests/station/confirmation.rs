@@ -1,9 +1,9 @@
 //! A typed number admits nobody until it is confirmed, and a voter can dispute an admission.
 
+use super::town::{Town, ask, report, tag_keys};
+use super::{Browser, pages};
 use crate::common::pages::field_value;
 use crate::common::{ROLL, key, unit};
-use crate::town::{Town, ask, report, tag_keys};
-use crate::{Browser, pages};
 use std::sync::Arc;
 use tamga_client::author::{open_phase, phase};
 use tamga_client::registry::{FileRegistry, Registry, RegistryError};

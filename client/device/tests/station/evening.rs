@@ -1,11 +1,11 @@
 //! The evening of a unit: the scanner's counts, the checks on remote ballots, dissent and the closing checklist.
 
-use crate::answers::device;
+use super::answers::device;
+use super::town::{Town, report};
+use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
+use super::{Browser, FIGURES, PROTOCOL, closed, pages};
 use crate::common::pages::{field_value, signatures};
 use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, unit};
-use crate::town::{Town, report};
-use crate::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
-use crate::{Browser, FIGURES, PROTOCOL, closed, pages};
 use std::time::Duration;
 use tamga_client::author::{open_phase, phase};
 use tamga_ledger::definition::LegalChoices;

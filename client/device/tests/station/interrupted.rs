@@ -1,8 +1,8 @@
 //! The connection and the power fail during an identification. The ledger must record the voter exactly once.
 
+use super::town::{OWN, Town, ask, report};
 use crate::common::unit;
 use crate::node::NodeBehaviour;
-use crate::town::{OWN, Town, ask, report};
 use tamga_client::author::{open_phase, phase};
 use tamga_client::station::{Desk, DeskAnswer, ReportOutcome};
 use tamga_ledger::entry::Entry;

@@ -1,8 +1,8 @@
 //! The registry's defences against a stolen station machine: signatures, revocation and the rate limit.
 
+use super::town::tag_keys;
 use crate::common::mirror::StoreSource;
 use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, World, key, unit};
-use crate::town::tag_keys;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use tamga_client::registry::{FileRegistry, Registry, RegistryError};

@@ -1,8 +1,8 @@
 //! A station that encrypts its part for the holders.
 
+use super::town::Town;
+use super::{Browser, FIGURES, PROTOCOL, closed, pages};
 use crate::common::{EMBARGO_MS, key};
-use crate::town::Town;
-use crate::{Browser, FIGURES, PROTOCOL, closed, pages};
 use std::path::Path;
 use std::time::Duration;
 use tamga_client::author::Grant;

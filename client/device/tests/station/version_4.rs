@@ -1,10 +1,10 @@
 //! A station that follows its pages under rules version 4.
 
+use super::town::{Town, ask, report};
+use super::{Browser, FIGURES, PROTOCOL, pages, signatures};
 use crate::common::{
     CLOSES_MS, EMBARGO_MS, OPENS_MS, ORGANISATIONS, ROLL, Setting, World, definition, genesis_plan, key, unit,
 };
-use crate::town::{Town, ask, report};
-use crate::{Browser, FIGURES, PROTOCOL, pages, signatures};
 use std::path::Path;
 use std::time::Duration;
 use tamga_client::author::open_phase;

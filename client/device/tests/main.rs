@@ -1,0 +1,12 @@
+//! The tests of devices and stations, in one program so that their shared code is compiled only once.
+
+#![allow(clippy::unwrap_used, reason = "test code")]
+
+#[path = "../../tests/common/mod.rs"]
+mod common;
+
+mod client;
+mod crash;
+mod node;
+mod spool;
+mod station;
