@@ -16,6 +16,7 @@ mod start;
 mod succession;
 
 use std::fmt;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -48,7 +49,11 @@ pub use observe::EntrySeen;
 /// The replica runs until [`shutdown`](Self::shutdown), a fatal error or the end of the async runtime. Dropping the
 /// handles does not stop it.
 #[derive(Clone)]
-pub struct Consensus(Arc<Replica>);
+pub struct Consensus(Arc<OpaqueReplica>);
+
+/// Hides openraft's types from the compiler's proofs of `Send` and `Sync`, which otherwise slow down the build of every
+/// crate that holds a [`Consensus`].
+type OpaqueReplica = dyn Deref<Target = Replica> + Send + Sync;
 
 struct Replica {
     config: Config,

@@ -54,8 +54,8 @@ impl Consensus {
         let failures = [wal.watch_failed(), signals.failed.subscribe()];
 
         let timeout = Duration::from_millis(config.rpc_timeout_ms);
-        let peers = PeerConnections::new(config.cluster, config.node, timeout, deps.dialer);
         let store = LogStore::new(wal.clone(), config.observer.clone());
+        let peers = PeerConnections::new(config.cluster, config.node, timeout, deps.dialer, store.watch_truncations());
         // This applies the committed entries after the application's position, before any request is served.
         let started = Raft::new(config.node.0, settings, peers.clone(), store, machine).await;
         let raft = match started {
@@ -105,7 +105,7 @@ impl Consensus {
             fatal,
             queue_permits,
         };
-        let consensus = Self(Arc::new(inner));
+        let consensus = Self(Arc::new(Box::new(inner)));
         consensus.spawn_leadership_guard();
         consensus.spawn_succession_watch();
         consensus.spawn_silence_watch();

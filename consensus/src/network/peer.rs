@@ -19,12 +19,13 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
+use tokio::sync::watch;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 
 use super::contact::Contact;
 use super::dialer::Dialer;
-use super::pipeline::Pipeline;
+use super::pipeline::{Pipeline, until_truncated};
 use super::proto::{self, raft_client::RaftClient};
 use super::wire;
 use crate::error::DecodeError;
@@ -43,13 +44,20 @@ struct ConnectionPool {
     dialer: Arc<dyn Dialer>,
     channels: Mutex<BTreeMap<NodeId, (String, Channel)>>,
     contact: Contact,
+    truncations: watch::Receiver<()>,
 }
 
 impl PeerConnections {
-    pub(crate) fn new(cluster: ClusterId, node: NodeId, timeout: Duration, dialer: Arc<dyn Dialer>) -> Self {
+    pub(crate) fn new(
+        cluster: ClusterId,
+        node: NodeId,
+        timeout: Duration,
+        dialer: Arc<dyn Dialer>,
+        truncations: watch::Receiver<()>,
+    ) -> Self {
         let channels = Mutex::default();
         let contact = Contact::default();
-        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact }))
+        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact, truncations }))
     }
 
     fn peer(&self, target: &Member) -> Peer {
@@ -232,6 +240,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     {
         Box::pin(async move {
             let time_limit = self.time_limit(&option);
+            let input = until_truncated(input, self.peers.0.truncations.clone());
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
             // openraft's pause after a failure happens while its first request is taken. Without this line, a refused
             // connection would be retried thousands of times a second.

@@ -1,7 +1,7 @@
 //! The sending half of a stream of appends: which of openraft's requests are sent, and which replies it gets back.
 //!
-//! Besides bounding the requests in flight, this works around three bugs of openraft 0.10.0-alpha.37. Version 0.10.2
-//! fixes all three.
+//! Besides bounding the requests in flight, this works around four bugs of openraft 0.10.0-alpha.37. Version 0.10.2
+//! fixes at least the first three.
 //!
 //! - **Stale reads.** openraft takes an acknowledgement as the reply to every request that ends at the same entry,
 //!   including later requests that only carry a commit. A replaced leader can then confirm a read with an
@@ -10,13 +10,16 @@
 //! - **Purged entries.** openraft may cancel an order to replicate, purge the log, and still carry the order out. It
 //!   then sends empty requests for as long as the follower answers, and only checks for a newer order once the stream
 //!   has ended. See [`lacks_committed_entries`].
+//! - **A deposed leader's truncated log.** See [`until_truncated`].
 
 use std::collections::VecDeque;
 use std::pin::pin;
+use std::task::Poll;
 
 use futures::channel::mpsc;
 use futures::{Stream, StreamExt as _};
 use openraft::raft::AppendEntriesRequest;
+use tokio::sync::watch;
 
 use super::{proto, wire};
 use crate::raft::{LogId, TypeConfig};
@@ -39,6 +42,21 @@ fn lacks_committed_entries(request: &Request) -> bool {
     let previous = request.prev_log_id.map(|id| id.index);
     let committed = request.leader_commit.map(|id| id.index);
     request.entries.is_empty() && previous < committed
+}
+
+/// Stops taking requests from openraft once this replica truncates its log, which means that it has been deposed.
+///
+/// openraft reads the log before it checks that it still leads. If the log now ends before the last entry that it sent,
+/// the range to read is reversed. Release builds tolerate that, but debug builds fail an assertion.
+pub(super) fn until_truncated(
+    mut requests: impl Stream<Item = Request> + Unpin,
+    mut truncations: watch::Receiver<()>,
+) -> impl Stream<Item = Request> + Unpin {
+    truncations.mark_unchanged();
+    futures::stream::poll_fn(move |context| match truncations.has_changed() {
+        Ok(false) => requests.poll_next_unpin(context),
+        Ok(true) | Err(_) => Poll::Ready(None),
+    })
 }
 
 /// Forwards openraft's requests to one gRPC call and tracks those that have no reply yet.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use tokio::sync::watch;
 
 use super::{
     Entry, LogId, TypeConfig, Vote, entry_from_wal, entry_to_wal, position_from_raft, position_to_raft, vote_from_raft,
@@ -26,11 +27,17 @@ const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
 pub(crate) struct LogStore {
     wal: Wal,
     observer: Option<Arc<dyn Observer>>,
+    truncated: watch::Sender<()>,
 }
 
 impl LogStore {
     pub(crate) fn new(wal: Wal, observer: Option<Arc<dyn Observer>>) -> Self {
-        Self { wal, observer }
+        Self { wal, observer, truncated: watch::Sender::new(()) }
+    }
+
+    /// Returns a channel that changes whenever the log is truncated. A leader never truncates its log.
+    pub(crate) fn watch_truncations(&self) -> watch::Receiver<()> {
+        self.truncated.subscribe()
     }
 
     async fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Entry>> {
@@ -144,6 +151,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        self.truncated.send_replace(());
         self.wal.truncate(last.map(|last| last.index)).map_err(io::Error::other)
     }
 
