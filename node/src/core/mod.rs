@@ -32,6 +32,7 @@ mod tasks;
 mod wiring;
 
 use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -79,7 +80,9 @@ pub use crate::compat::core::{CoreSeams, Drafted, Published};
 
 /// A handle to the running core of a node. The listeners, the site and the binaries all use it.
 pub struct Core {
-    parts: Parts,
+    /// A trait object, so that the compiler need not walk every component to prove `Send` and `Sync`. It repeats that
+    /// proof for each `async_trait` method, which took most of this crate's build time.
+    parts: Box<dyn Deref<Target = Parts> + Send + Sync>,
     /// The resources of the running core, or `None` once it has stopped.
     running: tokio::sync::Mutex<Option<start::CoreResources>>,
 }
@@ -244,7 +247,7 @@ impl Core {
     /// Returns the public list of admitted voters, or `None` if a read from the on-disk index has failed. The list is
     /// final after the Voting seal. This function blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {
-        let Parts { ledger, context, .. } = &self.parts;
+        let Parts { ledger, context, .. } = &**self.parts;
         let state = ledger.state.read();
         let index = &ledger.disk_index;
         // Keep the list in memory if it is short or there is no disk space for it.

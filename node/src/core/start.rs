@@ -46,7 +46,7 @@ pub(super) async fn start(setup: CoreSetup, deps: CoreDeps, supervisor: Supervis
     // From here on apply knows the end of the log.
     let _first = parts.context.consensus.set(consensus.clone());
     let tasks = tasks::spawn(&parts, &consensus, background, first);
-    Ok(Core { parts, running: tokio::sync::Mutex::new(Some(CoreResources { tasks, lock })) })
+    Ok(Core { parts: Box::new(Box::new(parts)), running: tokio::sync::Mutex::new(Some(CoreResources { tasks, lock })) })
 }
 
 fn lock_folder(deps: &CoreDeps, folder: &Path) -> Result<LockGuard, CoreError> {
