@@ -4,15 +4,18 @@
 //! Records are resent when the leader changes or when they stay unapplied for too long. A record only leaves the outbox
 //! once it is applied, so none is lost. If the leader does not answer, records go through other nodes ([`Relay`]).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::StreamExt as _;
+use futures::stream::FuturesOrdered;
 use tamga_consensus::{Consensus, Role, Status};
 use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tamga_platform::planted;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::leader::queue::Queue;
 use crate::leader::relay::Relay;
@@ -21,6 +24,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
+use crate::shared::pipelining::may_pipeline;
 
 /// If one call forwards at least this many records, [`AdaptiveLinger`] treats the load as high when it chooses the
 /// batching delay.
@@ -29,6 +33,11 @@ const LARGE_CALL: usize = 32;
 const TICK: Duration = Duration::from_millis(250);
 /// How long to wait before forwarding again after the leader has failed to accept records.
 const BACKOFF: Duration = Duration::from_millis(100);
+/// The minimum interval between calls that are in flight together ([`crate::shared::pipelining`]).
+const PIPELINE_INTERVAL: Duration = Duration::from_millis(4);
+
+/// A record's number in the outbox, its id and its bytes.
+type OutboxRecord = (u64, RecordId, Bytes);
 
 /// The leader to which records are currently forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,9 +82,6 @@ impl Forwarder {
                 self.outbox.ready_all();
                 last = now;
             }
-            let stale =
-                self.outbox.ready_stale(Outbox::stale_limit(Instant::now(), self.context.tuning.reforward_after));
-            metrics::counter!("tamga_reforwarded_total").increment(stale as u64);
             let handing = async {
                 while let Some(target) = now
                     && self.hand_over(target, &mut linger).await
@@ -98,13 +104,9 @@ impl Forwarder {
         if matches!(to, ForwardTarget::Other { .. }) {
             linger.wait(|| self.outbox.ready_count()).await;
         }
-        let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
-        // Drop records that were applied between admission's ledger check and the outbox insert.
-        let applied: Vec<RecordId> =
-            records.extract_if(.., |(_, id, _)| self.ledger.is_applied(id)).map(|(_, id, _)| id).collect();
-        self.outbox.remove(applied.iter(), self.context.now_ms());
+        let records = self.next_records();
         if records.is_empty() {
-            return !applied.is_empty();
+            return false;
         }
         let ForwardTarget::Other { leader, .. } = to else {
             let taken = records.into_iter().take_while(|(_, id, bytes)| self.queue.push(*id, bytes.clone()));
@@ -114,23 +116,86 @@ impl Forwarder {
             return more;
         };
         linger.took(records.len());
+        let is_taken = self.send_pipelined(leader, records, linger).await;
+        if !is_taken {
+            // The next tick or a change of leader triggers a retry.
+            sleep(BACKOFF).await;
+        }
+        is_taken
+    }
+
+    /// Returns the oldest records that the leader has not taken yet, including any that are on their way to it.
+    fn next_records(&self) -> Vec<OutboxRecord> {
+        // Continuous traffic keeps calls in flight indefinitely, so this cannot be left to the main loop.
+        let stale = self.outbox.ready_stale(Outbox::stale_limit(Instant::now(), self.context.tuning.reforward_after));
+        metrics::counter!("tamga_reforwarded_total").increment(stale as u64);
+        loop {
+            let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
+            // Drop records that were applied between admission's ledger check and the outbox insert.
+            let applied: Vec<RecordId> =
+                records.extract_if(.., |(_, id, _)| self.ledger.is_applied(id)).map(|(_, id, _)| id).collect();
+            self.outbox.remove(applied.iter(), self.context.now_ms());
+            if !records.is_empty() || applied.is_empty() {
+                return records;
+            }
+        }
+    }
+
+    /// Sends `records` to the leader, followed by any later records that need not wait for its reply. Returns true once
+    /// every call has succeeded, or false as soon as one fails. Unconfirmed records stay ready to be sent again.
+    async fn send_pipelined(&self, leader: u32, mut records: Vec<OutboxRecord>, linger: &AdaptiveLinger) -> bool {
+        let mut calls = FuturesOrdered::new();
+        let mut in_flight = BTreeSet::new();
+        let mut is_pipelining = true;
+        let mut earliest = Instant::now();
+        loop {
+            is_pipelining = is_pipelining
+                && linger.is_light_load(in_flight.len() + records.len())
+                && records.iter().all(|(_, _, bytes)| may_pipeline(bytes));
+            if !records.is_empty() && (is_pipelining || calls.is_empty()) {
+                in_flight.extend(records.iter().map(|(number, _, _)| *number));
+                calls.push_back(self.call_leader(leader, records));
+                earliest = Instant::now() + PIPELINE_INTERVAL;
+            }
+            let next_is_due = async {
+                sleep_until(earliest).await;
+                self.outbox.ready.notified().await;
+            };
+            records = tokio::select! {
+                biased;
+                reply = calls.next() => {
+                    let Some(reply) = reply else { return true };
+                    let Some(taken) = reply else { return false };
+                    self.mark_taken(&taken);
+                    for (number, _, _) in &taken {
+                        in_flight.remove(number);
+                    }
+                    Vec::new()
+                }
+                () = next_is_due, if is_pipelining => self.next_records(),
+            };
+            records.retain(|(number, _, _)| !in_flight.contains(number));
+        }
+    }
+
+    /// Makes one `Forward` call, and returns the records if the leader took them.
+    async fn call_leader(&self, leader: u32, records: Vec<OutboxRecord>) -> Option<Vec<OutboxRecord>> {
         let submissions: Vec<Bytes> = records.iter().map(|(_, _, bytes)| bytes.clone()).collect();
         metrics::counter!("tamga_forwarded_total").increment(submissions.len() as u64);
         match self.relay.deliver(leader, submissions).await {
-            Ok(true) => {
-                self.outbox.mark_handed(records.iter().map(|(number, _, _)| *number), Instant::now());
-                if planted::is("outbox-forgets-early") {
-                    self.outbox.remove(records.iter().map(|(_, id, _)| id), self.context.now_ms());
-                }
-                true
-            }
+            Ok(true) => Some(records),
             refused => {
                 // If the leader keeps refusing, `leader::watch` notices from the age of the oldest record.
                 tracing::debug!(leader, ?refused, "the leader took no records; they stay in the outbox");
-                sleep(BACKOFF).await;
-                // The next tick or a change of leader triggers a retry.
-                false
+                None
             }
+        }
+    }
+
+    fn mark_taken(&self, records: &[OutboxRecord]) {
+        self.outbox.mark_handed(records.iter().map(|(number, _, _)| *number), Instant::now());
+        if planted::is("outbox-forgets-early") {
+            self.outbox.remove(records.iter().map(|(_, id, _)| id), self.context.now_ms());
         }
     }
 }

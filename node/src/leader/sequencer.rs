@@ -1,4 +1,5 @@
-//! The sequencer. While this node is the leader, it packs records into signed batches and proposes them one at a time.
+//! The sequencer. While this node is the leader, it packs records into signed batches and proposes them.
+//! Several small batches of identifications can be in flight at once ([`crate::shared::pipelining`]).
 //!
 //! A crash or loss of leadership is safe at any point. A batch is either committed or not. Unapplied records are still
 //! in the outbox of the node that promised them, which sends them again. If a record ends up in two batches, apply
@@ -17,6 +18,7 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::in_flight::{BatchesInFlight, ProposedBatch};
 use super::queue::{Queue, QueuedRecord};
 use super::totals::TotalScreen;
 use crate::roster::epoch::Epoch;
@@ -24,6 +26,7 @@ use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
+use crate::shared::pipelining::may_pipeline;
 
 /// How long the sequencer waits before retrying after a failed Raft proposal or read.
 const BACKOFF: Duration = Duration::from_millis(50);
@@ -36,6 +39,9 @@ const SIGN_INLINE_BYTES: usize = 64 << 10;
 /// The batch size, in records, at which the adaptive batching delay ([`AdaptiveLinger`]) treats the load as high. Other
 /// nodes verify the signatures of such a batch in bulk.
 const LARGE_BATCH: usize = 96;
+/// The minimum interval between batches that are in flight together. Each batch costs every node a sync and several
+/// messages. Nodes at one site commit a batch sooner than this, so they rarely have more than one in flight.
+const PIPELINE_INTERVAL: Duration = Duration::from_millis(6);
 
 /// The sequencer's state for one Raft term in which this node is the leader.
 struct LeaderTerm {
@@ -48,6 +54,7 @@ struct LeaderTerm {
     warned: Option<Instant>,
     linger: AdaptiveLinger,
     totals: TotalScreen,
+    in_flight: BatchesInFlight,
 }
 
 impl LeaderTerm {
@@ -59,7 +66,15 @@ impl LeaderTerm {
             warned: None,
             linger: AdaptiveLinger::new(LARGE_BATCH),
             totals: TotalScreen::default(),
+            in_flight: BatchesInFlight::default(),
         }
+    }
+
+    /// Returns whether a batch of these records may be in flight together with other batches.
+    fn may_pipeline(&self, records: &[QueuedRecord]) -> bool {
+        !records.is_empty()
+            && self.linger.is_light_load(self.in_flight.record_count() + records.len())
+            && records.iter().all(|(_, bytes)| may_pipeline(bytes))
     }
 
     /// Rate-limits the warning about failed proposals. Returns whether to log one now.
@@ -126,7 +141,10 @@ impl Sequencer {
         let mut term = LeaderTerm::new(term);
         while self.leads(consensus, term.term) {
             self.next_batch(consensus, &mut term).await;
+            self.wait_for_next_turn(consensus, &mut term).await;
         }
+        // The queue may outlive the term, and ignores a resent record for as long as it is marked as in flight.
+        self.finish_all(consensus, &mut term).await;
         tracing::info!(term = term.term, batches = term.number - 1, "this node is no longer the leader");
     }
 
@@ -152,12 +170,42 @@ impl Sequencer {
             let state = self.ledger.state.read();
             self.queue.take(BATCH_ITEMS_MAX, BATCH_ITEM_BYTES_MAX, |id| state.leaf_of(id).is_some())
         };
+        if !term.in_flight.is_empty() && !term.may_pipeline(&records) {
+            self.queue.put_back(records);
+            return self.finish_all(consensus, term).await;
+        }
         term.linger.took(records.len());
         term.totals.screen(&mut records, &self.queue, &self.ledger, self.time.now_ms());
         if records.is_empty() {
             return self.idle(consensus, term).await;
         }
         self.propose(consensus, term, records, false).await;
+    }
+
+    /// Waits until no batch is in flight, or until queued records may follow the batches that are.
+    async fn wait_for_next_turn(&self, consensus: &Consensus, term: &mut LeaderTerm) {
+        while !term.in_flight.is_empty() {
+            let has_capacity = !term.in_flight.is_full();
+            let earliest = term.proposed + PIPELINE_INTERVAL;
+            let next_is_due = async {
+                sleep_until(earliest).await;
+                while self.queue.len() == 0 {
+                    self.queue.pushed.notified().await;
+                }
+            };
+            tokio::select! {
+                biased;
+                Some((batch, result)) = term.in_flight.next() => self.finish(consensus, term, batch, result).await,
+                () = next_is_due, if has_capacity => return,
+            }
+        }
+    }
+
+    /// Waits until every batch in flight has been applied or has failed.
+    async fn finish_all(&self, consensus: &Consensus, term: &mut LeaderTerm) {
+        while let Some((batch, result)) = term.in_flight.next().await {
+            self.finish(consensus, term, batch, result).await;
+        }
     }
 
     /// Waits while the queue is empty. Once the checkpoint interval has passed, proposes a pending checkpoint so that
@@ -199,6 +247,8 @@ impl Sequencer {
             self.queue.put_back(records);
             return sleep(BACKOFF).await;
         };
+        // `batch_time_ms` only knows the applied batches, and the clock may have been set back since the last proposal.
+        let time_ms = time_ms.max(term.in_flight.last_time_ms());
         let bytes = records.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();
         let batch = self.batch(term, time_ms, &records, cut);
         let sign = |key: &dyn Signer| batch.sign_with(key).map(|signed| signed.bytes().to_vec());
@@ -218,13 +268,13 @@ impl Sequencer {
         // Never reuse a number, even if the proposal fails: two batches with one number are evidence of misbehaviour.
         term.number += 1;
         metrics::histogram!("tamga_batch_items").record(records.len() as f64);
-        match consensus.propose_in(term.term, Bytes::from(payload)).await {
-            Ok(_) => {
-                metrics::histogram!("tamga_batch_seconds").record(started.elapsed().as_secs_f64());
-                // The batch is applied, so each record is now a leaf, already was one, or can never be one.
-                self.queue.done(&records);
-            }
-            Err(error) => self.handle_failed_proposal(consensus, term, error, records).await,
+        let is_exclusive = !term.may_pipeline(&records);
+        let proposer = consensus.clone();
+        let raft_term = term.term;
+        let proposal = async move { proposer.propose_in(raft_term, Bytes::from(payload)).await.map(drop) };
+        term.in_flight.push(ProposedBatch { records, time_ms, started }, proposal);
+        if is_exclusive {
+            self.finish_all(consensus, term).await;
         }
     }
 
@@ -242,13 +292,26 @@ impl Sequencer {
         }
     }
 
-    async fn handle_failed_proposal(
+    /// Handles the outcome of the oldest batch in flight. After a failure, no batch is in flight any more.
+    async fn finish(
         &self,
         consensus: &Consensus,
         term: &mut LeaderTerm,
-        error: ProposeError,
-        records: Vec<QueuedRecord>,
+        batch: ProposedBatch,
+        result: Result<(), ProposeError>,
     ) {
+        let ProposedBatch { mut records, started, .. } = batch;
+        let Err(error) = result else {
+            metrics::histogram!("tamga_batch_seconds").record(started.elapsed().as_secs_f64());
+            // The batch is applied, so each record is now a leaf, already was one, or can never be one.
+            return self.queue.done(&records);
+        };
+        // Later batches are requeued too, to keep the order. The queue drops any records that were applied.
+        let mut may_commit = matches!(error, ProposeError::Unknown(_));
+        while let Some((later, result)) = term.in_flight.next().await {
+            may_commit |= matches!(result, Err(ProposeError::Unknown(_)));
+            records.extend(later.records);
+        }
         match &error {
             ProposeError::Fatal(fatal) => self.context.fail(fatal.what()),
             ProposeError::NotLeader { .. } => {}
@@ -263,7 +326,7 @@ impl Sequencer {
         metrics::counter!("tamga_batches_not_proposed_total").increment(1);
         self.queue.put_back(records);
         sleep(BACKOFF).await;
-        if matches!(error, ProposeError::Unknown(_)) {
+        if may_commit {
             self.wait_until_log_is_applied(consensus, term.term).await;
         }
     }

@@ -37,10 +37,19 @@ impl AdaptiveLinger {
         }
     }
 
+    /// Returns whether the load is light. `outstanding` is the number of records that are waiting or in flight.
+    pub(crate) fn is_light_load(&self, outstanding: usize) -> bool {
+        outstanding < self.large && !self.is_burst()
+    }
+
+    fn is_burst(&self) -> bool {
+        self.last_large.is_some_and(|last| last.elapsed() <= BURST_LASTS)
+    }
+
     /// Delays the next batch during a burst of traffic, for as long as the queue is short but still growing. `waiting`
     /// returns the queue length.
     pub(crate) async fn wait(&self, waiting: impl Fn() -> usize) {
-        if self.last_large.is_none_or(|last| last.elapsed() > BURST_LASTS) {
+        if !self.is_burst() {
             return;
         }
         let mut before = 0;

@@ -15,6 +15,7 @@
 //! | `verify`, `key_cache` | verify signatures once, in parallel, ahead of judging |
 //! | `proofs` | verifies cell proofs once, without holding up identifications |
 //! | `linger` | delays batches and calls briefly under heavy load to make them larger |
+//! | `pipelining` | decides which records may be sent while earlier ones are still in flight |
 
 pub(crate) mod answer;
 pub(crate) mod clock;
@@ -26,6 +27,7 @@ pub(crate) mod ledger;
 pub(crate) mod linger;
 pub(crate) mod lock;
 pub(crate) mod outbox;
+pub(crate) mod pipelining;
 pub(crate) mod proofs;
 mod receipts;
 pub(crate) mod settings;

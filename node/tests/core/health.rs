@@ -26,7 +26,7 @@ use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
 /// A fault that affects files whose path has the given name as a component.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fault {
+pub(crate) enum Fault {
     /// A write to the file panics.
     Panic(&'static str),
     /// A write to the first file panics, and writes to the second wait until that has happened.
@@ -41,7 +41,7 @@ enum Fault {
 
 /// The real disk, with a fault that a test can switch on.
 #[derive(Debug, Clone, Default)]
-struct FaultyDisk(Arc<Mutex<Option<Fault>>>);
+pub(crate) struct FaultyDisk(Arc<Mutex<Option<Fault>>>);
 
 #[derive(Debug)]
 struct FaultyFile {
@@ -51,7 +51,7 @@ struct FaultyFile {
 }
 
 impl FaultyDisk {
-    fn has(&self, fault: Option<Fault>) {
+    pub(crate) fn has(&self, fault: Option<Fault>) {
         *self.0.lock().unwrap() = fault;
     }
 

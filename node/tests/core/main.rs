@@ -19,6 +19,7 @@ mod disk_space;
 mod health;
 mod malicious;
 mod patience;
+mod pipelining;
 mod restart;
 mod shares;
 mod story;

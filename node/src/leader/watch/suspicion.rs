@@ -12,10 +12,15 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
+use crate::shared::pipelining::BATCHES_IN_FLIGHT_MAX;
+
 /// The leader comes under suspicion once it has left a waiting record out of this many batches that had room for it.
-/// Two omissions are tolerated: one batch may already have been in flight, and another may have been proposed only to
-/// create a pending checkpoint.
-const LEFT_OUT_MIN: u64 = 3;
+/// Fewer omissions are tolerated: some batches may already have been in flight, and another may have been proposed only
+/// to create a pending checkpoint.
+const LEFT_OUT_MIN: u64 = BATCHES_IN_FLIGHT_MAX as u64 + 2;
+/// The number of omissions that suffices once the record has waited for [`Limits::wait_max`]. Without this lower limit,
+/// a leader could prolong its censorship by proposing batches slowly.
+const LEFT_OUT_OVERDUE_MIN: u64 = 3;
 /// The size, in bytes, up to which a batch is known to have room for more records. A batch this small has reached
 /// neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
@@ -121,7 +126,8 @@ impl WaitingRecord {
         if quiet >= if has_unapplied { limits.wait_max } else { limits.wait } {
             return WatchAction::Suspect("it sequences nothing although a quorum answers");
         }
-        let left_out = now.log.underfull - closer.log.underfull >= LEFT_OUT_MIN
+        let left_out_min = if self.since.elapsed() < limits.wait_max { LEFT_OUT_MIN } else { LEFT_OUT_OVERDUE_MIN };
+        let left_out = now.log.underfull - closer.log.underfull >= left_out_min
             || now.log.bytes - closer.log.bytes > limits.queue_bytes;
         if left_out {
             WatchAction::Suspect("it sequences other records and leaves this one out")
@@ -211,6 +217,25 @@ mod tests {
         assert_eq!(waiting.step(growth, false, LIMITS), WatchAction::Wait);
         tokio::time::advance(SECOND).await;
         assert!(matches!(waiting.step(growth, false, LIMITS), WatchAction::Suspect(_)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn batches_that_were_in_flight_during_a_stall_do_not_accuse_the_leader() {
+        let mut growth = Growth::default();
+        let mut waiting = WaitingRecord::new(1, 1, RecordId([1; 32]), growth);
+        waiting.start_close_watch(growth);
+        tokio::time::advance(30 * SECOND).await;
+        for _ in 0..BATCHES_IN_FLIGHT_MAX {
+            growth.log.add(600);
+            growth.leaves += 1;
+            assert_eq!(waiting.step(growth, true, LIMITS), WatchAction::Wait);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_leader_cannot_hide_censorship_by_proposing_slowly() {
+        let (after_s, why) = suspected(15 * SECOND, SECOND / 8, 600).await.unwrap();
+        assert!(after_s == 60 && why.contains("leaves this one out"), "{after_s} {why}");
     }
 
     /// Checks that a leader is suspected if it keeps repeating one full batch. A leader that runs an older software
