@@ -10,12 +10,11 @@ use std::sync::{Arc, OnceLock};
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use sha2::digest::Output;
 use sha2::{Digest as _, Sha256};
-use tamga_client::author::{Draft, GenesisDraft};
-use tamga_client::counting::{Part, read_counts};
-use tamga_client::election::{ElectionFile, FormFile};
-use tamga_client::protocols::{Mapping, check};
-use tamga_client::registry::ImportedRoll;
-use tamga_client::verify::ProofBundle;
+use tamga_author::author::{Draft, GenesisDraft};
+use tamga_author::counting::{Part, read_counts};
+use tamga_author::election::{ElectionFile, FormFile};
+use tamga_author::protocols::{Mapping, check};
+use tamga_author::registry::ImportedRoll;
 use tamga_ledger::codec;
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::court::CourtBundle;
@@ -39,6 +38,7 @@ use tamga_ledger::tree::{
     TwinFrontier, decode_bundle, encode_bundle, prove_consistency, prove_inclusion,
 };
 use tamga_platform::disk::{Disk, MemDisk};
+use tamga_verify::verify::ProofBundle;
 
 /// A fuzz target, which accepts arbitrary bytes.
 pub type Target = fn(&[u8]);
@@ -380,7 +380,7 @@ fn form(bytes: &[u8]) {
 /// Fuzzes the parser of election definitions, without any included files.
 fn election(bytes: &[u8]) {
     struct One<'a>(&'a [u8]);
-    impl tamga_client::election::Files for One<'_> {
+    impl tamga_author::election::Files for One<'_> {
         fn read(&self, name: &str) -> Result<Vec<u8>, String> {
             if name == "one" { Ok(self.0.to_vec()) } else { Err("there is no other file".to_owned()) }
         }

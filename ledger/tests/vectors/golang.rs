@@ -16,6 +16,9 @@ use tamga_ledger::tree::{
 
 /// Builds the Go program and returns its path, or `None` if it cannot be built.
 fn program(folder: &Path) -> Option<std::path::PathBuf> {
+    // With an empty cache, concurrent builds would each compile Go's standard library.
+    static BUILDING: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _building = BUILDING.lock();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker/go");
     let program = folder.join("interop");
     let built = Command::new("go").args(["build", "-o"]).arg(&program).arg(".").current_dir(source).output();
