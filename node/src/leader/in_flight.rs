@@ -13,7 +13,7 @@ use crate::shared::pipelining::BATCHES_IN_FLIGHT_MAX;
 
 type ProposalResult = Result<(), ProposeError>;
 
-/// What the leader keeps of a batch until it is applied.
+/// The records and times of a batch in flight.
 pub(super) struct ProposedBatch {
     pub(super) records: Vec<QueuedRecord>,
     pub(super) time_ms: u64,
