@@ -40,7 +40,7 @@ const SIGN_INLINE_BYTES: usize = 64 << 10;
 /// nodes verify the signatures of such a batch in bulk.
 const LARGE_BATCH: usize = 96;
 /// The minimum interval between batches that are in flight together. Each batch costs every node a sync and several
-/// messages. Nodes at one site commit a batch sooner than this, so they rarely have more than one in flight.
+/// messages. A batch that is applied sooner than this never overlaps the next one.
 const PIPELINE_INTERVAL: Duration = Duration::from_millis(6);
 
 /// The sequencer's state for one Raft term in which this node is the leader.
