@@ -5,13 +5,13 @@
 //! and stalled windows. The random numbers are seeded, but which packet gets which number is not reproducible.
 
 use super::links::{Links, PacketCounters};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
 use tamga_platform::entropy::{Entropy, SeededEntropy, random_bytes};
 use tokio::task::JoinSet;
-use tokio::time::sleep;
 use tokio_tun::Tun;
 
 /// The address prefix of the test network. It is reserved for benchmarking (RFC 2544) and is never routed.
@@ -38,20 +38,61 @@ impl Switch {
     pub fn begin(interfaces: BTreeMap<u32, Tun>, links: &Links, seed: u64) -> Self {
         let interfaces: Arc<BTreeMap<u32, Tun>> = Arc::new(interfaces);
         let dice = Arc::new(SeededEntropy::new(seed));
+        let (delayed, arrivals) = mpsc::channel();
+        let receivers = Arc::downgrade(&interfaces);
+        std::thread::spawn(move || deliver_when_due(&arrivals, &receivers));
         let mut carriers = JoinSet::new();
         for node in interfaces.keys() {
-            let wire = Wire { interfaces: Arc::clone(&interfaces), links: links.clone(), dice: Arc::clone(&dice) };
+            let wire = Wire {
+                interfaces: Arc::clone(&interfaces),
+                links: links.clone(),
+                dice: Arc::clone(&dice),
+                delayed: delayed.clone(),
+            };
             carriers.spawn(wire.carry(*node));
         }
         Self { _carriers: carriers }
     }
 }
 
-#[derive(Clone)]
 struct Wire {
     interfaces: Arc<BTreeMap<u32, Tun>>,
     links: Links,
     dice: Arc<SeededEntropy>,
+    delayed: mpsc::Sender<DelayedPacket>,
+}
+
+struct DelayedPacket {
+    due: Instant,
+    to: u32,
+    bytes: Vec<u8>,
+}
+
+/// Delivers delayed packets until the switch is dropped. Tokio's timers are too coarse for this: they round each delay
+/// up to whole milliseconds, and reorder the packets within one.
+fn deliver_when_due(arrivals: &mpsc::Receiver<DelayedPacket>, interfaces: &Weak<BTreeMap<u32, Tun>>) {
+    let mut waiting = VecDeque::<DelayedPacket>::new();
+    loop {
+        let pause = waiting.front().map_or(Duration::MAX, |next| next.due.saturating_duration_since(Instant::now()));
+        match arrivals.recv_timeout(pause) {
+            Ok(packet) => waiting.insert(waiting.partition_point(|other| other.due <= packet.due), packet),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return,
+        }
+        let Some(interfaces) = interfaces.upgrade() else { return };
+        let now = Instant::now();
+        let due_count = waiting.partition_point(|packet| packet.due <= now);
+        for packet in waiting.drain(..due_count) {
+            send_packet(&interfaces, packet.to, &packet.bytes);
+        }
+    }
+}
+
+fn send_packet(interfaces: &BTreeMap<u32, Tun>, to: u32, packet: &[u8]) {
+    if let Some(interface) = interfaces.get(&to) {
+        // A full queue drops the packet, as in a real network.
+        let _ = interface.try_send(packet);
+    }
 }
 
 impl Wire {
@@ -60,12 +101,12 @@ impl Wire {
         let Some(interface) = self.interfaces.get(&from) else { return };
         while let Ok(length) = interface.recv(&mut packet).await {
             if let Some(to) = destination(&packet[..length]) {
-                self.pass(from, to, &packet[..length]).await;
+                self.pass(from, to, &packet[..length]);
             }
         }
     }
 
-    async fn pass(&self, from: u32, to: u32, packet: &[u8]) {
+    fn pass(&self, from: u32, to: u32, packet: &[u8]) {
         let link = self.links.between(from, to);
         let counters = self.links.counters();
         if !link.open {
@@ -82,28 +123,17 @@ impl Wire {
         }
         if self.falls(link.duplicate) {
             PacketCounters::count(&counters.duplicated);
-            self.deliver(to, packet, delay + link.jitter).await;
+            self.deliver(to, packet, delay + link.jitter);
         }
-        self.deliver(to, packet, delay).await;
+        self.deliver(to, packet, delay);
     }
 
-    async fn deliver(&self, to: u32, packet: &[u8], delay: Duration) {
+    fn deliver(&self, to: u32, packet: &[u8], delay: Duration) {
         if delay.is_zero() {
-            return self.hand_over(to, packet).await;
+            return send_packet(&self.interfaces, to, packet);
         }
-        let wire = self.clone();
-        let packet = packet.to_vec();
-        tokio::spawn(async move {
-            sleep(delay).await;
-            wire.hand_over(to, &packet).await;
-        });
-    }
-
-    async fn hand_over(&self, to: u32, packet: &[u8]) {
-        if let Some(interface) = self.interfaces.get(&to) {
-            // A full queue drops the packet, as in a real network.
-            let _ = interface.send(packet).await;
-        }
+        // The receiving thread runs for as long as any sender exists.
+        let _ = self.delayed.send(DelayedPacket { due: Instant::now() + delay, to, bytes: packet.to_vec() });
     }
 
     /// Returns a random number from 0 to 999.
