@@ -23,7 +23,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::impls::ProgressResponder;
@@ -62,6 +61,7 @@ struct Replica {
     peers: PeerConnections,
     installer: Installer,
     status: watch::Receiver<Status>,
+    roles: watch::Receiver<Status>,
     local: Local,
     blocked_peers: BlockedPeers,
     held: watch::Sender<bool>,
@@ -241,8 +241,8 @@ impl Consensus {
     /// Returns the log position up to which a replica must apply entries to see everything committed so far. The leader
     /// supplies the position once a quorum has confirmed that it is still the leader.
     async fn read_position(&self) -> Result<LogPosition, ReadError> {
-        let forward = match self.0.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
-            Ok(read) => return Ok(position_from_raft(*read.read_log_id().log_id())),
+        let forward = match self.0.peers.reads().confirm(&self.0.raft).await {
+            Ok(read) => return Ok(position_from_raft(read)),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => forward,
             Err(RaftError::APIError(error)) => return Err(ReadError::Unavailable(error.to_string())),
             Err(RaftError::Fatal(fatal)) => return Err(self.fatal(&fatal).into()),
@@ -261,9 +261,7 @@ impl Consensus {
     /// Returns this replica's current status.
     #[must_use]
     pub fn status(&self) -> Status {
-        let metrics = self.0.raft.metrics();
-        let metrics = metrics.borrow_watched().clone();
-        status_of(&metrics, &self.0.local)
+        status_of(&self.0.raft.metrics().borrow_watched(), &self.0.local)
     }
 
     /// Returns the leader's id. This is cheap enough to call for every record, unlike [`status`](Self::status).
@@ -295,6 +293,14 @@ impl Consensus {
     #[must_use]
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.0.status.clone()
+    }
+
+    /// Like [`watch_status`](Self::watch_status), but only reports changes of the role, the term, the leader, the members
+    /// and the free disk space. The other fields are stale. Prefer this for a long wait, because the full status changes
+    /// several times for each entry.
+    #[must_use]
+    pub fn watch_roles(&self) -> watch::Receiver<Status> {
+        self.0.roles.clone()
     }
 
     /// Subscribes to fatal errors. The value becomes `Some` when a failure has permanently stopped consensus on this
@@ -338,7 +344,7 @@ impl Consensus {
             newest_leader: self.0.newest_leader.clone(),
             shun_for: Duration::from_millis(election_ms_max.saturating_mul(SHUN_FACTOR)),
         };
-        Service::new(self.0.raft.clone(), self.0.installer.clone(), gate)
+        Service::new(self.0.raft.clone(), self.0.installer.clone(), gate, self.0.peers.reads().clone())
     }
 
     fn failure(&self) -> Option<Fatal> {

@@ -77,8 +77,9 @@ impl Consensus {
             newest_leader: newest_leader.subscribe(),
         };
         let first = status_of(&raft.metrics().borrow_watched().clone(), &local);
+        let (publish_roles, roles) = watch::channel(first.clone());
         let (status, watched) = watch::channel(first);
-        tokio::spawn(follow(raft.clone(), local.clone(), status));
+        tokio::spawn(follow(raft.clone(), local.clone(), status, publish_roles));
         let fatal = guard(&raft, failures);
         let installer = Installer::new(raft.clone(), signals.clone(), timeout / 2);
         let queue_permits = Semaphore::new(QUEUE_KIB_MAX as usize);
@@ -92,6 +93,7 @@ impl Consensus {
             peers,
             installer,
             status,
+            roles,
             local,
             blocked_peers: BlockedPeers::default(),
             held,

@@ -33,7 +33,7 @@ impl Consensus {
     }
 
     async fn replace_lost_leaders(self, mut streams: watch::Receiver<usize>) {
-        let mut status = self.watch_status();
+        let mut status = self.watch_roles();
         loop {
             let stopped = async { status.wait_for(|status| status.role == Role::Stopped).await.map(drop) };
             tokio::select! {

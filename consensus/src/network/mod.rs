@@ -8,6 +8,7 @@ mod contact;
 mod dialer;
 mod peer;
 mod pipeline;
+mod reads;
 mod service;
 mod wire;
 
@@ -24,6 +25,7 @@ pub use contact::LOG_DIRECTIVES;
 pub use dialer::{Dialer, Stream, TcpDialer};
 pub(crate) use peer::{PeerConnections, ReadIndex};
 pub use proto::raft_server::RaftServer;
+pub(crate) use reads::PendingReads;
 pub use service::Service;
 pub(crate) use service::{BlockedPeers, Gate, LastHeard};
 

@@ -27,6 +27,7 @@ use super::contact::Contact;
 use super::dialer::Dialer;
 use super::pipeline::{Pipeline, until_truncated};
 use super::proto::{self, raft_client::RaftClient};
+use super::reads::PendingReads;
 use super::wire;
 use crate::error::DecodeError;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
@@ -44,6 +45,7 @@ struct ConnectionPool {
     dialer: Arc<dyn Dialer>,
     channels: Mutex<BTreeMap<NodeId, (String, Channel)>>,
     contact: Contact,
+    reads: PendingReads,
     truncations: watch::Receiver<()>,
 }
 
@@ -57,7 +59,13 @@ impl PeerConnections {
     ) -> Self {
         let channels = Mutex::default();
         let contact = Contact::default();
-        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact, truncations }))
+        let reads = PendingReads::default();
+        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact, reads, truncations }))
+    }
+
+    /// Returns the reads that are waiting for acknowledgements on these connections.
+    pub(crate) fn reads(&self) -> &PendingReads {
+        &self.0.reads
     }
 
     fn peer(&self, target: &Member) -> Peer {
@@ -331,7 +339,9 @@ impl Peer {
             match call.pipeline.send_until(reply).await {
                 Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
                     Ok(Ok(matching)) => {
-                        if call.pipeline.acknowledge(matching) {
+                        // A read that begins from now on is newer than every request sent so far, so no acknowledgement
+                        // of those can confirm it.
+                        if call.pipeline.acknowledge(matching) || self.peers.reads().is_empty() {
                             return Some((Ok(Ok(matching)), Some(call)));
                         }
                     }

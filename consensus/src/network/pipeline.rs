@@ -115,7 +115,7 @@ impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
     }
 
     /// Records that the oldest request was acknowledged up to `matching`, and returns whether the acknowledgement may
-    /// be passed on to openraft.
+    /// be passed on to openraft while a read is pending.
     ///
     /// It must be withheld while a later request that ends at the same position is unanswered. The reply to that
     /// request acknowledges the same entries, so withholding this one delays them by at most a round trip.

@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::{Stream, StreamExt, stream};
-use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::raft::{AppendEntriesRequest, VoteResponse};
@@ -18,7 +17,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::pipeline::has_later_commit;
 use super::proto::{self, raft_server};
-use super::wire;
+use super::{PendingReads, wire};
 use crate::application::Observer;
 use crate::error::DecodeError;
 use crate::raft::{EntryPayload, Installer, Local, OfferOutcome, Raft, TypeConfig, Vote, position_from_raft};
@@ -30,6 +29,7 @@ pub struct Service {
     raft: Raft,
     installer: Installer,
     gate: Gate,
+    reads: PendingReads,
 }
 
 impl fmt::Debug for Service {
@@ -39,8 +39,8 @@ impl fmt::Debug for Service {
 }
 
 impl Service {
-    pub(crate) const fn new(raft: Raft, installer: Installer, gate: Gate) -> Self {
-        Self { raft, installer, gate }
+    pub(crate) const fn new(raft: Raft, installer: Installer, gate: Gate, reads: PendingReads) -> Self {
+        Self { raft, installer, gate, reads }
     }
 
     fn hears_another_leader(&self, candidate: NodeId) -> bool {
@@ -356,8 +356,8 @@ impl raft_server::Raft for Service {
         let identity = self.gate.identity(&request)?;
         self.gate.admit(identity, request.get_ref().envelope.as_ref())?;
         let mut reply = proto::ReadIndexReply::default();
-        match self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
-            Ok(read) => reply.position = Some(wire::position(*read.read_log_id().log_id())),
+        match self.reads.confirm(&self.raft).await {
+            Ok(read) => reply.position = Some(wire::position(read)),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
                 reply.leader = forward.leader_id;
             }

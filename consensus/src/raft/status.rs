@@ -99,13 +99,16 @@ pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Sta
     }
 }
 
-/// Publishes every status change until openraft stops. The metrics are cloned immediately, because holding a reference
-/// across an await would block openraft.
-pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<Status>) {
+/// Publishes every status change until openraft stops. The metrics must not be borrowed across an await, because that
+/// would block openraft.
+pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<Status>, roles: watch::Sender<Status>) {
     let mut metrics = raft.metrics();
     drop(raft);
     loop {
-        let now = status_of(&metrics.borrow_watched().clone(), &local);
+        let now = status_of(&metrics.borrow_watched(), &local);
+        if !has_same_roles(&roles.borrow(), &now) {
+            roles.send_replace(now.clone());
+        }
         status.send_if_modified(|status| {
             let changed = *status != now;
             *status = now;
@@ -121,4 +124,16 @@ pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<S
         }
     }
     status.send_modify(|status| status.role = Role::Stopped);
+    roles.send_modify(|status| status.role = Role::Stopped);
+}
+
+/// Compares the fields that [`Consensus::watch_roles`](crate::Consensus::watch_roles) reports.
+fn has_same_roles(one: &Status, other: &Status) -> bool {
+    const fn member_role(status: &MemberStatus) -> (&Member, bool) {
+        (&status.member, status.voter)
+    }
+    let own_role = |status: &Status| (status.role, status.term, status.disk_low, status.disk_full);
+    own_role(one) == own_role(other)
+        && one.leader == other.leader
+        && one.members.iter().map(member_role).eq(other.members.iter().map(member_role))
 }
