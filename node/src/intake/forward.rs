@@ -24,7 +24,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
-use crate::shared::pipelining::may_pipeline;
+use crate::shared::pipelining::{PipelinePacer, may_pipeline};
 
 /// If one call forwards at least this many records, [`AdaptiveLinger`] treats the load as high when it chooses the
 /// batching delay.
@@ -33,8 +33,6 @@ const LARGE_CALL: usize = 32;
 const TICK: Duration = Duration::from_millis(250);
 /// How long to wait before forwarding again after the leader has failed to accept records.
 const BACKOFF: Duration = Duration::from_millis(100);
-/// The minimum interval between calls that are in flight together ([`crate::shared::pipelining`]).
-const PIPELINE_INTERVAL: Duration = Duration::from_millis(4);
 
 /// A record's number in the outbox, its id and its bytes.
 type OutboxRecord = (u64, RecordId, Bytes);
@@ -67,9 +65,11 @@ pub(crate) struct Forwarder {
 impl Forwarder {
     /// Forwards records until this node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
-        let mut statuses = consensus.watch_status();
+        let mut statuses = consensus.watch_roles();
         let mut last = None;
         let mut linger = AdaptiveLinger::new(LARGE_CALL);
+        // A call costs far less than a batch, so a record for a distant leader does not wait at all.
+        let mut pacer = PipelinePacer::new(Duration::ZERO);
         loop {
             tokio::select! {
                 () = self.outbox.ready.notified() => {}
@@ -84,7 +84,7 @@ impl Forwarder {
             }
             let handing = async {
                 while let Some(target) = now
-                    && self.hand_over(target, &mut linger).await
+                    && self.hand_over(target, &mut linger, &mut pacer).await
                     && !self.context.is_stopping()
                 {}
             };
@@ -100,7 +100,7 @@ impl Forwarder {
     }
 
     /// Forwards the next records, and returns whether more may be ready immediately.
-    async fn hand_over(&self, to: ForwardTarget, linger: &mut AdaptiveLinger) -> bool {
+    async fn hand_over(&self, to: ForwardTarget, linger: &mut AdaptiveLinger, pacer: &mut PipelinePacer) -> bool {
         if matches!(to, ForwardTarget::Other { .. }) {
             linger.wait(|| self.outbox.ready_count()).await;
         }
@@ -116,12 +116,10 @@ impl Forwarder {
             return more;
         };
         linger.took(records.len());
-        let is_taken = self.send_pipelined(leader, records, linger).await;
-        if !is_taken {
-            // The next tick or a change of leader triggers a retry.
+        if !self.send_pipelined(leader, records, linger, pacer).await {
             sleep(BACKOFF).await;
         }
-        is_taken
+        true
     }
 
     /// Returns the oldest records that the leader has not taken yet, including any that are on their way to it.
@@ -143,7 +141,13 @@ impl Forwarder {
 
     /// Sends `records` to the leader, followed by any later records that need not wait for its reply. Returns true once
     /// every call has succeeded, or false as soon as one fails. Unconfirmed records stay ready to be sent again.
-    async fn send_pipelined(&self, leader: u32, mut records: Vec<OutboxRecord>, linger: &AdaptiveLinger) -> bool {
+    async fn send_pipelined(
+        &self,
+        leader: u32,
+        mut records: Vec<OutboxRecord>,
+        linger: &AdaptiveLinger,
+        pacer: &mut PipelinePacer,
+    ) -> bool {
         let mut calls = FuturesOrdered::new();
         let mut in_flight = BTreeSet::new();
         let mut is_pipelining = true;
@@ -154,8 +158,9 @@ impl Forwarder {
                 && records.iter().all(|(_, _, bytes)| may_pipeline(bytes));
             if !records.is_empty() && (is_pipelining || calls.is_empty()) {
                 in_flight.extend(records.iter().map(|(number, _, _)| *number));
-                calls.push_back(self.call_leader(leader, records));
-                earliest = Instant::now() + PIPELINE_INTERVAL;
+                let sent = Instant::now();
+                calls.push_back(async move { (self.call_leader(leader, records).await, sent.elapsed()) });
+                earliest = sent + pacer.interval();
             }
             let next_is_due = async {
                 sleep_until(earliest).await;
@@ -164,8 +169,9 @@ impl Forwarder {
             records = tokio::select! {
                 biased;
                 reply = calls.next() => {
-                    let Some(reply) = reply else { return true };
+                    let Some((reply, round_trip)) = reply else { return true };
                     let Some(taken) = reply else { return false };
+                    pacer.record_round_trip(round_trip);
                     self.mark_taken(&taken);
                     for (number, _, _) in &taken {
                         in_flight.remove(number);

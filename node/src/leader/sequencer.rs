@@ -26,7 +26,7 @@ use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
-use crate::shared::pipelining::may_pipeline;
+use crate::shared::pipelining::{PipelinePacer, may_pipeline};
 
 /// How long the sequencer waits before retrying after a failed Raft proposal or read.
 const BACKOFF: Duration = Duration::from_millis(50);
@@ -41,7 +41,7 @@ const SIGN_INLINE_BYTES: usize = 64 << 10;
 const LARGE_BATCH: usize = 96;
 /// The minimum interval between batches that are in flight together. Each batch costs every node a sync and several
 /// messages. A batch that is applied sooner than this never overlaps the next one.
-const PIPELINE_INTERVAL: Duration = Duration::from_millis(6);
+const PIPELINE_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The sequencer's state for one Raft term in which this node is the leader.
 struct LeaderTerm {
@@ -53,6 +53,7 @@ struct LeaderTerm {
     /// When a failed proposal was last logged.
     warned: Option<Instant>,
     linger: AdaptiveLinger,
+    pacer: PipelinePacer,
     totals: TotalScreen,
     in_flight: BatchesInFlight,
 }
@@ -65,6 +66,7 @@ impl LeaderTerm {
             proposed: Instant::now(),
             warned: None,
             linger: AdaptiveLinger::new(LARGE_BATCH),
+            pacer: PipelinePacer::new(PIPELINE_INTERVAL),
             totals: TotalScreen::default(),
             in_flight: BatchesInFlight::default(),
         }
@@ -103,7 +105,7 @@ pub(crate) struct Sequencer {
 impl Sequencer {
     /// Sequences records whenever this node is the leader, until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
-        let mut statuses = consensus.watch_status();
+        let mut statuses = consensus.watch_roles();
         while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
             tokio::select! {
                 () = self.lead(&consensus, term) => {}
@@ -186,7 +188,7 @@ impl Sequencer {
     async fn wait_for_next_turn(&self, consensus: &Consensus, term: &mut LeaderTerm) {
         while !term.in_flight.is_empty() {
             let has_capacity = !term.in_flight.is_full();
-            let earliest = term.proposed + PIPELINE_INTERVAL;
+            let earliest = term.proposed + term.pacer.interval();
             let next_is_due = async {
                 sleep_until(earliest).await;
                 while self.queue.len() == 0 {
@@ -220,7 +222,7 @@ impl Sequencer {
             (false, true) => term.proposed + REPEAT_PENDING_AFTER.max(interval * 10),
             (false, false) => Instant::now() + Duration::from_secs(3_600),
         };
-        let mut statuses = consensus.watch_status();
+        let mut statuses = consensus.watch_roles();
         let current = term.term;
         let deposed = async move {
             let _ = statuses.wait_for(|status| status.role != Role::Leader || status.term != current).await;
@@ -303,6 +305,7 @@ impl Sequencer {
         let ProposedBatch { mut records, started, .. } = batch;
         let Err(error) = result else {
             metrics::histogram!("tamga_batch_seconds").record(started.elapsed().as_secs_f64());
+            term.pacer.record_round_trip(started.elapsed());
             // The batch is applied, so each record is now a leaf, already was one, or can never be one.
             return self.queue.done(&records);
         };

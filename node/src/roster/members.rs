@@ -146,7 +146,7 @@ impl Members {
 
     /// Keeps the roster up to date with Raft's voters, until this node stops.
     pub(crate) async fn follow_voters(self: Arc<Self>, consensus: Consensus) {
-        let mut status = consensus.watch_status();
+        let mut status = consensus.watch_roles();
         loop {
             let members = status.borrow_and_update().members.clone();
             let voters = members.iter().filter(|member| member.voter);

@@ -94,7 +94,7 @@ impl Reconciler {
     /// While this node is the leader, keeps the Raft membership in line with governance decisions. Runs until the node
     /// stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
-        let mut statuses = consensus.watch_status();
+        let mut statuses = consensus.watch_roles();
         while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
             tokio::select! {
                 () = self.reconcile_in(&consensus, term) => {}

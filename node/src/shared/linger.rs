@@ -11,10 +11,14 @@ use tokio::time::{Instant, sleep};
 
 /// A burst of traffic is considered over once this much time has passed without a large batch.
 const BURST_LASTS: Duration = Duration::from_secs(1);
-/// The length of one pause while a batch waits for more records. Together with the maximum number of pauses per batch,
-/// it bounds the added latency.
-const PAUSE: Duration = Duration::from_millis(5);
-const PAUSES_MAX: u32 = 4;
+/// A burst is also over after this many small batches in a row. One large batch after a stall must not delay a whole
+/// second of moderate traffic.
+const SMALL_BATCHES_MAX: u32 = 3;
+/// The longest time for which a batch waits for more records.
+pub(crate) const LINGER_MAX: Duration = Duration::from_millis(20);
+/// A batch stops waiting when no record has arrived for this long.
+const SILENCE_MAX: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Decides whether the next batch should wait for more records.
 #[derive(Debug)]
@@ -23,17 +27,22 @@ pub(crate) struct AdaptiveLinger {
     /// reaches twice this size.
     large: usize,
     last_large: Option<Instant>,
+    /// The number of batches since the last large one.
+    small_batches: u32,
 }
 
 impl AdaptiveLinger {
     pub(crate) const fn new(large: usize) -> Self {
-        Self { large, last_large: None }
+        Self { large, last_large: None, small_batches: 0 }
     }
 
     /// Records how many records went into the latest batch.
     pub(crate) fn took(&mut self, records: usize) {
         if records >= self.large {
             self.last_large = Some(Instant::now());
+            self.small_batches = 0;
+        } else if records > 0 {
+            self.small_batches = self.small_batches.saturating_add(1);
         }
     }
 
@@ -42,8 +51,9 @@ impl AdaptiveLinger {
         outstanding < self.large && !self.is_burst()
     }
 
-    fn is_burst(&self) -> bool {
-        self.last_large.is_some_and(|last| last.elapsed() <= BURST_LASTS)
+    /// Returns whether a recent batch was large.
+    pub(crate) fn is_burst(&self) -> bool {
+        self.small_batches < SMALL_BATCHES_MAX && self.last_large.is_some_and(|last| last.elapsed() <= BURST_LASTS)
     }
 
     /// Delays the next batch during a burst of traffic, for as long as the queue is short but still growing. `waiting`
@@ -52,14 +62,15 @@ impl AdaptiveLinger {
         if !self.is_burst() {
             return;
         }
-        let mut before = 0;
-        for _ in 0..PAUSES_MAX {
-            let now = waiting();
-            if now <= before || now >= 2 * self.large {
-                return;
+        let began = Instant::now();
+        let mut count = waiting();
+        let mut grew = began;
+        while (1..2 * self.large).contains(&count) && grew.elapsed() < SILENCE_MAX && began.elapsed() < LINGER_MAX {
+            sleep(POLL_INTERVAL).await;
+            let before = std::mem::replace(&mut count, waiting());
+            if count > before {
+                grew = Instant::now();
             }
-            before = now;
-            sleep(PAUSE).await;
         }
     }
 }
@@ -68,25 +79,34 @@ impl AdaptiveLinger {
 mod tests {
     use super::*;
 
-    /// Returns how many times `linger` pauses if the queue starts with one record and grows by `coming` records during
-    /// each pause.
-    async fn pauses(linger: &AdaptiveLinger, coming: usize) -> u32 {
+    /// Returns how long `linger` waits if the queue starts with one record and grows by `per_ms` each millisecond.
+    async fn delay(linger: &AdaptiveLinger, per_ms: usize) -> Duration {
         let began = Instant::now();
-        let made = || (began.elapsed().as_millis() / PAUSE.as_millis()) as u32;
-        linger.wait(|| 1 + coming * made() as usize).await;
-        made()
+        linger.wait(|| 1 + per_ms * began.elapsed().as_millis() as usize).await;
+        began.elapsed()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn records_wait_only_in_a_crowd_and_only_while_more_come() {
-        let mut linger = AdaptiveLinger::new(10);
-        linger.took(9);
-        assert_eq!(pauses(&linger, 1).await, 0, "no crowd");
-        linger.took(10);
-        assert_eq!(pauses(&linger, 1).await, PAUSES_MAX);
-        assert_eq!(pauses(&linger, 10).await, 2, "there are enough");
-        assert_eq!(pauses(&linger, 0).await, 1, "no more come");
+    async fn records_wait_only_during_a_burst_and_only_while_more_arrive() {
+        let mut linger = AdaptiveLinger::new(100);
+        linger.took(99);
+        assert_eq!(delay(&linger, 1).await, Duration::ZERO, "no burst");
+        linger.took(100);
+        assert_eq!(delay(&linger, 1).await, LINGER_MAX);
+        assert_eq!(delay(&linger, 100).await, Duration::from_millis(2), "there are enough");
+        assert_eq!(delay(&linger, 0).await, SILENCE_MAX, "no more arrive");
         sleep(BURST_LASTS).await;
-        assert_eq!(pauses(&linger, 1).await, 0, "the crowd has gone");
+        assert_eq!(delay(&linger, 1).await, Duration::ZERO, "the burst is over");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_few_small_batches_end_a_burst() {
+        let mut linger = AdaptiveLinger::new(100);
+        linger.took(100);
+        for _ in 0..SMALL_BATCHES_MAX {
+            assert_eq!(delay(&linger, 1).await, LINGER_MAX);
+            linger.took(20);
+        }
+        assert_eq!(delay(&linger, 1).await, Duration::ZERO);
     }
 }
