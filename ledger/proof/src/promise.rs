@@ -3,9 +3,11 @@
 //! A signed promise says that the record will be in the ledger, or that it already is and with which verdict. A signed
 //! refusal says why it will not be.
 
+mod batched;
+
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, PublicKey, RecordId};
-use crate::sign::{Domain, SignedMessage, Signer, SignerError, VerificationKey};
+use crate::sign::{Domain, SignatureCheck, SignedMessage, Signer, SignerError, VerificationKey};
 use crate::tree::LeafIndex;
 use crate::verdict::{Flag, Verdict};
 use ed25519_dalek::SigningKey;
@@ -16,6 +18,9 @@ pub use crate::compat::promise::*;
 
 /// Maximum size of an encoded promise or refusal.
 pub const PROMISE_BYTES_MAX: usize = 4_096;
+
+/// The gRPC metadata key with which a client says that it can verify batched promises. The value is ignored.
+pub const BATCHED_PROMISES_HEADER: &str = "tamga-batched-promises";
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
@@ -156,9 +161,28 @@ impl Promise {
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
     ) -> Result<Self, PromiseError> {
-        let signed: SignedMessage = codec::decode(bytes, PROMISE_BYTES_MAX)?;
-        let raw: PromiseBytes = codec::decode(&signed.message, PROMISE_BYTES_MAX)?;
-        check(&signed, Domain::Promise, raw.node, keys_of)?;
+        Self::verify_by(bytes, keys_of, &mut VerificationKey::verify)
+    }
+
+    /// Like [`verify_prepared`](Self::verify_prepared), but checks the signature with `is_valid`. A caller can use this
+    /// to verify the shared signature of batched promises only once.
+    ///
+    /// # Errors
+    /// A [`PromiseError`] if the promise is malformed, the node is unknown or the signature is invalid.
+    pub fn verify_by<K: IntoIterator<Item = VerificationKey>>(
+        bytes: &[u8],
+        keys_of: impl FnOnce(u32) -> K,
+        is_valid: &mut SignatureCheck<'_>,
+    ) -> Result<Self, PromiseError> {
+        let (message, signed, domain) = if batched::is_batched(bytes) {
+            let (message, head) = batched::decode(bytes)?;
+            (message, head, Domain::PromiseBatch)
+        } else {
+            let signed: SignedMessage = codec::decode(bytes, PROMISE_BYTES_MAX)?;
+            (signed.message.clone(), signed, Domain::Promise)
+        };
+        let raw: PromiseBytes = codec::decode(&message, PROMISE_BYTES_MAX)?;
+        check(&signed, domain, raw.node, keys_of, is_valid)?;
         let judged = match raw.judged.as_slice() {
             [] => None,
             [judged] => Some(Judgement {
@@ -200,7 +224,7 @@ impl NodeRefusal {
         let signed: SignedMessage = codec::decode(bytes, PROMISE_BYTES_MAX)?;
         let refusal: Self = codec::decode(&signed.message, PROMISE_BYTES_MAX)?;
         let keys_of = |node| keys_of(node).into_iter().map(|key| VerificationKey::new(&key));
-        check(&signed, Domain::Refusal, refusal.node, keys_of)?;
+        check(&signed, Domain::Refusal, refusal.node, keys_of, &mut VerificationKey::verify)?;
         Ok(refusal)
     }
 }
@@ -210,12 +234,13 @@ fn check<K: IntoIterator<Item = VerificationKey>>(
     domain: Domain,
     node: u32,
     keys_of: impl FnOnce(u32) -> K,
+    is_valid: &mut SignatureCheck<'_>,
 ) -> Result<(), PromiseError> {
     let mut keys = keys_of(node).into_iter().peekable();
     if keys.peek().is_none() {
         return Err(PromiseError::UnknownNode(node));
     }
-    if keys.any(|key| key.verify(domain, &signed.message, &signed.signature)) {
+    if keys.any(|key| is_valid(&key, domain, &signed.message, &signed.signature)) {
         Ok(())
     } else {
         Err(PromiseError::Signature(node))
@@ -230,7 +255,7 @@ pub enum PromiseError {
     /// The encoding is not canonical.
     #[error("not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The leaf index or the verdict is invalid.
+    /// The leaf index, the verdict or the position in a batch of promises is invalid.
     #[error("a verdict or leaf in it does not exist")]
     Content,
     /// The named node is not registered in this election.

@@ -41,6 +41,8 @@ pub enum Domain {
     Card,
     /// A request to reserve sequence numbers for records that are being drafted.
     Reservation,
+    /// The head of a Merkle tree over several of a node's promises.
+    PromiseBatch,
 }
 
 impl Domain {
@@ -58,6 +60,7 @@ impl Domain {
             Self::Answer => b"tamga/answer/v1\n",
             Self::Card => b"tamga/card/v1\n",
             Self::Reservation => b"tamga/reservation/v1\n",
+            Self::PromiseBatch => b"tamga/promise-batch/v1\n",
         }
     }
 

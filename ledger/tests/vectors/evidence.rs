@@ -38,6 +38,7 @@ pub fn vectors(day: &Day) -> Value {
     maker.promises();
     maker.keys();
     maker.files();
+    maker.batched_promises();
     json!({"evidence": maker.cases})
 }
 
@@ -233,6 +234,32 @@ impl Maker<'_> {
         for (what, judged, record, holds) in said {
             let promise = self.promise(3, record, NOON_MS, judged, &promise_key(3));
             self.say(what, promised(promise), holds);
+        }
+    }
+
+    fn batched_promises(&mut self) {
+        let leaf = EARLY - 1;
+        let there = &self.day.world.leaves[leaf as usize];
+        let time_ms = Entry::from_bytes(&there.entry).unwrap().time_ms;
+        let judged = Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict: there.verdict.clone() };
+        let election = self.day.world.state.election_id();
+        let promise =
+            |record| Promise { election, record, node: 3, deadline_ms: NOON_MS, judged: Some(judged.clone()) };
+        let promises = [there.id, RecordId([3; 32]), RecordId([4; 32])].map(promise);
+        let signed = Promise::sign_batch(&promises, &promise_key(3)).unwrap();
+        let by_another = Promise::sign_batch(&promises, &promise_key(1)).unwrap();
+        let mut altered = signed[0].clone();
+        altered[signed[0].windows(32).position(|window| window == there.id.0).unwrap()] ^= 1;
+        let cosigners: Vec<_> = (1..=3).map(cosigner).collect();
+        let receipt = self.honest.receipt(leaf, &self.honest.note(EARLY, &cosigners)).to_bytes();
+        for (what, promise, convicts) in [
+            ("5: a true batched promise", &signed[0], false),
+            ("5: a false batched promise", &signed[1], true),
+            ("5: a false batched promise at the edge of its tree", &signed[2], true),
+            ("5: a batched promise that its recipient altered", &altered, false),
+            ("5: a batched promise by another node's key", &by_another[1], false),
+        ] {
+            self.say(what, Claim::PromisedLeaf { promise: promise.clone(), receipt: receipt.clone() }, convicts);
         }
     }
 

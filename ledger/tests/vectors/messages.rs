@@ -4,14 +4,15 @@ use crate::day::Day;
 use crate::kit::*;
 use serde_json::{Value, json};
 use tamga_ledger::batch::{Batch, Item};
-use tamga_ledger::ids::{Nonce, Tag};
+use tamga_ledger::codec;
+use tamga_ledger::ids::{Digest, Nonce, Tag};
 use tamga_ledger::inquiry::Inquiry;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass, KeyGrant};
 use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::submission::submission_digest;
-use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::tree::{LeafIndex, TwinFrontier};
 
 fn message(what: &str, domain: Domain, signer: &ed25519_dalek::SigningKey, signed: &[u8], bytes: &[u8]) -> Value {
     let line = String::from_utf8_lossy(domain.line()).trim().to_owned();
@@ -26,6 +27,18 @@ fn inner(sealed: &[u8]) -> Vec<u8> {
     let mut decoder = minicbor::Decoder::new(sealed);
     decoder.array().unwrap();
     decoder.bytes().unwrap().to_vec()
+}
+
+/// Signs promises as one batch. The expected root comes from the ledger's own tree.
+fn batched_promises(promises: &[Promise]) -> Vec<Value> {
+    let key = promise_key(1);
+    let mut tree = TwinFrontier::new();
+    for promise in promises {
+        tree.push_entry(&inner(&promise.sign(&key))).unwrap();
+    }
+    let head = codec::encode(&(promises.len() as u64, Digest(tree.head().roots.sha256.to_bytes())));
+    let signed = Promise::sign_batch(promises, &key).unwrap();
+    signed.iter().map(|bytes| message("a batched promise", Domain::PromiseBatch, &key, &head, bytes)).collect()
 }
 
 pub fn vectors(day: &Day) -> Value {
@@ -110,5 +123,8 @@ pub fn vectors(day: &Day) -> Value {
         "tag": who.to_string(), "home_station": 1, "method": 2, "at_ms": NOON_MS, "nonce": Nonce([6; 16]).to_string(),
         "message": hex::encode(&text), "signature": signature.to_string(),
     });
-    json!({"signed_messages": all, "possessions": [possession], "attestations": [attestation]})
+    let batched = batched_promises(&[5, 6, 7, 8, 9].map(|index| promise(Some(judged(&leaf.verdict, index)))));
+    json!({
+        "signed_messages": all, "batched_promises": batched, "possessions": [possession], "attestations": [attestation],
+    })
 }

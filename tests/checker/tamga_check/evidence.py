@@ -7,7 +7,7 @@ from .crypto import b3, key_id, verify, verify_bytes
 from .history import Trust, prove, read_receipt
 from .note import Checkpoint
 from .record import Entry, admit, shaped
-from .trees import BOTH, Frontier, verify_consistency
+from .trees import BOTH, Frontier, Sha256, root_from_path, verify_consistency
 
 CLASSES = {
     2: "registry", 3: "device", 4: "scanner", 5: "member", 7: "observer", 8: "custodian", 9: "holder", 10: "member",
@@ -195,12 +195,17 @@ def undecided(item, fault):
 
 
 def promise_of(file, data):
-    message, signature = shaped(data, shapes.SEALED, "promise", 4_096)
+    message, signature, *proof = shaped(data, shapes.either(shapes.SEALED, shapes.BATCHED_PROMISE), "promise", 4_096)
+    domain, signed = "promise", message
+    if proof:
+        index, size, path = proof
+        domain = "promise-batch"
+        signed = cbor.encode([size, root_from_path(Sha256, Sha256.leaf(message), index, size, path)])
     fields = shaped(message, shapes.PROMISE, "promise")
     if fields[0] != 1 or fields[1] != file.trust.election_id:
         raise Fault("a promise of another election or version")
     for keys in file.trust.nodes_ever:
-        if keys[0] == fields[3] and verify(keys[4], "promise", message, signature):
+        if keys[0] == fields[3] and verify(keys[4], domain, signed, signature):
             return fields, keys[4]
     raise Fault("the promise's signature does not verify")
 

@@ -73,6 +73,9 @@ def run_all(cddl, folder):
         rule = case["domain"].split("/")[1]
         run.same(case["what"], fits("sealed", hex_(case["bytes"])), True)
         run.same(case["what"], fits(rule, cbor.decode(hex_(case["bytes"]))[0]), True)
+    for case in messages["batched_promises"]:
+        run.same("a batched promise", fits("batched-promise", hex_(case["bytes"])), True)
+        run.same("the head of batched promises", fits("promise-batch", hex_(case["signed"])), True)
     for section, rule in (("possessions", "possession-message"), ("attestations", "attestation-message")):
         for case in messages[section]:
             run.same(rule, fits(rule, hex_(case["message"])), True)

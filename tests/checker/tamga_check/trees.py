@@ -58,6 +58,12 @@ def root_of(tree, leaves):
 
 def verify_inclusion(tree, leaf, index, size, root, path):
     """RFC 9162 §2.1.3.2."""
+    if root_from_path(tree, leaf, index, size, path) != root:
+        raise Fault("the proof leads to another root")
+
+
+def root_from_path(tree: type[Sha256 | Blake3], leaf: bytes, index: int, size: int, path: list[bytes]) -> bytes:
+    """Returns the root that an inclusion proof leads to."""
     if len(path) > 64 or index >= size:
         raise Fault("the leaf is not in the tree, or the proof is too long")
     fn, sn, r = index, size - 1, leaf
@@ -73,8 +79,7 @@ def verify_inclusion(tree, leaf, index, size, root, path):
         fn, sn = fn >> 1, sn >> 1
     if sn:
         raise Fault("the proof is too short")
-    if r != root:
-        raise Fault("the proof leads to another root")
+    return r
 
 
 def verify_consistency(tree, old, old_root, new, new_root, path):

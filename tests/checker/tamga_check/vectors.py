@@ -227,6 +227,11 @@ def told(trust, text):
 
 def messages(run, state):
     vectors = run.load("messages.json")
+    for case in vectors["batched_promises"]:
+        message, signature, index, size, path = cbor.decode(hex_(case["bytes"]))
+        head = cbor.encode([size, trees.root_from_path(trees.Sha256, trees.Sha256.leaf(message), index, size, path)])
+        run.same(case["what"], head, hex_(case["signed"]))
+        run.same(case["what"], crypto.verify(hex_(case["public_key"]), "promise-batch", head, signature), True)
     for case in vectors["signed_messages"]:
         message, signature = cbor.decode(hex_(case["bytes"]))
         domain = case["domain"].split("/")[1]
