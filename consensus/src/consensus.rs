@@ -295,9 +295,9 @@ impl Consensus {
         self.0.status.clone()
     }
 
-    /// Like [`watch_status`](Self::watch_status), but only reports changes of the role, the term, the leader, the members
-    /// and the free disk space. The other fields are stale. Prefer this for a long wait, because the full status changes
-    /// several times for each entry.
+    /// Like [`watch_status`](Self::watch_status), but only reports changes of the role, the term, the leader, the
+    /// members and the free disk space. The other fields are stale. Prefer this for a long wait, because the full
+    /// status changes several times for each entry.
     #[must_use]
     pub fn watch_roles(&self) -> watch::Receiver<Status> {
         self.0.roles.clone()

@@ -8,6 +8,7 @@
 mod any_phone;
 mod api;
 mod browser;
+mod bursts;
 mod catchup_kill;
 mod ceremony;
 mod certificates;

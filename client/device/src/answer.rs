@@ -1,7 +1,9 @@
 //! Verifies the nodes' answers before the caller acts on them.
 
+use super::verified_heads::VerifiedHeads;
 use crate::proto::submit_reply::Answer;
 use std::iter::once;
+use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::promise::{Judgement, NodeRefusal, Promise, PromiseError};
@@ -94,17 +96,18 @@ pub(super) enum AnswerClass {
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
 /// A node's id and the key with which it signs promises, as known when the client was created.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(super) struct Responder {
     pub(super) node: u32,
     pub(super) key: PublicKey,
     /// The key that verifies the node's promises, in a precomputed form that speeds up repeated verification.
     prepared: VerificationKey,
+    heads: Arc<VerifiedHeads>,
 }
 
 impl Responder {
     pub(super) fn new(node: u32, key: PublicKey) -> Self {
-        Self { node, key, prepared: VerificationKey::new(&key).for_many() }
+        Self { node, key, prepared: VerificationKey::new(&key).for_many(), heads: Arc::default() }
     }
 }
 
@@ -119,6 +122,12 @@ pub(super) fn classify(
     let keys = |id: u32| if id == node { usize::MAX } else { 0 };
     // Keys that the organisations have registered since the client was created.
     let later = |id: u32| trust.registry().promise_keys(id);
+    let verify_promise = |bytes: &[u8]| {
+        let keys_of = |id| once(asked.prepared).chain(later(id).map(|key| VerificationKey::new(&key))).take(keys(id));
+        Promise::verify_by(bytes, keys_of, &mut |key, domain, message, signature| {
+            asked.heads.verify(key, domain, message, signature)
+        })
+    };
     let bad = |what: String| AnswerClass::Retry { what, after: Duration::ZERO };
     match answer {
         None => bad("an empty answer".to_owned()),
@@ -129,10 +138,7 @@ pub(super) fn classify(
             let after = Duration::from_millis(u64::from(busy.retry_after_ms).min(60_000));
             AnswerClass::Retry { what: sanitise_text(&busy.text), after }
         }
-        Some(Answer::Promise(bytes)) => match Promise::verify_prepared(&bytes, |id| {
-            let later = later(id).map(|key| VerificationKey::new(&key));
-            once(asked.prepared).chain(later).take(keys(id))
-        }) {
+        Some(Answer::Promise(bytes)) => match verify_promise(&bytes) {
             Err(error @ PromiseError::Signature(_)) => AnswerClass::Unsigned { what: error.to_string() },
             Err(error) => bad(format!("a promise that cannot be relied on: {error}")),
             Ok(promise) if promise.node != node || promise.election != *trust.election_id() => {

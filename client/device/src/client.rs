@@ -10,16 +10,18 @@ use super::submit::{Accept, SubmitProgress};
 use crate::proto::{GetCheckpointRequest, GetDocumentRequest, GetPolicyHistoryRequest};
 use bytes::Bytes;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 use tamga_ledger::history::History;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_ledger::promise::BATCHED_PROMISES_HEADER;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tokio::time::{Instant, timeout};
+use tonic::metadata::MetadataValue;
 
 /// Timeouts and limits of a device client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,6 +78,7 @@ pub(super) struct ClientState {
     reader: AtomicUsize,
     /// The store for promises, if one was set.
     book: OnceLock<Arc<PromiseBook>>,
+    accepts_batched_promises: AtomicBool,
 }
 
 impl DeviceClient {
@@ -122,7 +125,19 @@ impl DeviceClient {
         let reader = AtomicUsize::new(0);
         let learned = RwLock::new((Arc::clone(&trust), Arc::default()));
         let book = OnceLock::new();
-        Ok(Self { inner: Arc::new(ClientState { learned, trust, nodes, options, entropy, preferred, reader, book }) })
+        Ok(Self {
+            inner: Arc::new(ClientState {
+                learned,
+                trust,
+                nodes,
+                options,
+                entropy,
+                preferred,
+                reader,
+                book,
+                accepts_batched_promises: AtomicBool::new(false),
+            }),
+        })
     }
 
     /// Creates a client for another device in this process. The new client shares this client's connections, but not
@@ -140,6 +155,7 @@ impl DeviceClient {
                 preferred: AtomicUsize::new(self.inner.first_node()),
                 reader: AtomicUsize::new(self.inner.first_reader()),
                 book: OnceLock::new(),
+                accepts_batched_promises: self.inner.accepts_batched_promises.load(Ordering::Relaxed).into(),
             }),
         }
     }
@@ -156,6 +172,15 @@ impl DeviceClient {
     #[must_use]
     pub fn keeping(self, book: Arc<PromiseBook>) -> Self {
         let _first = self.inner.book.set(book);
+        self
+    }
+
+    /// Lets nodes answer with batched promises, which share one signature with other verdicts (FORMAT.md §10). This
+    /// saves a busy node most of its signing. Whoever checks the stored promises needs a version of Tamga that supports
+    /// them.
+    #[must_use]
+    pub fn with_batched_promises(self) -> Self {
+        self.inner.accepts_batched_promises.store(true, Ordering::Relaxed);
         self
     }
 
@@ -229,6 +254,15 @@ impl ClientState {
         if let Some(book) = self.book.get() {
             book.keep(outcome);
         }
+    }
+
+    /// Wraps a submission, or a stream of them, in a call that says which promises this client accepts.
+    pub(super) fn submission_call<T>(&self, body: T) -> tonic::Request<T> {
+        let mut call = tonic::Request::new(body);
+        if self.accepts_batched_promises.load(Ordering::Relaxed) {
+            call.metadata_mut().insert(BATCHED_PROMISES_HEADER, MetadataValue::from_static("1"));
+        }
+        call
     }
 
     pub(super) fn first_node(&self) -> usize {

@@ -71,6 +71,7 @@ mod shares;
 mod spool;
 mod stream;
 mod submit;
+mod verified_heads;
 
 pub use answer::{NodeAnswer, SubmitOutcome};
 pub use channel::{NodeEndpoint, Transport};

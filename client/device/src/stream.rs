@@ -178,7 +178,8 @@ impl Driver {
         }
         let mut client = node.submission;
         let limit = self.silence_max();
-        let opened = timeout(limit, client.submit_stream(UnboundedReceiverStream::new(receive))).await;
+        let call = self.inner.submission_call(UnboundedReceiverStream::new(receive));
+        let opened = timeout(limit, client.submit_stream(call)).await;
         let mut answers = match opened {
             Err(_) => return StreamEnd::Silent,
             Ok(Err(status)) => return StreamEnd::Failed(status_text(&status)),

@@ -133,7 +133,8 @@ impl ClientState {
     /// Sends the record to one node, and returns the node's id with its verified answer.
     async fn submit_to(&self, node: &NodeChannel, outgoing: &EncodedSubmission, wait: Duration) -> (u32, AnswerClass) {
         let mut client = node.submission.clone();
-        let reply = reply_within(wait + self.options.attempt, client.submit(request(outgoing, 0, wait))).await;
+        let call = self.submission_call(request(outgoing, 0, wait));
+        let reply = reply_within(wait + self.options.attempt, client.submit(call)).await;
         let answer = match reply {
             Ok(reply) => reply.answer,
             Err(what) => return (node.node, AnswerClass::Retry { what, after: Duration::ZERO }),

@@ -8,20 +8,22 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::middleware::from_fn_with_state;
 use bytes::Bytes;
-use futures::{Stream, StreamExt as _, future, stream};
+use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use http::{StatusCode, Uri, header};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::inquiry::InquiryError;
+use tamga_ledger::promise::BATCHED_PROMISES_HEADER;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tokio_stream::wrappers::WatchStream;
 use tonic::{Request, Response, Status, Streaming};
 use tower::ServiceExt as _;
 
+use super::chunks::into_chunks;
 use super::inquiry::INQUIRIES;
 use super::problem::{self, Problem};
 use super::{Site, middleware, openapi, tiles};
-use crate::core::{Answer, InquiryFailed};
+use crate::core::{Answer, InquiryFailed, PromiseFormat};
 use crate::proto::get_receipt_request::What;
 use crate::proto::reading_server::Reading;
 use crate::proto::submission_server::Submission;
@@ -41,6 +43,8 @@ pub(super) const RECEIPT_COST: u32 = 5;
 const REFUSAL_COST: u32 = 20;
 /// The estimated memory for one submission in flight on a stream, excluding the submission's own bytes.
 const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
+/// The maximum number of submissions that are read from a stream at once and verified together.
+const BULK_SUBMISSIONS_MAX: usize = 256;
 
 fn caller<T>(request: &Request<T>) -> Option<Caller> {
     request.extensions().get().copied()
@@ -63,11 +67,17 @@ impl SubmissionService {
 struct Sender {
     caller: Option<Caller>,
     refused_before: RefusalMark,
+    promise_format: PromiseFormat,
 }
 
 impl Sender {
     fn from_request<T>(request: &Request<T>) -> Self {
-        Self { caller: caller(request), refused_before: request.extensions().get().cloned().unwrap_or_default() }
+        let accepts_batched = request.metadata().contains_key(BATCHED_PROMISES_HEADER);
+        Self {
+            caller: caller(request),
+            refused_before: request.extensions().get().cloned().unwrap_or_default(),
+            promise_format: if accepts_batched { PromiseFormat::Batched } else { PromiseFormat::Single },
+        }
     }
 }
 
@@ -81,7 +91,7 @@ async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> Subm
         let busy = Unavailable { text, retry_after_ms: 1_000, code: "busy".to_owned() };
         return SubmitReply { correlation, answer: Some(submit_reply::Answer::Unavailable(busy)) };
     }
-    let answer = match site.core.submit(submission, site.wait(wait_ms)).await {
+    let answer = match site.core.submit_with_format(submission, site.wait(wait_ms), sender.promise_format).await {
         Answer::Promise(signed) => submit_reply::Answer::Promise(signed.into()),
         Answer::Refusal { signed, .. } => {
             sender.refused_before.set();
@@ -128,20 +138,26 @@ impl Submission for SubmissionService {
         let meter = request.extensions().get::<Meter>().cloned();
         // On shutdown, stop reading requests, answer those in flight, and then end the stream.
         let requests = request.into_inner().take_until(site.stop.stopped());
-        let replies = requests.map(move |request| {
+        let metered = requests.map_ok(move |request| {
+            let bytes = STREAMED_SUBMISSION_BYTES + request.submission.len();
+            (request, meter.as_ref().map(|meter| meter.reserve(bytes)))
+        });
+        let replies = into_chunks(metered, in_flight_max.min(BULK_SUBMISSIONS_MAX)).flat_map(move |chunk| {
+            // After a refusal, the rate limit must be checked before any signature is.
+            if !sender.refused_before.is_set() {
+                let submissions: Vec<_> = chunk.iter().flatten().map(|(request, _)| &request.submission).collect();
+                site.core.verify_in_bulk(&submissions);
+            }
             let site = Arc::clone(&site);
             let sender = sender.clone();
-            match request {
-                Ok(request) => {
-                    let bytes = STREAMED_SUBMISSION_BYTES + request.submission.len();
-                    let reservation = meter.as_ref().map(|meter| meter.reserve(bytes));
-                    future::Either::Left(async move {
-                        let _reservation = reservation;
-                        Ok(answer(site, sender, request).await)
-                    })
+            stream::iter(chunk).map(move |request| {
+                let site = Arc::clone(&site);
+                let sender = sender.clone();
+                async move {
+                    let (request, _reservation) = request?;
+                    Ok(answer(site, sender, request).await)
                 }
-                Err(status) => future::Either::Right(future::ready(Err(status))),
-            }
+            })
         });
         // Limit the requests in flight. The rest wait in the caller's flow-control window.
         Ok(Response::new(Box::pin(replies.buffer_unordered(in_flight_max))))

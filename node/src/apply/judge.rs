@@ -354,11 +354,12 @@ impl Apply {
     /// Reports a batch's outcome: sends the verdicts to waiting callers, removes the batch's records from the outbox,
     /// and queues the pending checkpoints for signing.
     fn report_outcome(&self, outcome: BatchOutcome) {
-        for (leaf, time_ms) in &outcome.leaves {
-            metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(leaf)).increment(1);
-            let judged = Judgement { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() };
-            self.waiters.deliver_verdict(&leaf.id, &judged);
+        for run in outcome.leaves.chunk_by(|(one, _), (next, _)| verdict_name(one) == verdict_name(next)) {
+            metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(&run[0].0)).increment(run.len() as u64);
         }
+        self.waiters.deliver_verdicts(outcome.leaves.iter().map(|(leaf, time_ms)| {
+            (leaf.id, Judgement { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() })
+        }));
         let applied = outcome.leaves.iter().map(|(leaf, _)| &leaf.id);
         self.outbox.remove(applied.chain(&outcome.duplicates), self.context.now_ms());
         for (id, item) in &outcome.dropped {

@@ -57,6 +57,7 @@ use self::parts::Parts;
 pub use self::status::{NodeLine, NodeStatus};
 pub use crate::apply::catchup::ServeError;
 pub use crate::intake::drafts::{DraftFailed, DraftReview};
+pub(crate) use crate::intake::promises::PromiseFormat;
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
     CompareBatchesRequest, EntriesPart, RelayReply, RelayRequest, TakeEntriesRequest,
@@ -124,11 +125,26 @@ impl Core {
     /// Waits up to `wait`, or the default time, for the verdict. Submitting the same record again returns the same
     /// answer and adds nothing.
     pub async fn submit(&self, submission: Bytes, wait: Option<Duration>) -> Answer {
+        self.submit_with_format(submission, wait, PromiseFormat::Single).await
+    }
+
+    /// Like [`Core::submit`], but may answer with a batched promise if `format` allows it.
+    pub(crate) async fn submit_with_format(
+        &self,
+        submission: Bytes,
+        wait: Option<Duration>,
+        format: PromiseFormat,
+    ) -> Answer {
         tokio::select! {
             biased;
-            answer = self.parts.intake.submit(submission, wait) => answer,
+            answer = self.parts.intake.submit(submission, wait, format) => answer,
             answer = self.give_up_on_hung_disk(wait) => answer,
         }
+    }
+
+    /// Verifies many submissions at once, which makes it cheaper to submit each of them afterwards.
+    pub(crate) fn verify_in_bulk(&self, submissions: &[&Bytes]) {
+        self.parts.intake.verify_in_bulk(submissions);
     }
 
     /// Waits for `wait` to elapse, then returns "unavailable" if and when the disk is reported as hung. Even a

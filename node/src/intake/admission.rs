@@ -23,7 +23,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tamga_consensus::Role;
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
+use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::record::Scope;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::{
@@ -37,6 +37,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::holders::{HolderLimits, is_holder_record};
+use super::promises::PromiseFormat;
 use super::proofs::{ProofOutcome, ProofQueue, ProofSlot};
 use super::refusals::RefusalCounts;
 use crate::evidence::EvidenceCollector;
@@ -54,7 +55,7 @@ use crate::shared::waiters::{VerdictWaiter, Waiters};
 
 /// Submissions up to this size are checked inline instead of on a blocking thread. They have only a few signatures,
 /// which take a fraction of a millisecond to verify.
-const CHECKED_INLINE_BYTES: usize = 1 << 10;
+pub(super) const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
 /// How often to poll the outbox while a submission is waiting for earlier records to be applied.
 pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
@@ -122,10 +123,15 @@ pub(crate) struct Intake {
 
 impl Intake {
     /// Processes a submission and returns the answer: a promise, a refusal or "unavailable".
-    pub(crate) async fn submit(self: &Arc<Self>, bytes: Bytes, wait: Option<Duration>) -> Answer {
+    pub(crate) async fn submit(
+        self: &Arc<Self>,
+        bytes: Bytes,
+        wait: Option<Duration>,
+        format: PromiseFormat,
+    ) -> Answer {
         let started = Instant::now();
         let deadline = started + wait.unwrap_or(self.context.tuning.wait_default).min(self.context.tuning.wait_max);
-        let answer = self.answer(bytes, deadline).await;
+        let answer = self.answer(bytes, deadline, format).await;
         let outcome = match &answer {
             Answer::Promise(_) => "promise",
             Answer::Refusal { .. } => "refusal",
@@ -136,7 +142,7 @@ impl Intake {
         answer
     }
 
-    async fn answer(self: &Arc<Self>, bytes: Bytes, deadline: Instant) -> Answer {
+    async fn answer(self: &Arc<Self>, bytes: Bytes, deadline: Instant, format: PromiseFormat) -> Answer {
         if let Some(unavailable) = self.unavailable() {
             return unavailable;
         }
@@ -172,7 +178,7 @@ impl Intake {
                     return deferred;
                 }
                 drop(signed);
-                self.admit(bytes, id, waiting, deadline).await
+                self.admit(bytes, id, waiting, deadline, format).await
             }
             Err(error) => self.store_failed(&error),
         }
@@ -189,7 +195,7 @@ impl Intake {
         Some(Judgement { leaf, time_ms: self.context.now_ms(), verdict })
     }
 
-    fn unavailable(&self) -> Option<Answer> {
+    pub(super) fn unavailable(&self) -> Option<Answer> {
         if self.context.is_stopping() || self.context.leaving.load(Ordering::Relaxed) {
             return Some(elsewhere("stopping", "this node is stopping; submit to another node"));
         }
@@ -225,6 +231,7 @@ impl Intake {
         id: RecordId,
         mut waiting: VerdictWaiter<'_>,
         deadline: Instant,
+        format: PromiseFormat,
     ) -> Answer {
         // A record that is already in the outbox may have been promised, so it gets the same answer again.
         let held = self.outbox.holds(&id);
@@ -285,8 +292,8 @@ impl Intake {
             () = ready(()), if !waits => None,
             _ = fatal.wait_for(Option::is_some) => return failed(),
         };
-        let judged = match verdict {
-            Some(Ok(judged)) => Some(judged),
+        let judged = match &verdict {
+            Some(Ok(verdict)) => Some(verdict.judged.clone()),
             // The wait timed out, or the record was applied between the ledger check and the outbox insert.
             Some(Err(_)) | None => match self.ledger.record_status(id).await {
                 Ok(RecordStatus::Judged(judged)) => Some(judged),
@@ -308,7 +315,10 @@ impl Intake {
             // If the record was applied between the ledger check and the outbox insert, apply could not remove it.
             self.outbox.remove(std::iter::once(&id), self.context.now_ms());
         }
-        self.promise(id, judged, accepted_ms).await
+        match (verdict, format) {
+            (Some(Ok(verdict)), PromiseFormat::Batched) => self.batched_promise(&verdict).await,
+            _ => self.promise(id, judged, accepted_ms).await,
+        }
     }
 
     /// Refuses a submission that breaks the rules and whose content must not become public. It never enters the ledger.
@@ -336,7 +346,7 @@ impl Intake {
         let outcome = tokio::select! {
             biased;
             // The device has sent the record to another node too.
-            Ok(judged) = waiting.verdict() => return Err(self.promise(id, Some(judged), 0).await),
+            Ok(verdict) = waiting.verdict() => return Err(self.promise(id, Some(verdict.judged), 0).await),
             outcome = self.verify_proof(bytes, proof, deadline) => outcome,
         };
         match outcome {
@@ -365,7 +375,7 @@ impl Intake {
     async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: VerdictWaiter<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
-            Ok(Ok(judged)) => self.promise(id, Some(judged), 0).await,
+            Ok(Ok(verdict)) => self.promise(id, Some(verdict.judged), 0).await,
             Ok(Err(_)) | Err(_) => busy("the total has no verdict yet; submit it again"),
         }
     }
@@ -468,7 +478,7 @@ impl Intake {
     /// Refuses a record if it sets an invalid trust policy, or if it is signed with a revoked key, which may have been
     /// stolen. Any other invalid record is added to the ledger with a "rejected" verdict, unless
     /// [`check_counts`](Self::check_counts) refuses it.
-    fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
+    pub(super) fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
         // Fast path for identifications, which are nearly all records. Of the refusals below, only a revoked key can
@@ -491,24 +501,6 @@ impl Intake {
                 Err((refusal, format!("The record was not taken: {why}.")))
             }
             _ => Ok(()),
-        }
-    }
-
-    /// Signs a promise. Its deadline does not depend on the current time, so resubmitting a record yields an identical
-    /// promise.
-    async fn promise(&self, record: RecordId, judged: Option<Judgement>, accepted_ms: u64) -> Answer {
-        let since_ms = judged.as_ref().map_or(accepted_ms, |judged| judged.time_ms);
-        let allowed_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);
-        let promise = Promise {
-            election: *self.context.trust.election_id(),
-            record,
-            node: self.context.node,
-            deadline_ms: since_ms.saturating_add(allowed_ms),
-            judged,
-        };
-        match self.context.signing(&self.members.promise_key(), move |key| promise.sign_with(key)).await {
-            Ok(signed) => Answer::Promise(signed),
-            Err(_) => unsigned(),
         }
     }
 
@@ -572,7 +564,7 @@ fn failed() -> Answer {
     unavailable("failed", "this node has failed; nothing is known about the record: submit it to another node")
 }
 
-fn unsigned() -> Answer {
+pub(super) fn unsigned() -> Answer {
     unavailable("failed", "the device that holds this node's key does not sign; submit to another node")
 }
 

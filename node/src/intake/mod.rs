@@ -8,6 +8,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `admission` | turns submitted bytes into a signed answer |
+//! | `bulk` | verifies the identifications on a stream in batches |
+//! | `promises` | signs promises, singly or in batches |
 //! | `proofs` | queues and verifies cell proofs before they are promised |
 //! | `holders` | limits the records of holders, which are slow to judge |
 //! | `forward` | sends records from the outbox to the leader |
@@ -19,6 +21,7 @@
 
 pub(crate) mod admission;
 mod admission_table;
+mod bulk;
 pub(crate) mod drafts;
 pub(crate) mod forward;
 pub(crate) mod holders;
@@ -26,5 +29,6 @@ mod inquiry;
 pub(crate) mod numbers;
 pub(crate) mod own_records;
 mod program;
+pub(crate) mod promises;
 pub(crate) mod proofs;
 pub(crate) mod refusals;

@@ -12,6 +12,7 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::random_bytes;
 
 use super::admission::Intake;
+use super::promises::PromiseFormat;
 use crate::roster::members::Members;
 use crate::shared::answer::Answer;
 use crate::shared::context::Context;
@@ -57,7 +58,7 @@ impl OwnRecords {
             Ok(SignedRecord { record: bytes, signatures: vec![signature] })
         });
         let submission = Submission::public(signed.await.ok()?).to_bytes();
-        Some(self.intake.submit(submission.into(), None).await)
+        Some(self.intake.submit(submission.into(), None, PromiseFormat::Single).await)
     }
 }
 

@@ -30,12 +30,14 @@ use super::proofs::{ProofVerifier, is_cell_proof};
 const AHEAD_BYTES_MAX: usize = 32 << 20;
 /// The number of submissions that one task verifies.
 const ITEMS_A_TASK: usize = 16;
-/// The number of submissions that each verification task handles when a large batch is split up. Verifying more
+/// The minimum number of submissions for each verification task when a large batch is split up. Verifying more
 /// signatures together makes each one cheaper.
 const ITEMS_TOGETHER: usize = 256;
-/// The minimum number of submissions for which a batch is split into tasks by `ITEMS_TOGETHER` instead of
-/// `ITEMS_A_TASK`.
-const LARGE: usize = 64;
+/// The minimum number of identifications for which batch verification pays off.
+pub(crate) const BATCH_VERIFY_ITEMS_MIN: usize = 64;
+/// Up to this many bytes of records are verified on the calling thread. They hold only a few signatures, and two thread
+/// switches would take about as long.
+const INLINE_BYTES_MAX: usize = 2 << 10;
 /// The maximum number of threads that verify one batch.
 const TASKS_MAX: usize = 4;
 
@@ -191,8 +193,11 @@ impl Verifier {
 
     /// Authenticates a batch's submissions in parallel, using more threads for larger batches.
     pub(crate) async fn check_items(self: &Arc<Self>, items: Vec<Item>) -> Vec<CheckedItem> {
-        let each = if items.len() < LARGE { ITEMS_A_TASK } else { ITEMS_TOGETHER };
-        let tasks = items.len().div_ceil(each).clamp(1, TASKS_MAX);
+        if items.iter().map(|item| item.0.len()).sum::<usize>() <= INLINE_BYTES_MAX {
+            return self.check(items);
+        }
+        let each = if items.len() < BATCH_VERIFY_ITEMS_MIN { ITEMS_A_TASK } else { ITEMS_TOGETHER };
+        let tasks = (items.len() / each).clamp(1, TASKS_MAX);
         let size = items.len().div_ceil(tasks).max(1);
         let mut rest = items.into_iter();
         let mut running = Vec::with_capacity(tasks);

@@ -1,15 +1,32 @@
 //! Delivers verdicts from apply to the submissions that are waiting for them.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Judgement;
-use tokio::sync::oneshot;
+use tokio::sync::{OnceCell, oneshot};
+
+/// Verdicts that were applied together and that callers of this node are waiting for.
+#[derive(Debug)]
+pub(crate) struct VerdictGroup {
+    pub(crate) verdicts: Vec<(RecordId, Judgement)>,
+    /// The batched promise for each verdict, once a caller has asked for one, or `None` if signing failed.
+    pub(crate) promises: OnceCell<Option<Vec<Vec<u8>>>>,
+}
+
+/// A verdict, and its position in its group.
+#[derive(Debug)]
+pub(crate) struct DeliveredVerdict {
+    pub(crate) judged: Judgement,
+    pub(crate) group: Arc<VerdictGroup>,
+    pub(crate) index: usize,
+}
 
 /// The submissions that are waiting for a verdict, by record id.
 #[derive(Debug, Default)]
-pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>>>>);
+pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<DeliveredVerdict>>>>);
 
 /// A subscription to one record's verdict.
 ///
@@ -19,13 +36,13 @@ pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>
 pub(crate) struct VerdictWaiter<'a> {
     waiters: &'a Waiters,
     id: RecordId,
-    verdict: oneshot::Receiver<Judgement>,
+    verdict: oneshot::Receiver<DeliveredVerdict>,
 }
 
 impl VerdictWaiter<'_> {
     /// Waits until this node has applied the record, and returns the verdict. Fails if the verdict was already
     /// returned.
-    pub(crate) async fn verdict(&mut self) -> Result<Judgement, oneshot::error::RecvError> {
+    pub(crate) async fn verdict(&mut self) -> Result<DeliveredVerdict, oneshot::error::RecvError> {
         (&mut self.verdict).await
     }
 }
@@ -46,12 +63,18 @@ impl Waiters {
         VerdictWaiter { waiters: self, id, verdict }
     }
 
-    /// Sends the verdict to everyone waiting for this record.
-    pub(crate) fn deliver_verdict(&self, id: &RecordId, judged: &Judgement) {
-        let Some(waiting) = self.0.lock().remove(id) else { return };
-        for waiter in waiting {
-            // A caller that has given up gets its answer by submitting again.
-            let _ = waiter.send(judged.clone());
+    /// Sends each verdict to everyone waiting for its record.
+    pub(crate) fn deliver_verdicts(&self, applied: impl Iterator<Item = (RecordId, Judgement)>) {
+        let (waiting, verdicts): (Vec<_>, Vec<_>) = {
+            let mut all = self.0.lock();
+            applied.filter_map(|(id, judged)| Some((all.remove(&id)?, (id, judged)))).unzip()
+        };
+        let group = Arc::new(VerdictGroup { verdicts, promises: OnceCell::new() });
+        for (index, (waiters, (_, judged))) in waiting.into_iter().zip(&group.verdicts).enumerate() {
+            for waiter in waiters {
+                // A caller that has given up gets its answer by submitting again.
+                let _ = waiter.send(DeliveredVerdict { judged: judged.clone(), group: Arc::clone(&group), index });
+            }
         }
     }
 

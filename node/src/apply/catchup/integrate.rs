@@ -194,11 +194,9 @@ impl CatchUp {
     fn deliver_verdicts(&self, taken: &[JudgedEntry]) {
         metrics::counter!("tamga_entries_caught_up_total").increment(taken.len() as u64);
         let ids: Vec<_> = taken.iter().map(|(read, _)| read.id()).collect();
-        for ((read, _), id) in taken.iter().zip(&ids) {
-            let time_ms = read.entry.time_ms;
-            let verdict = read.entry.verdict.clone();
-            self.waiters.deliver_verdict(id, &Judgement { leaf: read.leaf, time_ms, verdict });
-        }
+        self.waiters.deliver_verdicts(taken.iter().zip(&ids).map(|((read, _), id)| {
+            (*id, Judgement { leaf: read.leaf, time_ms: read.entry.time_ms, verdict: read.entry.verdict.clone() })
+        }));
         self.outbox.remove(ids.iter(), self.context.now_ms());
     }
 }
