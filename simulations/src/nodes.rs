@@ -110,6 +110,7 @@ impl Nodes {
         let options = DeviceOptions { deadline: VERDICT_WITHIN, ..DeviceOptions::default() };
         let client = |endpoints: &[NodeEndpoint]| {
             DeviceClient::new(Arc::clone(trust), endpoints, options, Arc::new(TcpDial), Arc::clone(entropy))
+                .map(DeviceClient::with_batched_promises)
         };
         let per_node = (0..endpoints.len()).map(|first| {
             let mut order = endpoints.to_vec();

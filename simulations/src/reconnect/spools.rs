@@ -32,7 +32,7 @@ pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> Result<Vec<Spoo
         // Each device has its own connections, as it would at a real station.
         let client =
             DeviceClient::new(Arc::clone(&trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
-        let client = client.map_err(RecoveryError::from)?.beginning_at(station as usize);
+        let client = client.map_err(RecoveryError::from)?.with_batched_promises().beginning_at(station as usize);
         // Real devices have their own disks. On this machine's disk, their syncs would compete with the nodes'.
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
         Ok::<_, ReconnectError>((station, Device::open(disk, Path::new("/device"), client)?.0))

@@ -115,7 +115,9 @@ async fn run_closed_loop<W: WriteTarget>(
     let next = Arc::new(AtomicU64::new(0));
     let mut running = JoinSet::new();
     for number in 0..clients as usize {
-        let client = to.client(number);
+        // A single client visits the servers in turn. Otherwise its latency would depend on which server leads.
+        let servers = if clients == 1 { to.processes().len().max(1) } else { 1 };
+        let handles: Vec<_> = (number..number + servers).map(|number| to.client(number)).collect();
         let next = Arc::clone(&next);
         let seen = Arc::clone(seen);
         running.spawn(async move {
@@ -125,7 +127,7 @@ async fn run_closed_loop<W: WriteTarget>(
                     return Ok(());
                 }
                 let began = Instant::now();
-                W::write(&client, record).await?;
+                W::write(&handles[record as usize % servers], record).await?;
                 seen.add(began.elapsed());
             }
         });

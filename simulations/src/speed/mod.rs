@@ -102,7 +102,8 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
 pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) -> Result<Report, RecoveryError> {
     let folder = Folder::new(arguments.dir.as_deref(), "speed")?;
     let loads = arguments.loads();
-    let records = loads.iter().map(|(_, writes)| writes).sum::<u64>() * u64::from(arguments.rounds);
+    // Tamga runs each load twice: with one call for each write, and on streams.
+    let records = 2 * loads.iter().map(|(_, writes)| writes).sum::<u64>() * u64::from(arguments.rounds);
     let console = Console::default();
     let mut measured = Vec::<(&'static str, LoadResult)>::new();
     let mut idle = None;
@@ -120,11 +121,9 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
         }
         let mut nodes = test_bed.start().await?;
         wait_until_quiet(&folder.path).await;
-        for (load, writes) in &loads {
-            nodes.prepare(*writes).await?;
-            console.line(&format!("tamga, {load}: {writes} records …"));
-            measured.push(("tamga", load.run_against(&nodes, *writes).await?));
-        }
+        measured.extend(measure_tamga("tamga", &mut nodes, &loads).await?);
+        nodes.use_streams();
+        measured.extend(measure_tamga("tamga-stream", &mut nodes, &loads).await?);
         if round + 1 == arguments.rounds {
             console.line("tamga, idle …");
             wait_until_quiet(&folder.path).await;
@@ -153,6 +152,21 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
         larger = Some(report);
     }
     Ok(Report { idle, failover, larger, ..Report::new(arguments, beside, &measured) })
+}
+
+/// Runs each load against the nodes, and labels the results with `system`.
+async fn measure_tamga(
+    system: &'static str,
+    nodes: &mut RunningCluster,
+    loads: &[(Load, u64)],
+) -> Result<Vec<(&'static str, LoadResult)>, RecoveryError> {
+    let mut measured = Vec::new();
+    for (load, writes) in loads {
+        nodes.prepare(*writes).await?;
+        Console::default().line(&format!("{system}, {load}: {writes} records …"));
+        measured.push((system, load.run_against(nodes, *writes).await?));
+    }
+    Ok(measured)
 }
 
 /// Measures etcd's failover time, with a new cluster for each kill.

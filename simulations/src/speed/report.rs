@@ -42,7 +42,7 @@ pub struct Idle {
 /// The benchmark results for one system under one load pattern. Each figure is the median over all rounds.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Row {
-    /// The system that was measured: `tamga` or `etcd`.
+    /// The system that was measured: `tamga` or `etcd` with one call for each write, or `tamga-stream`.
     pub system: &'static str,
     /// The number of concurrent clients in a closed-loop load test, or `None` if records are sent at a fixed rate.
     pub in_flight: Option<u32>,
@@ -122,7 +122,7 @@ impl fmt::Display for Report {
             (Some(version), _) => writeln!(f, "compared with {version}")?,
             (None, why) => writeln!(f, "WITHOUT ETCD: {}", why.as_deref().unwrap_or("not measured"))?,
         }
-        writeln!(f, "\nload               system  writes/s   p50 ms   p99 ms   µs CPU  disk bytes")?;
+        writeln!(f, "\nload               system        writes/s   p50 ms   p99 ms   µs CPU  disk bytes")?;
         for row in &self.rows {
             let load = match (row.in_flight, row.offered_per_s) {
                 (Some(clients), _) => format!("{clients} in flight"),
@@ -132,10 +132,11 @@ impl fmt::Display for Report {
             let Row { system, writes_per_s, p50_ms, p99_ms, node_cpu_us, .. } = row;
             writeln!(
                 f,
-                "{load:<18} {system:<6} {writes_per_s:>9.0} {p50_ms:>8.2} {p99_ms:>8.2} {node_cpu_us:>8.0} {disk:>11}"
+                "{load:<18} {system:<12} {writes_per_s:>9.0} {p50_ms:>8.2} {p99_ms:>8.2} {node_cpu_us:>8.0} {disk:>11}"
             )?;
         }
-        writeln!(f, "\nCPU time and disk bytes are per node and record.")?;
+        writeln!(f, "\netcd and tamga make one gRPC call for each write; tamga-stream has one stream to each node.")?;
+        writeln!(f, "CPU time and disk bytes are per node and record.")?;
         if let Some(Idle { idle_percent, one_stopped_percent }) = self.idle {
             writeln!(
                 f,

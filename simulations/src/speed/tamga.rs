@@ -9,7 +9,7 @@ use crate::scale::{ROLL_2025, Size};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_device::{DeviceClient, SubmitOutcome};
+use tamga_device::{DeviceClient, SubmitOutcome, SubmitStream};
 use tamga_ledger::submission::Submission;
 
 /// The smallest election scale that the benchmark uses.
@@ -48,7 +48,8 @@ impl StoppedCluster {
         let mut remaining: Vec<(usize, u32, u64)> = (1..=population.size().ordinary).flat_map(station).collect();
         remaining.sort_unstable_by(|one, other| other.cmp(one));
         let remaining = remaining.into_iter().map(|(_, _, voter)| test_bed.visit(voter)).collect();
-        let running = RunningCluster { test_bed, remaining, records: Arc::default(), clients: Vec::new() };
+        let running =
+            RunningCluster { test_bed, remaining, records: Arc::default(), clients: Vec::new(), streams: Vec::new() };
         Ok(running.stop().await)
     }
 
@@ -74,6 +75,15 @@ pub(crate) struct RunningCluster {
     remaining: RemainingVoters,
     records: Arc<Vec<Submission>>,
     clients: Vec<DeviceClient>,
+    /// One stream to each node. While this is empty, each write is a call of its own.
+    streams: Vec<SubmitStream>,
+}
+
+/// The interface through which a client writes.
+#[derive(Debug, Clone)]
+pub(crate) enum Interface {
+    Calls(DeviceClient),
+    Stream(SubmitStream),
 }
 
 impl RunningCluster {
@@ -81,7 +91,13 @@ impl RunningCluster {
     pub(crate) fn from_test_bed(test_bed: TestBed, remaining: Vec<Visit>) -> Result<Self, RecoveryError> {
         let each = test_bed.cluster.nodes.iter().map(|node| clients(&test_bed, &[node.id]));
         let clients = each.collect::<Result<Vec<_>, _>>()?.concat();
-        Ok(Self { test_bed, remaining, records: Arc::default(), clients })
+        let clients = clients.into_iter().map(DeviceClient::with_batched_promises).collect();
+        Ok(Self { test_bed, remaining, records: Arc::default(), clients, streams: Vec::new() })
+    }
+
+    /// Makes all later writes share one stream to each node.
+    pub(super) fn use_streams(&mut self) {
+        self.streams = self.clients.iter().map(|client| client.stream(0)).collect();
     }
 
     pub(crate) fn into_test_bed(self) -> TestBed {
@@ -130,16 +146,22 @@ impl RunningCluster {
 }
 
 impl WriteTarget for RunningCluster {
-    type Client = (DeviceClient, Arc<Vec<Submission>>);
+    type Client = (Interface, Arc<Vec<Submission>>);
 
     fn client(&self, number: usize) -> Self::Client {
-        (self.clients[number % self.clients.len()].clone(), Arc::clone(&self.records))
+        let node = number % self.clients.len();
+        let stream = self.streams.get(node).cloned().map(Interface::Stream);
+        (stream.unwrap_or_else(|| Interface::Calls(self.clients[node].clone())), Arc::clone(&self.records))
     }
 
-    async fn write((client, records): &Self::Client, record: u64) -> Result<(), RecoveryError> {
+    async fn write((interface, records): &Self::Client, record: u64) -> Result<(), RecoveryError> {
         let record = usize::try_from(record).ok().and_then(|record| records.get(record));
         let record = record.ok_or_else(|| RecoveryError::Wrong("more records than were prepared".to_owned()))?;
-        match client.submit_for_verdict(record).await?.outcome {
+        let answer = match interface {
+            Interface::Calls(client) => client.submit_for_verdict(record).await?,
+            Interface::Stream(stream) => stream.submit(record).await?,
+        };
+        match answer.outcome {
             SubmitOutcome::Promised { promise, .. }
                 if promise.judged.as_ref().is_some_and(|judged| judged.verdict.is_accepted()) =>
             {
