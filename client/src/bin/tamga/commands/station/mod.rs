@@ -145,7 +145,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
             unit: device.unit(),
             definition: saved.definition.clone(),
             key: key.clone(),
-            client: connect(trust, &nodes, PATIENCE)?.with_batched_promises(),
+            client: connect(trust, &nodes, PATIENCE)?,
             attestor,
             pack: pack.map(|pack| pack.voters),
             disk: Arc::clone(disk),
