@@ -143,8 +143,9 @@ impl Submission for SubmissionService {
             (request, meter.as_ref().map(|meter| meter.reserve(bytes)))
         });
         let replies = into_chunks(metered, in_flight_max.min(BULK_SUBMISSIONS_MAX)).flat_map(move |chunk| {
-            // After a refusal, the rate limit must be checked before any signature is.
-            if !sender.refused_before.is_set() {
+            // Otherwise each new connection could have a whole chunk of forgeries verified despite the rate limit.
+            let can_pay = site.device_budgets.can_pay(sender.caller, REFUSAL_COST * chunk.len() as u32);
+            if can_pay && !sender.refused_before.is_set() {
                 let submissions: Vec<_> = chunk.iter().flatten().map(|(request, _)| &request.submission).collect();
                 site.core.verify_in_bulk(&submissions);
             }
