@@ -2,6 +2,7 @@
 //!
 //! The cache is only used if its size and roots match the ledger. Otherwise it is rebuilt.
 
+mod database;
 mod store;
 
 pub(crate) use store::caught;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::io::{BufReader, BufWriter};
+use std::io::{BufWriter, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -23,12 +23,11 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
 
+use super::database::{commit, open};
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
 const LAYOUT: u32 = 7;
-/// The size of sled's cache. It is small because there are few keys.
-const CACHE_BYTES: u64 = 8 << 20;
 
 /// An error from the view cache. The cache can be rebuilt, so the node continues without it.
 #[derive(Debug, thiserror::Error)]
@@ -177,7 +176,9 @@ impl StoredSupplement {
     }
 
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_reader(BufReader::new(DeflateDecoder::new(bytes))).ok()
+        let mut json = Vec::new();
+        DeflateDecoder::new(bytes).read_to_end(&mut json).ok()?;
+        serde_json::from_slice(&json).ok()
     }
 }
 
@@ -187,13 +188,7 @@ impl SledViews {
     /// # Errors
     /// [`ViewStoreError::Database`] if it cannot be opened. Removing the folder fixes that.
     pub fn open(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
-        let config = sled::Config::new()
-            .path(folder)
-            .cache_capacity(CACHE_BYTES)
-            .segment_size(16 << 20)
-            .flush_every_ms(None)
-            .mode(sled::Mode::LowSpace);
-        let database = config.open().map_err(|source| ViewStoreError::Database { path: folder.to_owned(), source })?;
+        let database = open(folder).map_err(|source| ViewStoreError::Database { path: folder.to_owned(), source })?;
         Ok(Self {
             database,
             folder: folder.to_owned(),
@@ -370,8 +365,7 @@ impl SledViews {
             Self::add_supplement(&mut batch, view.head, supplement, &last_supplement)?;
         }
         // A crash here is safe: the batch is atomic, and the stored view is only used if its size and roots match.
-        self.database.apply_batch(batch).map_err(self.error())?;
-        self.database.flush().map_err(self.error())?;
+        commit(&self.database, batch).map_err(self.error())?;
         let path = self.folder.join("db");
         let synced = self.disk.open(&path, Open::ReadWrite).and_then(|file| file.sync_data());
         synced.map_err(|source| ViewStoreError::Io { path, source })?;

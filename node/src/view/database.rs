@@ -1,0 +1,87 @@
+//! Opens and writes the sled database with bounded memory use.
+
+use std::path::Path;
+use std::sync::Arc;
+
+/// The size of sled's cache. It is small because there are few keys.
+const CACHE_BYTES: u64 = 8 << 20;
+/// The maximum number of collection steps after one write. Each step frees up to 512 objects, or none while another
+/// thread is inside sled. The next write frees whatever is left.
+const COLLECTION_STEPS_MAX: usize = 1_000;
+
+pub(super) fn open(folder: &Path) -> sled::Result<sled::Db> {
+    sled::Config::new()
+        .path(folder)
+        .cache_capacity(CACHE_BYTES)
+        .segment_size(16 << 20)
+        .flush_every_ms(None)
+        .mode(sled::Mode::LowSpace)
+        .open()
+}
+
+/// Applies a batch atomically and writes it to the database file. The caller must sync that file.
+pub(super) fn commit(database: &sled::Db, batch: sled::Batch) -> sled::Result<()> {
+    database.apply_batch(batch)?;
+    database.flush()?;
+    collect_garbage();
+    Ok(())
+}
+
+/// Frees the pages and write buffers that sled has replaced.
+///
+/// sled frees a fixed amount of garbage for each operation, but a whole batch counts as one operation. Batches that
+/// change thousands of stations would therefore make memory grow without limit.
+fn collect_garbage() {
+    // Garbage is freed in order, so everything older is gone once the marker has been dropped.
+    let marker = Arc::new(());
+    let deferred = Arc::clone(&marker);
+    sled::pin().defer(move || drop(deferred));
+    for _ in 0..COLLECTION_STEPS_MAX {
+        sled::pin().flush();
+        if Arc::strong_count(&marker) == 1 {
+            return;
+        }
+        std::thread::yield_now();
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// This variable is set in the child process, whose memory no other test affects.
+    const IS_CHILD: &str = "TAMGA_TEST_SLED_CHILD";
+
+    fn resident_mib() -> u64 {
+        let status = std::fs::read_to_string("/proc/self/status").unwrap();
+        let line = status.lines().find(|line| line.starts_with("VmRSS:")).unwrap();
+        line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() / 1024
+    }
+
+    #[test]
+    fn rewriting_every_station_does_not_grow_memory() {
+        if std::env::var_os(IS_CHILD).is_none() {
+            let mut child = Command::new(std::env::current_exe().unwrap());
+            let output = child.arg("rewriting_every_station").env(IS_CHILD, "1").output().unwrap();
+            let text = String::from_utf8_lossy(&output.stdout);
+            assert!(text.contains("1 passed"), "{text}");
+            return;
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let database = open(folder.path()).unwrap();
+        let before_mib = resident_mib();
+        let rewrite = |version: u8| {
+            let mut batch = sled::Batch::default();
+            for station in 0..2_619_u32 {
+                batch.insert(&station.to_be_bytes(), vec![version; 3_000]);
+            }
+            commit(&database, batch).unwrap();
+            resident_mib()
+        };
+        let samples_mib: Vec<u64> = (0..50).map(rewrite).collect();
+        // On a busy machine, a thread inside sled can delay some collections.
+        assert!(samples_mib[40..].iter().any(|mib| *mib < before_mib + 300), "{samples_mib:?}");
+    }
+}
