@@ -21,6 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use tamga_platform::panic_text;
@@ -38,6 +39,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// that it depends on has failed.
 const OTHER_REASON: Duration = Duration::from_millis(200);
 
+/// A task that resolves to its error message, if any. Boxing avoids compiling tokio's task code again for each task.
+type BoxedTask = BoxFuture<'static, Option<String>>;
+
 /// Starts and monitors a node's tasks. Clones share the same state.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Supervisor(Arc<SupervisorState>);
@@ -50,7 +54,7 @@ struct SupervisorState {
 }
 
 /// A task's return type: `()`, or a result with an error message.
-pub(crate) trait TaskResult: Send {
+pub(crate) trait TaskResult: Send + 'static {
     /// Returns the error message, if any.
     fn failure(self) -> Option<String>;
 }
@@ -100,6 +104,10 @@ impl Supervisor {
         stop: &Stop,
         task: impl Future<Output = E> + Send + 'static,
     ) -> JoinHandle<()> {
+        self.spawn_essential(name, stop, task.map(E::failure).boxed())
+    }
+
+    fn spawn_essential(&self, name: &'static str, stop: &Stop, task: BoxedTask) -> JoinHandle<()> {
         let supervisor = self.clone();
         let stop = stop.clone();
         tokio::spawn(async move {
@@ -125,6 +133,15 @@ impl Supervisor {
         name: &'static str,
         stop: &Stop,
         mut start: impl FnMut() -> F + Send + 'static,
+    ) -> JoinHandle<()> {
+        self.spawn_side(name, stop, Box::new(move || start().map(E::failure).boxed()))
+    }
+
+    fn spawn_side(
+        &self,
+        name: &'static str,
+        stop: &Stop,
+        mut start: Box<dyn FnMut() -> BoxedTask + Send>,
     ) -> JoinHandle<()> {
         let supervisor = self.clone();
         let stop = stop.clone();
@@ -233,11 +250,8 @@ impl Supervisor {
 const ENDED_EARLY: &str = "it ended although nobody had told it to; please report this";
 
 /// Runs a task to completion and returns its panic or error message, if any.
-async fn failure<E: TaskResult>(task: impl Future<Output = E>) -> Option<String> {
-    match AssertUnwindSafe(task).catch_unwind().await {
-        Ok(ended) => ended.failure(),
-        Err(panic) => Some(describe_panic(panic.as_ref())),
-    }
+async fn failure(task: impl Future<Output = Option<String>>) -> Option<String> {
+    AssertUnwindSafe(task).catch_unwind().await.unwrap_or_else(|panic| Some(describe_panic(panic.as_ref())))
 }
 
 fn describe_panic(panic: &(dyn Any + Send)) -> String {
