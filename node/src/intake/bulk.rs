@@ -17,6 +17,7 @@ impl Intake {
         if submissions.len() < BATCH_VERIFY_ITEMS_MIN || !has_capacity || self.unavailable().is_some() {
             return;
         }
+        metrics::counter!("tamga_submissions_in_bulk_total").increment(submissions.len() as u64);
         let election = *self.context.trust.election_id();
         let small = submissions.iter().filter(|bytes| bytes.len() <= CHECKED_INLINE_BYTES);
         let new = small.filter_map(|bytes| {
