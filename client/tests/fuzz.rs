@@ -23,11 +23,13 @@ use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::court::Subject;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::evidence::{Claim, Entries, Evidence};
-use tamga_ledger::ids::ElectionId;
+use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::kinds::Basis;
+use tamga_ledger::promise::{Judgement, Promise};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
+use tamga_ledger::tree::{LeafHashes, LeafIndex, TwinFrontier, encode_bundle};
+use tamga_ledger::verdict::{Refusal, Verdict};
 use targets::{TARGETS, run};
 
 type Seeds = BTreeMap<&'static str, Vec<Vec<u8>>>;
@@ -51,6 +53,21 @@ fn texts_of(file: &Value, section: &str, field: &str, most: usize) -> Vec<Vec<u8
     let cases = file[section].as_array().unwrap();
     let step = cases.len().div_ceil(most);
     cases.iter().step_by(step).map(|case| case[field].as_str().unwrap().as_bytes().to_vec()).collect()
+}
+
+fn batched_promises() -> Vec<Vec<u8>> {
+    let promise = |number| Promise {
+        election: ElectionId::ZERO,
+        record: RecordId([number; 32]),
+        node: 1,
+        deadline_ms: 1,
+        judged: Some(Judgement {
+            leaf: LeafIndex::ZERO,
+            time_ms: 1,
+            verdict: Verdict::Refused(Refusal::AlreadyAdmitted),
+        }),
+    };
+    Promise::sign_batch(&[1, 2, 3].map(promise), &tamga_test_election::promise_key(1)).unwrap()
 }
 
 /// Generates seeds from the vectors, with valid and invalid inputs of each shape.
@@ -80,7 +97,9 @@ fn generate_seeds() -> Seeds {
     seeds.insert("receipt", bytes_of(&checkpoints, "receipts", "receipt", 6));
     seeds.insert("history", bytes_of(&checkpoints, "histories", "history", 4));
     seeds.insert("bundle", bytes_of(&checkpoints, "bundles", "bundle", 4));
-    seeds.insert("message", bytes_of(&messages, "signed_messages", "signed", 8));
+    let mut signed = bytes_of(&messages, "signed_messages", "signed", 8);
+    signed.extend(batched_promises());
+    seeds.insert("message", signed);
     let entries = bytes_of(&ledger, "entries", "entry", 40);
     let mut tiles = vec![encode_bundle(&entries[..3]).unwrap()];
     tiles.extend(["tile/0/x001/234", "tile/entries/000.p/7", "tile/2/000"].map(|path| path.as_bytes().to_vec()));

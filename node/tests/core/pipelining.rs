@@ -18,6 +18,8 @@ use crate::health::{Fault, FaultyDisk};
 
 /// How long a record that must wait is watched. A record that did not wait would move within milliseconds.
 const WATCH_FOR: Duration = Duration::from_millis(200);
+/// The time after which consensus gives up on a proposal.
+const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Starts three nodes and opens a station. The timeouts are long, so that a busy machine causes no failover.
 async fn start(cluster: &mut Cluster) {
@@ -29,6 +31,15 @@ async fn start(cluster: &mut Cluster) {
     }
     cluster.wait_ready().await;
     cluster.open_polls(1).await;
+}
+
+/// Waits until the leader has no checkpoint to propose between the batches of a test.
+async fn wait_until_idle(leader: &Core) {
+    eventually("the leader is idle", || {
+        let status = leader.status();
+        status.published_size == status.applied_size && status.apply_lag == 0
+    })
+    .await;
 }
 
 async fn submit_without_waiting(core: &Arc<Core>, record: &Bytes) {
@@ -67,12 +78,7 @@ async fn only_batches_of_identifications_are_in_flight_together() {
     ];
     for (case, records, expected_in_flight) in cases {
         let leader = cluster.core(cluster.leader().unwrap());
-        // Otherwise the leader could propose a checkpoint in between.
-        eventually("the leader is idle", || {
-            let status = leader.status();
-            status.published_size == status.applied_size && status.apply_lag == 0
-        })
-        .await;
+        wait_until_idle(leader).await;
         // Batches are now committed but not applied, so the lag counts those in flight.
         disk.has(Some(Fault::Slow("entries")));
         let blocked = BlockedDisk(&disk);
@@ -124,5 +130,29 @@ async fn only_identifications_are_forwarded_before_the_leader_has_replied() {
     assert!(waiting.iter().all(|record| follower.lookup(&id_of(record)).is_none()));
     drop(closed);
     assert_applied_in_order(follower, &waiting).await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn records_survive_proposals_that_fail_with_later_batches_in_flight() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 20, now_ms()));
+    let disk = FaultyDisk::default();
+    cluster.shared_disk = Some(Arc::new(disk.clone()));
+    start(&mut cluster).await;
+    let leader = cluster.core(cluster.leader().unwrap());
+    wait_until_idle(leader).await;
+    disk.has(Some(Fault::Slow("entries")));
+    let blocked = BlockedDisk(&disk);
+    // Eight batches are in flight, and the last record stays in the queue.
+    let records: Vec<_> = (0..9).map(|voter| cluster.election.identification(1, 1, voter, now_ms())).collect();
+    for (count, record) in (1_u64..).zip(&records) {
+        submit_without_waiting(leader, record).await;
+        eventually("the record is in flight", || leader.status().apply_lag >= count.min(8)).await;
+    }
+    sleep(PROPOSAL_TIMEOUT + WATCH_FOR).await;
+    assert!(leader.lookup(&id_of(&records[7])).is_none(), "the disk did not block");
+    drop(blocked);
+    assert_applied_in_order(leader, &records).await;
     cluster.stop().await;
 }
