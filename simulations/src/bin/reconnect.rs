@@ -5,6 +5,10 @@ use std::process::ExitCode;
 use tamga_simulations::program::measure;
 use tamga_simulations::reconnect::{Arguments, Report, run};
 
+/// With hundreds of devices in one process, the system allocator would take CPU time away from the nodes.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> ExitCode {
     let arguments = Arguments::parse();

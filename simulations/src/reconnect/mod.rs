@@ -13,11 +13,13 @@
 //! |---|---|
 //! | `spools` | fills the devices' spools, as during an outage |
 //! | `storm` | has all devices deliver while voters visit online stations |
+//! | `timeouts` | gives the devices the same timeouts as real stations |
 //! | `report` | formats the table and the JSON, and decides whether the checks passed |
 
 mod report;
 mod spools;
 mod storm;
+mod timeouts;
 
 pub use report::Report;
 

@@ -1,7 +1,9 @@
 //! Fills the devices' spools as during an outage: the members' report that the station is offline, the identifications
 //! of its own voters, and the report that it is online again.
 
+use super::timeouts::DEVICE_OPTIONS;
 use super::{Arguments, ReconnectError};
+use crate::device_disk::DeviceDisk;
 use crate::population::Voter;
 use crate::recovery::{RecoveryError, TestBed};
 use crate::world::{Desk, World, WorldError};
@@ -12,9 +14,8 @@ use tamga_author::author::{IdentificationFacts, Mode, phase};
 use tamga_device::{Device, DeviceClient, TcpDial};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
-use tamga_platform::disk::{Disk, MemDisk};
+use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tamga_station::PATIENCE;
 
 /// An offline device with spooled records.
 pub(super) struct Spool {
@@ -31,10 +32,10 @@ pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> Result<Vec<Spoo
     let open = |station: u32| {
         // Each device has its own connections, as it would at a real station.
         let client =
-            DeviceClient::new(Arc::clone(&trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
-        let client = client.map_err(RecoveryError::from)?.with_batched_promises().beginning_at(station as usize);
+            DeviceClient::new(Arc::clone(&trust), &endpoints, DEVICE_OPTIONS, Arc::new(TcpDial), Arc::clone(&entropy));
+        let client = client.map_err(RecoveryError::from)?.beginning_at(station as usize);
         // Real devices have their own disks. On this machine's disk, their syncs would compete with the nodes'.
-        let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
+        let disk: Arc<dyn Disk> = Arc::new(DeviceDisk::default());
         Ok::<_, ReconnectError>((station, Device::open(disk, Path::new("/device"), client)?.0))
     };
     let devices = (1..=arguments.devices).map(open).collect::<Result<Vec<_>, _>>()?;

@@ -3,6 +3,7 @@
 
 use super::ReconnectError;
 use super::spools::Spool;
+use super::timeouts::{DELIVER_EVERY, RECEIPT_WITHIN};
 use crate::population::{Visit, Voter};
 use crate::recovery::{RecoveryError, TestBed};
 use crate::world::WorldError;
@@ -13,7 +14,6 @@ use tamga_device::Device;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_station::{DELIVER_EVERY, RECEIPT_WITHIN};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
