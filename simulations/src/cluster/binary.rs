@@ -1,8 +1,8 @@
 //! Locates `tamga-node` and the workspace's other programs. Under cargo they are built first, so that they match the
 //! running program.
 
+use super::cargo::{TEST_SELECTION, build};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
 /// An error in locating or building a program.
 #[derive(Debug, thiserror::Error)]
@@ -49,35 +49,7 @@ pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, Binary
     if let Some(cargo) = std::env::var_os("CARGO") {
         // The package selection determines the libraries' features. A different one would recompile them all.
         let selection = if test { &TEST_SELECTION[..] } else { &["--package", package, "--package", asker] };
-        build(Path::new(&cargo), folder, selection, name)?;
+        build(Path::new(&cargo), folder, selection, &[name]).map_err(BinaryError::Build)?;
     }
     if binary.is_file() { Ok(binary) } else { Err(BinaryError::Missing(binary)) }
-}
-
-/// The cargo arguments that build every library with the same features as `cargo test --workspace` does.
-const TEST_SELECTION: [&str; 3] = ["--workspace", "--features", "tamga-platform/planted-bugs"];
-
-/// The prefixes of the environment variables that cargo sets for a program that it runs.
-const CARGO_VARIABLE_PREFIXES: [&str; 5] =
-    ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_", "CARGO_PRIMARY_"];
-
-/// Builds the program `name` with cargo. This takes at most a second if nothing has changed.
-fn build(cargo: &Path, folder: &Path, selection: &[&str], name: &str) -> Result<(), BinaryError> {
-    let mut command = Command::new(cargo);
-    command.arg("build").args(selection).args(["--bin", name]);
-    command.args(["--manifest-path", concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml")]);
-    if folder.file_name().is_some_and(|name| name == "release") {
-        command.arg("--release");
-    }
-    if let Some(target) = folder.parent() {
-        command.arg("--target-dir").arg(target);
-    }
-    // If cargo's variables were inherited, build scripts such as ring's would see a change and run again.
-    for (name, _) in std::env::vars_os() {
-        if CARGO_VARIABLE_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
-            command.env_remove(name);
-        }
-    }
-    let status = command.stdin(Stdio::null()).status().map_err(|error| BinaryError::Build(error.to_string()))?;
-    if status.success() { Ok(()) } else { Err(BinaryError::Build(format!("cargo failed with {status}"))) }
 }

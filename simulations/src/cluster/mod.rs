@@ -9,6 +9,7 @@
 //! | `probe` | checks whether a node is ready |
 
 mod binary;
+mod cargo;
 mod founding;
 mod ground;
 mod probe;
