@@ -23,14 +23,25 @@ use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
-use tamga_node::config::Peer;
+use tamga_node::config::{Config, Peer};
 use tamga_node::provision::{GeneratedNode, generate_node};
 use tamga_platform::entropy::OsEntropy;
-use tamga_simulations::cluster::{Cluster, ClusterError, FoundedElection, Ground, Loopback, NodeProcess};
+use tamga_simulations::cluster::{Cluster, ClusterError, FoundedElection, Ground, NodeProcess};
 use tempfile::TempDir;
 
 /// The number of log lines per node that a failing test prints.
 const LOG_LINES: usize = 30;
+
+/// Runs nodes on loopback with small Raft log files. By default, each node first writes and syncs 192 MiB of zeros.
+#[derive(Debug)]
+struct SmallRaftLog;
+
+impl Ground for SmallRaftLog {
+    fn prepare(&self, _: u32, _: &Path, config: &mut Config) -> std::io::Result<()> {
+        config.tuning.raft_segment_bytes = Some(4 << 20);
+        Ok(())
+    }
+}
 
 /// A rehearsal election on a running cluster.
 #[derive(Debug)]
@@ -52,7 +63,7 @@ impl Rehearsal {
     /// # Panics
     /// If the cluster does not start.
     pub async fn start(plan: Plan) -> Self {
-        Self::start_with(plan, Arc::new(Loopback), &program::tamga_node()).await
+        Self::start_with(plan, Arc::new(SmallRaftLog), &program::tamga_node()).await
     }
 
     /// Like [`start`](Self::start), but runs the nodes in the given environment instead of directly on the loopback
@@ -110,7 +121,7 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open_with(plan: Plan, binary: &Path) -> Self {
-        Self::open_stations(Self::start_with(plan, Arc::new(Loopback), binary).await).await
+        Self::open_stations(Self::start_with(plan, Arc::new(SmallRaftLog), binary).await).await
     }
 
     async fn open_stations(rehearsal: Self) -> Self {
