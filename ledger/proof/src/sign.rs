@@ -5,17 +5,19 @@
 //! and not of small order, using the cofactorless equation S·B = R + k·A. This matches `verify_strict` in
 //! ed25519-dalek. Batch verification may be used to confirm this rule, but never replaces it.
 
-mod short;
+mod table;
 
 use crate::codec;
 use crate::ids::{PublicKey, Signature};
-use curve25519_dalek::scalar::Scalar;
+use curve25519_dalek::edwards::EdwardsPoint;
+use curve25519_dalek::scalar::{HalfWidthScalar, Scalar};
 use ed25519_dalek::{Signer as _, SigningKey, Verifier as _, VerifyingKey};
 use minicbor::{Decode, Encode};
 use sha2::{Digest as _, Sha512};
 
 #[doc(hidden)]
 pub use crate::compat::sign::*;
+pub use table::KeyTable;
 
 /// The purpose of a signature, for domain separation. Each domain has its own line of text, which is prepended to the
 /// message before signing.
@@ -183,6 +185,8 @@ pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signatu
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationKey {
     point: Option<VerifyingKey>,
+    /// The key's point times 2¹²⁸, if the key was prepared with [`for_many`](Self::for_many).
+    shifted: Option<EdwardsPoint>,
     /// Whether the key's curve point is known to have prime order, as every honestly generated key does.
     has_prime_order: bool,
 }
@@ -191,14 +195,19 @@ impl VerificationKey {
     /// Decompresses a public key. If the key is not [acceptable](is_acceptable), every verification with it fails.
     #[must_use]
     pub fn new(key: &PublicKey) -> Self {
-        Self { point: acceptable_point(key), has_prime_order: false }
+        Self { point: acceptable_point(key), shifted: None, has_prime_order: false }
     }
 
-    /// Prepares the key for faster verification of many signatures. The preparation takes about as long as verifying
-    /// one signature.
+    /// Prepares the key for faster verification of many signatures. The preparation takes less time than verifying
+    /// two signatures.
     #[must_use]
     pub fn for_many(self) -> Self {
-        Self { has_prime_order: self.point.is_some_and(|point| point.to_edwards().is_torsion_free()), ..self }
+        let Some(point) = self.point.map(|key| key.to_edwards()) else { return self };
+        let shift = Scalar::from(u128::MAX) + Scalar::ONE;
+        let shifted = EdwardsPoint::vartime_double_scalar_mul_basepoint(&shift, &point, &Scalar::ZERO);
+        // The group order ℓ is not a scalar, so test whether −(ℓ − 1)·A = A.
+        let has_prime_order = expected_nonce(&point, &shifted, &Scalar::ZERO, &-Scalar::ONE) == point;
+        Self { shifted: Some(shifted), has_prime_order, ..self }
     }
 
     /// Returns the decompressed point, or `None` if the key is not canonical, not on the curve or of small order.
@@ -218,9 +227,10 @@ impl VerificationKey {
     #[must_use]
     pub fn verify(&self, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let Some(key) = &self.point else { return false };
-        let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-        let quickly = if self.has_prime_order { verify_fast(key, domain, bytes, &signature) } else { None };
-        quickly.unwrap_or_else(|| is_strictly_valid(key, &domain.message(bytes), &signature))
+        let Some(shifted) = &self.shifted else {
+            return is_strictly_valid(key, &domain.message(bytes), &ed25519_dalek::Signature::from_bytes(&signature.0));
+        };
+        verify_equation(key, domain, bytes, signature, |s, k| expected_nonce(&key.to_edwards(), shifted, s, k))
     }
 }
 
@@ -239,14 +249,27 @@ pub fn equation(
     Some((s, Scalar::from_bytes_mod_order_wide(&hash.into())))
 }
 
-/// A faster [`is_strictly_valid`] for keys of prime order. In rare cases it returns `None`, and the caller must fall
-/// back to `is_strictly_valid`.
-fn verify_fast(key: &VerifyingKey, domain: Domain, bytes: &[u8], signature: &ed25519_dalek::Signature) -> Option<bool> {
-    let Some((s, k)) = equation(key, domain, bytes, signature) else { return Some(false) };
-    if SMALL_ORDER.contains(signature.r_bytes()) {
-        return Some(false);
-    }
-    short::holds(&key.to_edwards(), &k, *signature.r_bytes(), &s)
+/// Applies the same rule as [`is_strictly_valid`], but lets `nonce` compute S·B − k·A from S and k.
+fn verify_equation(
+    key: &VerifyingKey,
+    domain: Domain,
+    bytes: &[u8],
+    signature: &Signature,
+    nonce: impl FnOnce(&Scalar, &Scalar) -> EdwardsPoint,
+) -> bool {
+    let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
+    let Some((s, k)) = equation(key, domain, bytes, &signature) else { return false };
+    !SMALL_ORDER.contains(signature.r_bytes()) && nonce(&s, &k).compress().as_bytes() == signature.r_bytes()
+}
+
+/// Returns S·B − k·A, which equals R if the signature is valid. `shifted` must be 2¹²⁸·A. Splitting k into two halves
+/// saves half of the doublings.
+fn expected_nonce(a: &EdwardsPoint, shifted: &EdwardsPoint, s: &Scalar, k: &Scalar) -> EdwardsPoint {
+    let half = |start: usize| {
+        let bytes = std::array::from_fn(|index| k.as_bytes()[start + index]);
+        HalfWidthScalar::from(u128::from_le_bytes(bytes))
+    };
+    EdwardsPoint::vartime_triple_scalar_mul_basepoint(&half(0), &-a, &half(16), &-shifted, s)
 }
 
 /// A callback that checks a signature: either [`VerificationKey::verify`], or a collector that records signatures for
@@ -323,17 +346,23 @@ fn acceptable_point(key: &PublicKey) -> Option<VerifyingKey> {
 mod tests {
     use super::*;
     use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT, EIGHT_TORSION};
-    use curve25519_dalek::edwards::EdwardsPoint;
     use std::collections::BTreeSet;
 
-    /// Verifies a record signature with each method in this module, and asserts that all agree with `verify_strict`.
-    fn is_accepted(key: &VerifyingKey, message: &[u8], made: &ed25519_dalek::Signature) -> bool {
-        let strict = key.verify_strict(&Domain::Record.message(message), made).is_ok();
-        let prepared = VerificationKey::new(&PublicKey(key.to_bytes()));
-        for key in [prepared, prepared.for_many()] {
-            assert_eq!(key.verify(Domain::Record, message, &Signature(made.to_bytes())), strict, "{made}");
+    /// Returns a function that verifies a record signature with each method in this module, and asserts that all agree
+    /// with `verify_strict`.
+    fn cross_checker(key: VerifyingKey) -> impl Fn(&[u8], &ed25519_dalek::Signature) -> bool {
+        let plain = VerificationKey::new(&PublicKey(key.to_bytes()));
+        let prepared = plain.for_many();
+        assert_eq!(prepared.has_prime_order(), key.to_edwards().is_torsion_free());
+        let table = KeyTable::new(plain).unwrap();
+        move |message, made| {
+            let strict = key.verify_strict(&Domain::Record.message(message), made).is_ok();
+            let signature = Signature(made.to_bytes());
+            assert_eq!(plain.verify(Domain::Record, message, &signature), strict, "{made}");
+            assert_eq!(prepared.verify(Domain::Record, message, &signature), strict, "{made}");
+            assert_eq!(table.verify(Domain::Record, message, &signature), strict, "{made}");
+            strict
         }
-        strict
     }
 
     #[test]
@@ -353,6 +382,7 @@ mod tests {
             let key = (ED25519_BASEPOINT_POINT * secret + EIGHT_TORSION[of_key]).compress().to_bytes();
             let key = VerifyingKey::from_bytes(&key).unwrap();
             assert!(is_acceptable(&PublicKey(key.to_bytes())), "of mixed order, not of small order");
+            let is_accepted = cross_checker(key);
             for (nonce, message) in (0..32_u8).flat_map(|message| [(Scalar::ZERO, message), (Scalar::ONE, message)]) {
                 let point: EdwardsPoint = ED25519_BASEPOINT_POINT * nonce + EIGHT_TORSION[of_nonce];
                 let point = point.compress().to_bytes();
@@ -360,7 +390,7 @@ mod tests {
                 let (_, challenge) = equation(&key, Domain::Record, &[message], &unfinished).unwrap();
                 let made = ed25519_dalek::Signature::from_components(point, (nonce + challenge * secret).to_bytes());
                 loosely += u32::from(key.verify(&Domain::Record.message(&[message]), &made).is_ok());
-                strictly += u32::from(is_accepted(&key, &[message], &made));
+                strictly += u32::from(is_accepted(&[message], &made));
             }
         }
         assert!(strictly > 100 && loosely > strictly + 100, "{strictly} of {loosely}: both rules have to matter");
@@ -369,18 +399,18 @@ mod tests {
     #[test]
     fn honest_and_altered_signatures_are_judged_as_by_the_librarys_strict_rule() {
         let secret = SigningKey::from_bytes(&[9; 32]);
-        let key = secret.verifying_key();
+        let is_accepted = cross_checker(secret.verifying_key());
         assert!(VerificationKey::new(&public_key(&secret)).for_many().has_prime_order());
         for ballot in 0..200_u8 {
             let honest = sign(&secret, Domain::Record, &[ballot]);
-            assert!(is_accepted(&key, &[ballot], &ed25519_dalek::Signature::from_bytes(&honest.0)));
+            assert!(is_accepted(&[ballot], &ed25519_dalek::Signature::from_bytes(&honest.0)));
         }
         let honest = sign(&secret, Domain::Record, b"a ballot").0;
         for bit in 0..512 {
             let mut altered = honest;
             altered[bit / 8] ^= 1 << (bit % 8);
             let altered = ed25519_dalek::Signature::from_bytes(&altered);
-            assert!(!is_accepted(&key, b"a ballot", &altered), "bit {bit}");
+            assert!(!is_accepted(b"a ballot", &altered), "bit {bit}");
         }
     }
 

@@ -42,6 +42,9 @@ impl Case {
         assert_eq!(verdict, self.accepted, "{}", self.what);
         let prepared = VerificationKey::new(&key).for_many();
         assert_eq!(prepared.verify(Domain::Record, &self.message, &signature), self.accepted, "{}", self.what);
+        let by_table =
+            sign::KeyTable::new(prepared).is_some_and(|table| table.verify(Domain::Record, &self.message, &signature));
+        assert_eq!(by_table, self.accepted, "{}", self.what);
         json!({
             "what": self.what, "public_key": key.to_string(), "key_acceptable": sign::is_acceptable(&key),
             "signed": hex::encode(full(&self.message)), "signature": signature.to_string(), "accepted": verdict,
