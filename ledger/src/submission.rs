@@ -11,7 +11,7 @@ use crate::ids::{ElectionId, KeyId, PublicKey, RecordId, Signature};
 use crate::record::{Kind, RECORD_BYTES_MAX, Record, RecordError, SignedRecord};
 use crate::rules;
 use crate::rules::identification::read_secret;
-use crate::sign::{SignatureCheck, VerificationKey};
+use crate::sign::{Domain, SignatureCheck, VerificationKey};
 use crate::state::State;
 use crate::verdict::Verdict;
 
@@ -38,6 +38,12 @@ pub trait KeySource {
     fn rules(&self) -> u32 {
         1
     }
+
+    /// Verifies one signature. An implementation may use precomputed data, but must return the same result as
+    /// [`VerificationKey::verify`].
+    fn verify_signature(&self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
+        key.verify(domain, bytes, signature)
+    }
 }
 
 /// An empty key source. It is sufficient for the genesis record, which contains its own keys.
@@ -57,6 +63,10 @@ impl<T: KeySource + ?Sized> KeySource for &T {
 
     fn rules(&self) -> u32 {
         (**self).rules()
+    }
+
+    fn verify_signature(&self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
+        (**self).verify_signature(key, domain, bytes, signature)
     }
 }
 
@@ -226,7 +236,7 @@ pub fn authenticate_submission(
     policy: Confidential,
 ) -> Result<Authentic, Rejection> {
     let mut authentic = parse(submission, election, keys, policy)?;
-    verify(&mut authentic, keys, &mut VerificationKey::verify)?;
+    verify(&mut authentic, keys, &mut single_check(keys))?;
     Ok(authentic)
 }
 
@@ -257,7 +267,7 @@ pub fn authenticate_all<T>(
         let verified = verify_each(&mut |key, domain, bytes, signature| verifier.add(key, domain, bytes, signature));
         verifier.verify().then_some(verified)
     };
-    let verified = verified.unwrap_or_else(|| verify_each(&mut VerificationKey::verify));
+    let verified = verified.unwrap_or_else(|| verify_each(&mut single_check(keys)));
     let mut verified = verified.into_iter();
     for (_, result) in &mut all {
         if let Some(Ok(_)) = result
@@ -267,6 +277,11 @@ pub fn authenticate_all<T>(
         }
     }
     all
+}
+
+/// Returns a callback that verifies each signature individually.
+fn single_check(keys: &impl KeySource) -> impl FnMut(&VerificationKey, Domain, &[u8], &Signature) -> bool {
+    |key, domain, bytes, signature| keys.verify_signature(key, domain, bytes, signature)
 }
 
 /// Verifies a parsed record's signatures, then reads the confidential body if the record is an identification.
