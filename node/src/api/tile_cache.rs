@@ -15,9 +15,13 @@ use parking_lot::Mutex;
 use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
-/// The number of Merkle tree tiles in the cache. At 10 KiB each, they take 10 MiB and cover both trees for 130,000
+/// The number of Merkle tree tiles in the cache. At 8 KiB each, they take 8 MiB and cover both trees for 130,000
 /// entries.
 const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
+/// The number of tiles whose subtree hashes stay cached, even after the tile itself is evicted. Reading a tile again is
+/// far cheaper than hashing it. At 2 KiB each, they take 8 MiB and cover both trees for 520,000 entries, which is more
+/// than the country's busiest two hours.
+const SUBTREES_KEPT: NonZeroUsize = NonZeroUsize::new(4_096).unwrap();
 /// The minimum height of a subtree whose hash is cached. Smaller subtrees are hashed on demand, which costs four hashes
 /// per proof but saves three quarters of the memory.
 const HEIGHT_KEPT_MIN: u8 = 3;
@@ -27,28 +31,33 @@ const HEIGHT_KEPT_MIN: u8 = 3;
 pub(super) struct Tile {
     /// The tile's bytes, as served.
     pub(super) bytes: Bytes,
-    /// The subtree hashes, row by row ([`row_start`]), from the root of a full tile down to [`HEIGHT_KEPT_MIN`]. All
-    /// rows share one array to avoid pointer chasing, since a proof reads one hash from each row.
-    above: [Hash; row_start(HEIGHT_KEPT_MIN - 1)],
+    above: Arc<SubtreeHashes>,
 }
 
-/// Returns the offset in [`Tile::above`] of the row of hashes at `height`. Rows are stored from the top down, and each
-/// holds one more hash than all the rows above it combined.
+/// A tile's subtree hashes, row by row ([`row_start`]), from the root of a full tile down to [`HEIGHT_KEPT_MIN`]. All
+/// rows share one array to avoid pointer chasing, since a proof reads one hash from each row.
+type SubtreeHashes = [Hash; row_start(HEIGHT_KEPT_MIN - 1)];
+
+/// The name of a Merkle tree, and the path of one of its tiles.
+type TileKey = (&'static str, TilePath);
+
+/// Returns the offset in [`SubtreeHashes`] of the row of hashes at `height`. Rows are stored from the top down, and
+/// each holds one more hash than all the rows above it combined.
 const fn row_start(height: u8) -> usize {
     (1 << (TILE_HEIGHT - height)) - 1
 }
 
-impl Tile {
-    fn new<H: StoredTree>(bytes: Vec<u8>) -> Self {
-        let mut row: Vec<Hash> = bytes.as_chunks::<32>().0.iter().copied().map(Hash::new).collect();
-        let mut above = [Hash::new([0; 32]); _];
-        for height in 1..=TILE_HEIGHT {
-            row = row.as_chunks::<2>().0.iter().map(|[left, right]| H::node(left, right)).collect();
-            above.iter_mut().skip(row_start(height)).zip(&row).for_each(|(kept, hash)| *kept = *hash);
-        }
-        Self { bytes: bytes.into(), above }
+fn hash_subtrees<H: StoredTree>(tile: &[u8]) -> Arc<SubtreeHashes> {
+    let mut row: Vec<Hash> = tile.as_chunks::<32>().0.iter().copied().map(Hash::new).collect();
+    let mut above = [Hash::new([0; 32]); _];
+    for height in 1..=TILE_HEIGHT {
+        row = row.as_chunks::<2>().0.iter().map(|[left, right]| H::node(left, right)).collect();
+        above.iter_mut().skip(row_start(height)).zip(&row).for_each(|(kept, hash)| *kept = *hash);
     }
+    Arc::new(above)
+}
 
+impl Tile {
     /// Returns the root hash of a subtree within this tile. The subtree spans `2^height` hashes, starting at hash
     /// number `place * 2^height`. Returns `None` if it extends beyond the tile.
     fn hash<H: StoredTree>(&self, height: u8, place: usize) -> Option<Hash> {
@@ -68,12 +77,14 @@ impl Tile {
 /// The cached hash tiles of the SHA-256 and BLAKE3 Merkle trees.
 #[derive(Debug)]
 pub(super) struct TileCache {
-    tiles: Mutex<LruCache<(&'static str, TilePath), Arc<Tile>>>,
+    tiles: Mutex<LruCache<TileKey, Arc<Tile>>>,
+    /// The subtree hashes of full tiles.
+    subtrees: Mutex<LruCache<TileKey, Arc<SubtreeHashes>>>,
 }
 
 impl Default for TileCache {
     fn default() -> Self {
-        Self { tiles: Mutex::new(LruCache::new(TILES_KEPT)) }
+        Self { tiles: Mutex::new(LruCache::new(TILES_KEPT)), subtrees: Mutex::new(LruCache::new(SUBTREES_KEPT)) }
     }
 }
 
@@ -95,7 +106,13 @@ impl TileCache {
             return Ok(tile);
         }
         let TileKind::Hashes(level) = path.kind() else { return Err(absent(path, published)) };
-        let tile = Arc::new(Tile::new::<H>(store.tile::<H>(level, path.index(), path.width())?));
+        let bytes = store.tile::<H>(level, path.index(), path.width())?;
+        let known = self.subtrees.lock().get(&(H::NAME, *path)).map(Arc::clone);
+        let above = known.unwrap_or_else(|| hash_subtrees::<H>(&bytes));
+        if path.width() == TileWidth::Full {
+            self.subtrees.lock().put((H::NAME, *path), Arc::clone(&above));
+        }
+        let tile = Arc::new(Tile { bytes: bytes.into(), above });
         if path.width() == TileWidth::Full || TilePath::in_tree(path.kind(), path.index(), published) == Some(*path) {
             let mut tiles = self.tiles.lock();
             tiles.put((H::NAME, *path), Arc::clone(&tile));
@@ -194,11 +211,41 @@ fn absent(path: &TilePath, size: TreeSize) -> StoreError {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
+    use tamga_ledger::store::{LogPosition, NewEntry, Options};
     use tamga_ledger::tree::{
         Blake3Tree, LeafIndex, Sha256Tree, TileHashReader, TreeHash, prove_consistency, prove_inclusion, root_at,
     };
+    use tamga_platform::disk::MemDisk;
 
     use super::*;
+
+    #[test]
+    fn an_evicted_tile_is_not_hashed_again_and_gives_the_same_proofs() {
+        fn check<H: StoredTree>(cache: &TileCache, store: &Store) {
+            let size = store.size();
+            for index in [0, 300, 599] {
+                let read = || ProofTiles::<H>::read(cache, store, &[index, size.get()], size).unwrap();
+                let first = read();
+                cache.tiles.lock().clear();
+                let again = read();
+                for ((path, first), (_, again)) in first.tiles.iter().zip(&again.tiles) {
+                    assert_eq!(Arc::ptr_eq(&first.above, &again.above), path.width() == TileWidth::Full, "{path}");
+                }
+                let leaf = LeafIndex::new(index).unwrap();
+                let proof = prove_inclusion::<H, _>(&mut again.hashes(size), leaf, size).unwrap();
+                assert_eq!(proof.path(), store.inclusion_proof::<H>(leaf, size).unwrap().path());
+            }
+        }
+        let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
+        let entries: Vec<_> = (0..600_u32).map(u32::to_be_bytes).collect();
+        let entries: Vec<_> = entries.iter().map(|entry| NewEntry::public(entry)).collect();
+        store.append(LogPosition { term: 1, leader: 1, index: 1 }, &entries).unwrap();
+        let cache = TileCache::default();
+        check::<Sha256Tree>(&cache, &store);
+        check::<Blake3Tree>(&cache, &store);
+    }
 
     /// The subtree hashes cached for a tile match those that the ledger's own hash reader computes. Tests every tree
     /// size near a tile boundary.
@@ -218,7 +265,8 @@ mod tests {
             for level in 0..2 {
                 for index in 0.. {
                     let Some(path) = TilePath::in_tree(TileKind::Hashes(level), index, size) else { break };
-                    let tile = Tile::new::<H>(bytes(&path).unwrap());
+                    let bytes = bytes(&path).unwrap();
+                    let tile = Tile { above: hash_subtrees::<H>(&bytes), bytes: bytes.into() };
                     cache.tiles.lock().put((H::NAME, path), Arc::new(tile));
                 }
             }
