@@ -383,7 +383,7 @@ pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Leg
 fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
     let definition = state.definition();
     let stations = definition.stations().values();
-    let stations = stations.filter(move |station| definition.shown_constituency(station.number) == constituency);
+    let stations = stations.filter(move |station| definition.constituency_shown_by(station) == constituency);
     stations.flat_map(|station| station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit }))
 }
 

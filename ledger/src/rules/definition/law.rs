@@ -1,7 +1,7 @@
 //! Applies the legal choices to the rest of the definition. Without part 6, every answer is that of rules version 3.
 
-use super::Definition;
 use super::choices::{AgainstAllOption, LegalChoices, OneSexRule, Round, VisitorCounts, Visitors};
+use super::{Definition, Station};
 use std::sync::LazyLock;
 
 impl Definition {
@@ -37,10 +37,14 @@ impl Definition {
     /// hidden.
     #[must_use]
     pub fn shown_constituency(&self, station: u32) -> u32 {
-        match (self.station(station), self.choices().visitor_counts) {
-            (None, _) => 0,
-            (Some(station), VisitorCounts::Hidden) => station.constituency,
-            (Some(_), VisitorCounts::Joined) => 1,
+        self.station(station).map_or(0, |station| self.constituency_shown_by(station))
+    }
+
+    /// Like [`shown_constituency`](Self::shown_constituency), without looking the station up.
+    pub(crate) fn constituency_shown_by(&self, station: &Station) -> u32 {
+        match self.choices().visitor_counts {
+            VisitorCounts::Hidden => station.constituency,
+            VisitorCounts::Joined => 1,
         }
     }
 
