@@ -8,11 +8,14 @@ use crate::keys::AuthorKeys;
 use crate::scale::{Size, VOTED_2025};
 use ed25519_dalek::SigningKey;
 use std::time::{Duration, Instant};
-use tamga_ledger::sign::{self, Domain};
+use tamga_ledger::sign::{self, Domain, VerificationKey};
 
 /// The duration of the signature benchmark.
 const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
-/// A node's CPU time per identification, in µs, excluding two signature checks. It covers admission, the outbox, Raft,
+/// The cost of an identification's two signatures on one node, in units of one individual check. The registry's
+/// signature is verified with a table, and many are verified in batches.
+const CHECKS_PER_IDENTIFICATION: f64 = 1.25;
+/// A node's CPU time per identification, in µs, excluding its signatures. It covers admission, the outbox, Raft,
 /// both Merkle trees and system calls. The value is deliberately below the measured 100 µs. Otherwise the simulation
 /// could run ahead of its schedule and have to wait.
 const NODE_US: f64 = 70.0;
@@ -59,7 +62,8 @@ impl Pace {
     }
 
     fn estimate(size: &Size, nodes: f64, cores: f64, verify_us: f64) -> Self {
-        let identification_us = nodes * (2.0 * verify_us + NODE_US * DEBUG_SLOWDOWN) + AUTHOR_US * DEBUG_SLOWDOWN;
+        let node_us = CHECKS_PER_IDENTIFICATION * verify_us + NODE_US * DEBUG_SLOWDOWN;
+        let identification_us = nodes * node_us + AUTHOR_US * DEBUG_SLOWDOWN;
         let voting_s_max = VOTING_S_MAX + VOTING_SCALED_S_MAX * size.voting as f64 / VOTED_2025 as f64;
         let rate = (cores * CPU_SHARE * 1e6 / identification_us).max(size.voting as f64 / voting_s_max).min(RATE_MAX);
         let keys_us = AuthorKeys::count(size) as f64 * (nodes + 1.0) * verify_us;
@@ -76,12 +80,12 @@ fn verification_us(cores: usize) -> f64 {
     let began = Instant::now();
     let count = || {
         let key = SigningKey::from_bytes(&[7; 32]);
-        let public = sign::public_key(&key);
+        let public = VerificationKey::new(&sign::public_key(&key)).for_many();
         let message = [0_u8; 250];
         let signature = sign::sign(&key, Domain::Record, &message);
         let mut checks = 0_u32;
         while began.elapsed() < BENCHMARK_DURATION {
-            checks += u32::from(sign::verify(&public, Domain::Record, &message, &signature));
+            checks += u32::from(public.verify(Domain::Record, &message, &signature));
         }
         checks
     };
