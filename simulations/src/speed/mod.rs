@@ -121,9 +121,9 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
         }
         let mut nodes = test_bed.start().await?;
         wait_until_quiet(&folder.path).await;
-        measured.extend(measure_tamga("tamga", &mut nodes, &loads).await?);
+        measured.extend(measure_tamga("tamga", &mut nodes, &loads, &console).await?);
         nodes.use_streams();
-        measured.extend(measure_tamga("tamga-stream", &mut nodes, &loads).await?);
+        measured.extend(measure_tamga("tamga-stream", &mut nodes, &loads, &console).await?);
         if round + 1 == arguments.rounds {
             console.line("tamga, idle …");
             wait_until_quiet(&folder.path).await;
@@ -159,11 +159,12 @@ async fn measure_tamga(
     system: &'static str,
     nodes: &mut RunningCluster,
     loads: &[(Load, u64)],
+    console: &Console,
 ) -> Result<Vec<(&'static str, LoadResult)>, RecoveryError> {
     let mut measured = Vec::new();
     for (load, writes) in loads {
         nodes.prepare(*writes).await?;
-        Console::default().line(&format!("{system}, {load}: {writes} records …"));
+        console.line(&format!("{system}, {load}: {writes} records …"));
         measured.push((system, load.run_against(nodes, *writes).await?));
     }
     Ok(measured)
