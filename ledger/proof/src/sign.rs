@@ -181,7 +181,7 @@ pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signatu
 }
 
 /// A public key whose curve point is already decompressed. Decompressing it for every signature would take about a
-/// fifth of the verification time.
+/// tenth of the verification time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationKey {
     point: Option<VerifyingKey>,
@@ -334,18 +334,24 @@ pub fn is_acceptable(key: &PublicKey) -> bool {
     acceptable_point(key).is_some()
 }
 
-/// Decompresses a key if it is canonical, on the curve and not of small order. `ed25519-dalek` accepts non-canonical
-/// encodings and preserves their bytes. The only way to detect one is to re-encode the point and compare the result.
+/// Decompresses a key if it is canonical, on the curve and not of small order.
+///
+/// `ed25519-dalek` accepts two kinds of non-canonical encoding. One has a y coordinate that is not reduced. The other
+/// has a negative zero as its x coordinate, but such points have small order.
 fn acceptable_point(key: &PublicKey) -> Option<VerifyingKey> {
-    let point = VerifyingKey::from_bytes(&key.0).ok()?;
-    let canonical = point.to_edwards().compress().to_bytes() == key.0;
-    (canonical && !point.is_weak()).then_some(point)
+    VerifyingKey::from_bytes(&key.0).ok().filter(|point| has_reduced_y(&key.0) && !point.is_weak())
+}
+
+/// Returns whether the y coordinate in a point's encoding is less than p = 2²⁵⁵ − 19.
+fn has_reduced_y([first, middle @ .., last]: &[u8; 32]) -> bool {
+    *first < 0xed || middle.iter().any(|byte| *byte != 0xff) || last & 0x7f != 0x7f
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT, EIGHT_TORSION};
+    use curve25519_dalek::edwards::CompressedEdwardsY;
     use std::collections::BTreeSet;
 
     /// Returns a function that verifies a record signature with each method in this module, and asserts that all agree
@@ -412,6 +418,25 @@ mod tests {
             let altered = ed25519_dalek::Signature::from_bytes(&altered);
             assert!(!is_accepted(b"a ballot", &altered), "bit {bit}");
         }
+    }
+
+    /// Covers all non-canonical encodings, and canonical ones that differ from them in one byte.
+    #[test]
+    fn a_key_is_only_acceptable_if_it_encodes_back_to_itself() {
+        let mut accepted = 0;
+        for (first, sign) in (0..=u8::MAX).flat_map(|first| [(first, 0), (first, 0x80)]) {
+            for (fill, changed) in [(0, 0), (0xff, 0), (0xff, 1), (0xff, 30), (0xff, 31)] {
+                let mut key = [fill; 32];
+                key[changed] ^= 1;
+                key[0] = first;
+                key[31] = key[31] & 0x7f | sign;
+                let point = CompressedEdwardsY(key).decompress();
+                let expected = point.is_some_and(|point| point.compress().0 == key && !point.is_small_order());
+                assert_eq!(is_acceptable(&PublicKey(key)), expected, "{key:02x?}");
+                accepted += u32::from(expected);
+            }
+        }
+        assert!(accepted > 1_000, "{accepted}");
     }
 
     #[test]
