@@ -4,7 +4,8 @@ use std::fmt;
 
 use curve25519_dalek::ristretto::{CompressedRistretto, RistrettoPoint};
 use curve25519_dalek::scalar::Scalar;
-use curve25519_dalek::traits::{Identity, VartimeMultiscalarMul};
+use curve25519_dalek::traits::{Identity, MultiscalarMul, VartimeMultiscalarMul};
+use zeroize::Zeroizing;
 
 use super::blinding::{Blinding, BlindingError};
 use super::counts::{Counts, CountsError};
@@ -106,7 +107,14 @@ impl fmt::Debug for Commitment {
 #[must_use]
 pub fn commit(counts: &Counts, blinding: &Blinding) -> Commitment {
     let nonzero = counts.as_slice().iter().zip(g()).filter(|(count, _)| **count != 0);
-    Commitment::from_point(nonzero.fold(h() * blinding.scalar(), |sum, (count, g)| sum + Scalar::from(*count) * g))
+    let (scalars, generators): (Vec<_>, Vec<&RistrettoPoint>) =
+        nonzero.map(|(count, g)| (Scalar::from(*count), g)).unzip();
+    let scalars = Zeroizing::new(scalars);
+    let mut point = h() * blinding.scalar();
+    if !generators.is_empty() {
+        point += RistrettoPoint::multiscalar_mul(scalars.iter(), generators);
+    }
+    Commitment::from_point(point)
 }
 
 /// Adds commitments. The result is a commitment to the summed counts, and its blinding factor is the sum of the
