@@ -1,9 +1,11 @@
 //! Runs `tamga` and the other programs as processes, and captures their exit code and output.
 
+use sha2::{Digest as _, Sha256};
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::OnceLock;
 use std::time::Duration;
+use tamga_ledger::ids::Digest;
 use tamga_simulations::cluster;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
@@ -23,6 +25,13 @@ const ASKER: &str = env!("CARGO_PKG_NAME");
 pub fn tamga_node() -> PathBuf {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| cluster::program(ASKER, "tamga-node", "tamga-node").unwrap()).clone()
+}
+
+/// Returns the SHA-256 of [`tamga_node`], for a node's configuration. Otherwise each node would hash the large debug
+/// executable whenever it starts.
+pub(crate) fn tamga_node_sha256() -> Digest {
+    static DIGEST: OnceLock<Digest> = OnceLock::new();
+    *DIGEST.get_or_init(|| Digest(Sha256::digest(std::fs::read(tamga_node()).unwrap()).into()))
 }
 
 /// Returns the path of `tamga`, which is built once per test process.

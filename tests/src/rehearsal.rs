@@ -16,6 +16,7 @@ use tamga_client::device::{
     DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport, VerifiedBytes,
 };
 use tamga_ledger::history::History;
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::{Judgement, NodeRefusal};
@@ -34,11 +35,15 @@ const LOG_LINES: usize = 30;
 
 /// Runs nodes on loopback with small Raft log files. By default, each node first writes and syncs 192 MiB of zeros.
 #[derive(Debug)]
-struct SmallRaftLog;
+struct SmallRaftLog {
+    /// The hash of the nodes' executable, or `None` to let each node compute it.
+    executable_sha256: Option<Digest>,
+}
 
 impl Ground for SmallRaftLog {
     fn prepare(&self, _: u32, _: &Path, config: &mut Config) -> std::io::Result<()> {
         config.tuning.raft_segment_bytes = Some(4 << 20);
+        config.tuning.executable_sha256 = self.executable_sha256;
         Ok(())
     }
 }
@@ -63,7 +68,8 @@ impl Rehearsal {
     /// # Panics
     /// If the cluster does not start.
     pub async fn start(plan: Plan) -> Self {
-        Self::start_with(plan, Arc::new(SmallRaftLog), &program::tamga_node()).await
+        let ground = SmallRaftLog { executable_sha256: Some(program::tamga_node_sha256()) };
+        Self::start_with(plan, Arc::new(ground), &program::tamga_node()).await
     }
 
     /// Like [`start`](Self::start), but runs the nodes in the given environment instead of directly on the loopback
@@ -121,7 +127,8 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open_with(plan: Plan, binary: &Path) -> Self {
-        Self::open_stations(Self::start_with(plan, Arc::new(SmallRaftLog), binary).await).await
+        let ground = SmallRaftLog { executable_sha256: None };
+        Self::open_stations(Self::start_with(plan, Arc::new(ground), binary).await).await
     }
 
     async fn open_stations(rehearsal: Self) -> Self {

@@ -181,6 +181,7 @@ async fn pass(mut outer: TcpStream, inside: &Namespace, target: SocketAddr) -> i
 impl Ground for FaultyGround {
     fn prepare(&self, node: u32, data: &Path, config: &mut Config) -> io::Result<()> {
         config.tuning = self.tuning.clone();
+        config.tuning.executable_sha256.get_or_insert_with(crate::program::tamga_node_sha256);
         if let Some(peers) = self.peers(config.peers.len()) {
             config.peers = peers.iter().map(|(id, at)| Peer { id: *id, address: at.to_string() }).collect();
         }
