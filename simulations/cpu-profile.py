@@ -36,13 +36,15 @@ CATEGORIES = [
 ]
 
 
-def read_samples(profile: Path) -> Counter[str]:
-    """Returns the number of samples in each category."""
+def read_samples(profile: Path, only: str | None) -> Counter[str]:
+    """Returns the number of samples in each category. `only` restricts them to the executable with that name."""
     command = ["perf", "report", "--input", str(profile), "--stdio", "--quiet", "--field-separator", "\t"]
     command += ["--fields", "sample,dso,sym"]
     report = subprocess.run(command, capture_output=True, text=True, errors="replace", check=True).stdout
     samples: Counter[str] = Counter()
     for count, binary, function in re.findall(r"^ *(\d+) *\t(.*?) *\t\[.\] (.*?) *$", report, re.MULTILINE):
+        if only not in (None, binary):
+            continue
         name = f"{binary} {function}"
         samples[next((category for category, pattern in CATEGORIES if re.search(pattern, name)), "other")] += int(count)
     return samples
@@ -61,6 +63,7 @@ def print_samples(samples: Counter[str], as_json: bool) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--json", action="store_true", help="print the result as JSON")
+    parser.add_argument("--only", metavar="NAME", help="count only this executable's code, without libc or the kernel")
     parser.add_argument("--keep", type=Path, metavar="FILE", help="save the samples here, for `perf report`")
     parser.add_argument("command", nargs="+", help="the command to run, after --")
     arguments = parser.parse_args()
@@ -70,7 +73,7 @@ def main() -> int:
         record += ["--output", str(profile), "--", *arguments.command]
         try:
             code = subprocess.run(record, stdout=sys.stderr, check=False).returncode
-            samples = read_samples(profile)
+            samples = read_samples(profile, arguments.only)
         except (OSError, subprocess.CalledProcessError) as error:
             print(f"cannot profile with perf (Debian package linux-perf): {error}", file=sys.stderr)
             return PROFILING_FAILED
