@@ -40,7 +40,7 @@
 //!
 //! | layer | modules | contents |
 //! |---|---|---|
-//! | records | [`commitment`], [`forms`], `batch_verify`, [`submission`] | hidden counts, form relations, authentication |
+//! | records | [`commitment`], [`forms`], `batch_verify`, `key_ring`, [`submission`] | hidden counts, form relations, authentication |
 //! | cryptography | [`hidden`] | proofs of hidden cells, and the holders' shares |
 //! | rules | [`rules`], [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | kinds, verdicts, results |
 //! | messages | [`batch`], [`inquiry`], [`reservation`], [`share_request`] | messages between nodes, and to them |
@@ -66,6 +66,7 @@ pub mod forms;
 pub mod hidden;
 pub mod inquiry;
 pub mod judge;
+mod key_ring;
 pub mod kinds;
 pub mod reservation;
 pub mod rules;

@@ -7,7 +7,7 @@
 use crate::batch_verify::BatchVerifier;
 use crate::codec;
 use crate::entry::{Entry, Payload};
-use crate::ids::{ElectionId, KeyId, PublicKey, RecordId, Signature};
+use crate::ids::{ElectionId, KeyId, RecordId, Signature};
 use crate::record::{Kind, RECORD_BYTES_MAX, Record, RecordError, SignedRecord};
 use crate::rules;
 use crate::rules::identification::read_secret;
@@ -18,6 +18,7 @@ use crate::verdict::Verdict;
 pub use crate::batch_verify::RandomnessSource;
 #[doc(hidden)]
 pub use crate::compat::submission::*;
+pub use crate::key_ring::KeyRing;
 pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
 pub use tamga_proof::submission::{
@@ -67,58 +68,6 @@ impl<T: KeySource + ?Sized> KeySource for &T {
 
     fn verify_signature(&self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         (**self).verify_signature(key, domain, bytes, signature)
-    }
-}
-
-/// A snapshot of the registered keys, with their curve points already decoded. Use it to verify many records while the
-/// state continues to change.
-#[derive(Debug, Clone, Default)]
-pub struct KeyRing {
-    keys: hashbrown::HashMap<KeyId, VerificationKey>,
-    /// The rules version. 0 means unset and is treated as version 1.
-    rules: u32,
-}
-
-impl KeyRing {
-    /// Creates an empty key ring for the given rules version. `Default::default` uses rules version 1.
-    #[must_use]
-    pub fn of_rules(rules: u32) -> Self {
-        Self { rules, ..Self::default() }
-    }
-
-    /// Returns the number of keys.
-    #[must_use]
-    pub fn len(&self) -> usize {
-        self.keys.len()
-    }
-
-    /// Returns whether the ring has no keys.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.keys.is_empty()
-    }
-
-    /// Adds one key.
-    pub fn insert(&mut self, id: KeyId, key: VerificationKey) {
-        self.keys.entry(id).or_insert(key);
-    }
-
-    /// Adds any keys that the key ring does not have yet. Existing entries never need updating: a key id is the key's
-    /// hash.
-    pub fn extend<'k>(&mut self, keys: impl IntoIterator<Item = (&'k KeyId, &'k PublicKey)>) {
-        for (id, key) in keys {
-            self.keys.entry(*id).or_insert_with(|| VerificationKey::new(key).for_many());
-        }
-    }
-}
-
-impl KeySource for KeyRing {
-    fn find(&self, id: &KeyId) -> Option<VerificationKey> {
-        self.keys.get(id).copied()
-    }
-
-    fn rules(&self) -> u32 {
-        self.rules.max(1)
     }
 }
 
@@ -244,7 +193,7 @@ pub fn authenticate_submission(
 pub type Authenticated<T> = Vec<(T, Option<Result<Authentic, Rejection>>)>;
 
 /// Authenticates many submissions, each against its own election id. The results are the same as those of
-/// [`authenticate_submission`], but batch verification takes half the time.
+/// [`authenticate_submission`], but hundreds of signatures are faster to verify as a batch.
 pub fn authenticate_all<T>(
     items: impl IntoIterator<Item = (T, Option<(Submission, ElectionId)>)>,
     keys: &impl KeySource,
@@ -256,7 +205,8 @@ pub fn authenticate_all<T>(
     let parsed = all.iter_mut().filter_map(|(_, parsed)| parsed.as_mut()?.as_mut().ok());
     let mut parsed: Vec<&mut Authentic> = parsed.collect();
     // An identification has one more signature, in its confidential body.
-    let signatures: usize = parsed.iter().map(|one| one.signed.signatures.len() + 1).sum();
+    let signatures: usize =
+        parsed.iter().map(|one| one.signed.signatures.len() + usize::from(!one.confidential.is_empty())).sum();
     let mut verify_each = |holds: &mut SignatureCheck<'_>| -> Vec<Result<(), Rejection>> {
         parsed.iter_mut().map(|authentic| verify(authentic, keys, holds)).collect()
     };

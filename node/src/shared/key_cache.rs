@@ -16,8 +16,7 @@ const TABLES_MAX: usize = 8;
 /// A cache of signers' public keys. It locks the judging state only while looking up a key. Signature verification
 /// takes about thirty times as long as a lookup, and runs without the lock so that it never blocks a writer.
 ///
-/// Cached keys never go stale, because keys are never removed and a key's id is its hash. Each key is cached together
-/// with its decoded curve point.
+/// Cached keys never go stale, because keys are never removed and a key's id is its hash.
 #[derive(Debug, Clone)]
 pub(crate) struct KeyCache {
     state: Arc<Lock<State>>,
@@ -52,12 +51,11 @@ impl KeySource for KeyCache {
         }
         let (key, class) = self.state.read().key(id).map(|entry| (entry.key, entry.class))?;
         // Do this after releasing the lock, because it takes longer than verifying a signature.
-        let key = VerificationKey::new(&key).for_many();
         if class == HolderClass::Registry {
-            self.add_table(key);
+            self.add_table(VerificationKey::new(&key));
         }
-        self.found.write().insert(*id, key);
-        Some(key)
+        self.found.write().extend([(id, &key)]);
+        self.found.read().find(id)
     }
 
     fn rules(&self) -> u32 {
