@@ -36,7 +36,7 @@
 //! | `tampered` | files that were changed while a node was stopped |
 //! | `strangers` | wrong certificates, unknown keys, bad bytes, garbage on every port |
 //! | `fail_closed` | nothing is published without a quorum of organisations |
-//! | `bursts` | streams of records are verified and promised in batches |
+//! | `bursts` | streams of records are promised in batches |
 //! | `rolling` | every node is restarted and upgraded in turn, and no request fails |
 //! | `members` | an organisation replaces its node; permission to ask about a voter; a learner answers |
 //! | `faults_network` | all kinds of partition, loss, delay, duplication and reordering, over real TCP |

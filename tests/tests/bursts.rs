@@ -1,4 +1,4 @@
-//! Submits bursts of identifications on streams, where a node verifies records and signs promises in batches.
+//! Submits bursts of identifications on streams, where a node signs promises in batches.
 
 use futures::future::join_all;
 use std::sync::Arc;
@@ -9,12 +9,11 @@ use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::sign::{SignedMessage, public_key};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::config::Config;
 use tamga_platform::entropy::OsEntropy;
 use tamga_tests::rehearsal::judged;
 use tamga_tests::wait::GENEROUS;
 use tamga_tests::world::Voter;
-use tamga_tests::{Plan, Rehearsal, http};
+use tamga_tests::{Plan, Rehearsal};
 
 /// The number of voters from each station in one burst.
 const VOTERS: u32 = 40;
@@ -68,7 +67,6 @@ async fn an_invalid_record_gains_nothing_from_valid_neighbours() {
     let submit_in_burst = async |index, record| {
         let mut records = burst(&rehearsal, index);
         records.insert(30, record);
-        // A new connection, because bulk verification stops after a refusal.
         let mut outcomes = submit_together(&patient_client(&rehearsal), &records).await;
         let outcome = outcomes.remove(30);
         assert!(outcomes.iter().all(SubmitOutcome::is_accepted), "{outcomes:?}");
@@ -93,44 +91,4 @@ async fn an_invalid_record_gains_nothing_from_valid_neighbours() {
     assert!(judged(&patient_client(&rehearsal), &revocation).await.verdict.is_accepted());
     let outcome = submit_in_burst(2, world.identification(4, voter(2))).await;
     assert!(is_refused(&outcome, Refusal::KeyRevoked.slug()), "{outcome:?}");
-}
-
-/// Submits a burst with a forgery in its middle on a new connection. Returns whether the node has verified any batch
-/// since it started. A batch needs more than half of the burst, so it includes the forgery.
-async fn submit_forgery_in_burst(rehearsal: &Rehearsal, index: u32) -> bool {
-    let mut records = burst(rehearsal, index);
-    let middle = records.len() / 2;
-    records[middle].signed.signatures[0].0[40] ^= 1;
-    let mut outcomes = submit_together(&patient_client(rehearsal), &records).await;
-    assert!(matches!(outcomes.remove(middle), SubmitOutcome::Refused { .. }));
-    assert!(outcomes.iter().all(SubmitOutcome::is_accepted), "{outcomes:?}");
-    let metrics = http::found(rehearsal.node(1).admin_address(), "/metrics").await;
-    metrics.text().lines().any(|line| line.strip_prefix("tamga_submissions_in_bulk_total ").is_some_and(|n| n != "0"))
-}
-
-/// With a single thread, the client queues a whole burst before it sends anything.
-#[tokio::test]
-async fn a_burst_is_verified_in_bulk_only_within_the_rate_limit() {
-    const ATTEMPTS: u32 = 50;
-    let mut rehearsal = Rehearsal::open(Plan { voters: (ATTEMPTS + 3) * VOTERS, ..Plan::with_nodes(1) }).await;
-    // The node may read a burst in parts that are too small.
-    let mut attempt = 0;
-    while !submit_forgery_in_burst(&rehearsal, attempt).await {
-        attempt += 1;
-        assert!(attempt < ATTEMPTS, "no burst was verified in bulk");
-    }
-
-    // This budget covers a few refusals, but not a whole batch of them.
-    let limit = |config: &mut Config| {
-        config.limits.cost_per_second = 1;
-        config.limits.cost_burst = 500;
-    };
-    rehearsal.node(1).configure(limit).unwrap();
-    rehearsal.node_mut(1).kill().await;
-    rehearsal.restart(1).await;
-    // The node only tracks an address once it has charged it.
-    patient_client(&rehearsal).checkpoint().await.unwrap();
-    for index in ATTEMPTS..ATTEMPTS + 3 {
-        assert!(!submit_forgery_in_burst(&rehearsal, index).await);
-    }
 }

@@ -132,7 +132,6 @@ const COUNTERS: &Described = &[
     ("tamga_signer_failures_total", Unit::Count, "Failed attempts to sign with a key or hardware device."),
     ("tamga_starved_total", Unit::Count, "Times that a leader withheld records for too long."),
     ("tamga_state_save_failures_total", Unit::Count, "Failed attempts to save the ledger state."),
-    ("tamga_submissions_in_bulk_total", Unit::Count, "Submissions on streams that were checked in batches."),
     ("tamga_submissions_total", Unit::Count, "Submissions by answer."),
     ("tamga_task_failures_total", Unit::Count, "Tasks that failed, by name."),
     ("tamga_witness_answers_total", Unit::Count, "Responses from outside witnesses."),

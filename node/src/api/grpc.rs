@@ -8,7 +8,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::middleware::from_fn_with_state;
 use bytes::Bytes;
-use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
+use futures::{Stream, StreamExt as _, stream};
 use http::{StatusCode, Uri, header};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::inquiry::InquiryError;
@@ -19,7 +19,6 @@ use tokio_stream::wrappers::WatchStream;
 use tonic::{Request, Response, Status, Streaming};
 use tower::ServiceExt as _;
 
-use super::chunks::into_chunks;
 use super::inquiry::INQUIRIES;
 use super::problem::{self, Problem};
 use super::{Site, middleware, openapi, tiles};
@@ -43,8 +42,6 @@ pub(super) const RECEIPT_COST: u32 = 5;
 const REFUSAL_COST: u32 = 20;
 /// The estimated memory for one submission in flight on a stream, excluding the submission's own bytes.
 const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
-/// The maximum number of submissions that are read from a stream at once and verified together.
-const BULK_SUBMISSIONS_MAX: usize = 256;
 
 fn caller<T>(request: &Request<T>) -> Option<Caller> {
     request.extensions().get().copied()
@@ -138,27 +135,15 @@ impl Submission for SubmissionService {
         let meter = request.extensions().get::<Meter>().cloned();
         // On shutdown, stop reading requests, answer those in flight, and then end the stream.
         let requests = request.into_inner().take_until(site.stop.stopped());
-        let metered = requests.map_ok(move |request| {
-            let bytes = STREAMED_SUBMISSION_BYTES + request.submission.len();
-            (request, meter.as_ref().map(|meter| meter.reserve(bytes)))
-        });
-        let replies = into_chunks(metered, in_flight_max.min(BULK_SUBMISSIONS_MAX)).flat_map(move |chunk| {
-            // Otherwise each new connection could have a whole chunk of forgeries verified despite the rate limit.
-            let can_pay = site.device_budgets.can_pay(sender.caller, REFUSAL_COST * chunk.len() as u32);
-            if can_pay && !sender.refused_before.is_set() {
-                let submissions: Vec<_> = chunk.iter().flatten().map(|(request, _)| &request.submission).collect();
-                site.core.verify_in_bulk(&submissions);
-            }
+        let replies = requests.map(move |request| {
+            let bytes = STREAMED_SUBMISSION_BYTES + request.as_ref().map_or(0, |request| request.submission.len());
+            let reservation = meter.as_ref().map(|meter| meter.reserve(bytes));
             let site = Arc::clone(&site);
             let sender = sender.clone();
-            stream::iter(chunk).map(move |request| {
-                let site = Arc::clone(&site);
-                let sender = sender.clone();
-                async move {
-                    let (request, _reservation) = request?;
-                    Ok(answer(site, sender, request).await)
-                }
-            })
+            async move {
+                let _reservation = reservation;
+                Ok(answer(site, sender, request?).await)
+            }
         });
         // Limit the requests in flight. The rest wait in the caller's flow-control window.
         Ok(Response::new(Box::pin(replies.buffer_unordered(in_flight_max))))

@@ -29,7 +29,6 @@
 //! | `caching` | keeps made-up addresses out of shared caches |
 //! | [`peer`] | the gRPC service for the other nodes |
 //! | `grpc` | the gRPC services for authors and readers |
-//! | `chunks` | groups the submissions on a stream for batch verification |
 //! | `submit` | the gRPC call `Submit`, bypassing the router |
 //! | `receipts` | the gRPC service for devices that need many receipts at once |
 //! | `shares` | the gRPC service that gives a holder its encrypted shares |
@@ -50,7 +49,6 @@ mod capacity;
 mod catalogue;
 mod changes;
 mod checkpoint;
-mod chunks;
 mod custody;
 mod decisions;
 mod drafts;

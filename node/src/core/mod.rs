@@ -142,11 +142,6 @@ impl Core {
         }
     }
 
-    /// Verifies many submissions at once, which makes it cheaper to submit each of them afterwards.
-    pub(crate) fn verify_in_bulk(&self, submissions: &[&Bytes]) {
-        self.parts.intake.verify_in_bulk(submissions);
-    }
-
     /// Waits for `wait` to elapse, then returns "unavailable" if and when the disk is reported as hung. Even a
     /// "pending" promise needs a disk write, so without this fallback a hung disk would leave the caller with no answer
     /// at all.

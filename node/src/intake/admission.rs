@@ -55,7 +55,7 @@ use crate::shared::waiters::{VerdictWaiter, Waiters};
 
 /// Submissions up to this size are checked inline instead of on a blocking thread. They have only a few signatures,
 /// which take a fraction of a millisecond to verify.
-pub(super) const CHECKED_INLINE_BYTES: usize = 1 << 10;
+const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
 /// How often to poll the outbox while a submission is waiting for earlier records to be applied.
 pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);

@@ -8,7 +8,6 @@
 //! | file | contents |
 //! |---|---|
 //! | `admission` | turns submitted bytes into a signed answer |
-//! | `bulk` | verifies the identifications on a stream in batches |
 //! | `promises` | signs promises, singly or in batches |
 //! | `proofs` | queues and verifies cell proofs before they are promised |
 //! | `holders` | limits the records of holders, which are slow to judge |
@@ -21,7 +20,6 @@
 
 pub(crate) mod admission;
 mod admission_table;
-mod bulk;
 pub(crate) mod drafts;
 pub(crate) mod forward;
 pub(crate) mod holders;

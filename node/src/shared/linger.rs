@@ -15,7 +15,7 @@ const BURST_LASTS: Duration = Duration::from_secs(1);
 /// second of moderate traffic.
 const SMALL_BATCHES_MAX: u32 = 3;
 /// The longest time for which a batch waits for more records.
-pub(crate) const LINGER_MAX: Duration = Duration::from_millis(20);
+const LINGER_MAX: Duration = Duration::from_millis(20);
 /// A batch stops waiting when no record has arrived for this long.
 const SILENCE_MAX: Duration = Duration::from_millis(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -52,7 +52,7 @@ impl AdaptiveLinger {
     }
 
     /// Returns whether a recent batch was large.
-    pub(crate) fn is_burst(&self) -> bool {
+    fn is_burst(&self) -> bool {
         self.small_batches < SMALL_BATCHES_MAX && self.last_large.is_some_and(|last| last.elapsed() <= BURST_LASTS)
     }
 
