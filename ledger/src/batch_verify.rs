@@ -1,5 +1,5 @@
-//! Batch verification of Ed25519 signatures. It takes half the time of individual verification and follows the same
-//! acceptance rule (FORMAT.md §4).
+//! Batch verification of Ed25519 signatures. For a thousand signatures or more, it takes little more than half the time
+//! of individual verification. It follows the same acceptance rule (FORMAT.md §4).
 //!
 //! If a group of signatures passes, each of them would also pass individually. If the group fails, nothing is known,
 //! and each signature is verified individually. A record's result therefore never depends on its neighbours, and nodes
@@ -72,9 +72,10 @@ impl RandomnessSource {
         }
     }
 
-    /// Returns the minimum number of signatures worth verifying as a batch. Fewer are faster to verify individually.
+    /// Returns the minimum number of signatures worth verifying as a batch. Fewer are faster to verify individually,
+    /// because testing one subset costs as much as a whole signature. The `signatures` benchmark measures this.
     pub(crate) const fn group_min(&self) -> usize {
-        2 * self.choices()
+        4 * self.choices()
     }
 }
 
@@ -139,9 +140,6 @@ impl BatchVerifier {
     /// Verifies all added signatures at once. Returns `true` only if each would also pass on its own. `false` does not
     /// prove that any particular signature is invalid.
     pub(crate) fn verify(&self) -> bool {
-        if self.claims.len() < self.randomness.group_min() {
-            return false;
-        }
         let nonces: Option<Vec<_>> = self.claims.iter().map(|claim| claim.r.decompress_rfc8032()).collect();
         let Some(nonces) = nonces else { return false };
         // The identity is the only small-order point whose order divides ℓ, so the subset test would miss it.

@@ -11,10 +11,10 @@ use tamga_ledger::submission::{
 };
 use tamga_test_election::*;
 
-/// Returns 150 identifications with two signatures each. That is enough for batch verification with either source of
+/// Returns 300 identifications with two signatures each. That is enough for batch verification with either source of
 /// randomness.
 fn identifications(world: &mut World) -> Vec<Submission> {
-    (0..150).map(|number| world.identification(1, 1, voter(1, number % 10))).collect()
+    (0..300).map(|number| world.identification(1, 1, voter(1, number % 10))).collect()
 }
 
 /// Asserts that batch and single authentication agree, and returns the number of authentic submissions.
@@ -36,7 +36,7 @@ fn assert_alike(world: &World, submissions: &[Submission]) -> usize {
 fn together_or_alone_the_results_are_the_same() {
     let mut world = World::open();
     let sound = identifications(&mut world);
-    assert_eq!(assert_alike(&world, &sound), 150);
+    assert_eq!(assert_alike(&world, &sound), 300);
 
     let other = World::open().identification(1, 1, voter(1, 0));
     let spoil: [fn(&mut Submission, &Submission); 5] = [
@@ -49,7 +49,7 @@ fn together_or_alone_the_results_are_the_same() {
     for (at, spoil) in spoil.into_iter().enumerate() {
         let mut submissions = sound.clone();
         spoil(&mut submissions[70 + at], &other);
-        assert_eq!(assert_alike(&world, &submissions), 149, "{at}");
+        assert_eq!(assert_alike(&world, &submissions), 299, "{at}");
     }
 }
 
@@ -66,5 +66,5 @@ fn a_false_attestation_is_seen_among_many() {
     let policy = Confidential::Required;
     let alone = authenticate_submission(submissions[70].clone(), &election, &world.state, policy).unwrap();
     assert!(matches!(alone.content(), Content::Identification(_, Secret::Known(_, AttestationCheck::Invalid))));
-    assert_eq!(assert_alike(&world, &submissions), 150);
+    assert_eq!(assert_alike(&world, &submissions), 300);
 }

@@ -46,7 +46,7 @@ pub const FINDINGS_MAX: usize = 1_000;
 /// The minimum number of entries whose signatures are verified as one batch on one core. Larger batches are faster per
 /// entry but keep fewer cores busy.
 const GROUP_MIN: usize = 128;
-const GROUP_MAX: usize = 1_024;
+const GROUP_MAX: usize = 2_048;
 /// The maximum number of cell proofs that are verified as one batch on one core. Each proof needs up to 5 MiB of
 /// memory.
 const PROOF_BATCH_MAX: usize = 8;

@@ -36,8 +36,7 @@ const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 const WARN_EVERY: Duration = Duration::from_secs(10);
 /// Batches larger than this many bytes are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// The batch size, in records, at which the adaptive batching delay ([`AdaptiveLinger`]) treats the load as high. Other
-/// nodes verify the signatures of such a batch in bulk.
+/// The batch size, in records, at which the adaptive batching delay ([`AdaptiveLinger`]) treats the load as high.
 const LARGE_BATCH: usize = 96;
 /// The minimum interval between batches that are in flight together. Each batch costs every node a sync and several
 /// messages. A batch that is applied sooner than this never overlaps the next one.

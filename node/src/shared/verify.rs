@@ -32,9 +32,9 @@ const AHEAD_BYTES_MAX: usize = 32 << 20;
 const ITEMS_A_TASK: usize = 16;
 /// The minimum number of submissions for each verification task when a large batch is split up. Verifying more
 /// signatures together makes each one cheaper.
-const ITEMS_TOGETHER: usize = 256;
-/// The minimum number of identifications for which batch verification pays off.
-pub(crate) const BATCH_VERIFY_ITEMS_MIN: usize = 64;
+const ITEMS_TOGETHER: usize = 512;
+/// The minimum number of identifications for which batch verification saves enough time to justify using fewer cores.
+const BATCH_VERIFY_ITEMS_MIN: usize = 160;
 /// Up to this many bytes of records are verified on the calling thread. They hold only a few signatures, and two thread
 /// switches would take about as long.
 const INLINE_BYTES_MAX: usize = 2 << 10;
