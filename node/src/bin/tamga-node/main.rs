@@ -37,7 +37,6 @@ use commands::protection::{KeyProtection, protect_keys};
 use ed25519_dalek::SigningKey;
 use indicatif::{ProgressBar, ProgressStyle};
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
-use sha2::{Digest as _, Sha256};
 use tamga_consensus::TcpDialer;
 use tamga_keys::PASSPHRASE_VARIABLE;
 use tamga_ledger::ids::{Digest, ElectionId};
@@ -242,13 +241,14 @@ fn own_sha256() -> std::io::Result<Digest> {
     let link = Path::new("/proc/self/exe");
     let path = if link.exists() { link.to_owned() } else { std::env::current_exe()? };
     let file = OsDisk.open(&path, Open::Read)?;
-    let mut hasher = Sha256::new();
+    // On processors without SHA instructions, ring is about twice as fast as sha2.
+    let mut hasher = ring::digest::Context::new(&ring::digest::SHA256);
     let mut chunk = vec![0; 1 << 20];
     let mut at = 0;
     loop {
         let read = file.read_at(&mut chunk, at)?;
         if read == 0 {
-            return Ok(Digest(hasher.finalize().into()));
+            return hasher.finish().as_ref().try_into().map(Digest).map_err(std::io::Error::other);
         }
         hasher.update(&chunk[..read]);
         at += read as u64;
