@@ -2,9 +2,25 @@
 
 use super::knowledge::{AttackerKnowledge, CommittedCell, Statement};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
+use std::sync::LazyLock;
+use tamga_ledger::commitment::{Blinding, BlindingPurpose, Commitment, Counts, POSITIONS_MAX, commit, sum};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
+
+/// For each ballot position, the commitment to a single ballot without a blinding factor. Adding these is much faster
+/// than committing to each guess.
+static SINGLE_BALLOTS: LazyLock<Vec<Commitment>> = LazyLock::new(|| {
+    let unblinded = |position| {
+        let counts = Counts::new(count_ballots(POSITIONS_MAX, &[position])).ok()?;
+        Some(commit(&counts, &Blinding::from_canonical_bytes([0; 32]).ok()?))
+    };
+    (0..POSITIONS_MAX).map_while(unblinded).collect()
+});
+
+/// Returns the number of votes for each position, given the position that each ballot chose.
+fn count_ballots(positions: usize, choices: &[usize]) -> Vec<u64> {
+    (0..positions).map(|position| choices.iter().filter(|choice| **choice == position).count() as u64).collect()
+}
 
 /// A set of ballots that should be secret, but that the attack has exposed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -95,19 +111,13 @@ fn subtract(
 /// Recovers the counts of cells that have one or two ballots and were committed without a blinding factor. Each cell's
 /// commitment is looked up in a precomputed table of all possible commitments.
 fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
-    let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);
     let mut table: BTreeMap<[u8; 32], Vec<u64>> = BTreeMap::new();
-    for first in 0..positions {
-        for second in first..=positions {
-            let mut counts = vec![0; positions];
-            counts[first] += 1;
-            if let Some(count) = counts.get_mut(second) {
-                *count += 1;
-            }
-            if let Ok(known) = Counts::new(counts.clone()) {
-                table.insert(commit(&known, &zero).to_bytes(), counts);
-            }
+    let ballots = || SINGLE_BALLOTS.iter().enumerate().take(positions);
+    for (first, ballot) in ballots() {
+        table.insert(ballot.to_bytes(), count_ballots(positions, &[first]));
+        for (second, other) in ballots().skip(first) {
+            table.insert(sum(&[*ballot, *other]).to_bytes(), count_ballots(positions, &[first, second]));
         }
     }
     let cells = seen.cells.iter().flat_map(|(unit, cells)| cells.iter().map(move |cell| (unit, cell)));
@@ -167,12 +177,12 @@ fn blinding(cell: &CommittedCell, seed: &[u8; 32]) -> Blinding {
 /// Recovers the vote in a single-ballot cell from the unit's seed. Returns `None` if the seed is wrong, or if the cell
 /// does not have exactly one ballot.
 fn open_single_ballot(seen: &AttackerKnowledge, cell: &CommittedCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
+    if cell.papers != 1 {
+        return None;
+    }
     let positions = seen.definition.constituency(cell.constituency)?.positions();
-    let blinding = blinding(cell, seed);
-    let one = |place: usize| (0..positions).map(|other| u64::from(other == place)).collect::<Vec<u64>>();
-    let opens = |counts: &Vec<u64>| {
-        Counts::new(counts.clone())
-            .is_ok_and(|counts| commit(&counts, &blinding).to_bytes() == cell.commitment.to_bytes())
-    };
-    (cell.papers == 1).then(|| (0..positions).map(one).find(opens)).flatten()
+    let empty_cell = commit(&Counts::new(vec![0; positions]).ok()?, &blinding(cell, seed));
+    let choice =
+        SINGLE_BALLOTS.iter().take(positions).position(|ballot| sum(&[empty_cell, *ballot]) == cell.commitment)?;
+    Some(count_ballots(positions, &[choice]))
 }

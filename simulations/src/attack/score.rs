@@ -87,15 +87,19 @@ pub fn score<'b>(
     }
     let rightly = |one: &&super::NamedPerson| one.stayed_at_home && truth.stayed_at_home.contains(&one.number);
     report.abstainers_named = claims.named.iter().filter(rightly).count() as u64;
-    let tags: BTreeSet<[u8; 32]> = truth.tags.iter().map(|tag| tag.0).collect();
-    let inside = |bytes: &[u8]| {
-        bytes
-            .windows(32)
-            .filter(|window| <[u8; 32]>::try_from(*window).is_ok_and(|window| tags.contains(&window)))
-            .count()
-    };
-    report.tags_in_the_clear = bytes.into_iter().map(|bytes| inside(bytes) as u64).sum();
+    report.tags_in_the_clear = count_tags(truth, bytes);
     report
+}
+
+/// Counts the occurrences of voters' tags, at any offset.
+fn count_tags<'b>(truth: &Truth, entries: impl IntoIterator<Item = &'b [u8]>) -> u64 {
+    let prefix = |bytes: &[u8]| usize::from(bytes[0]) << 8 | usize::from(bytes[1]);
+    let mut by_prefix: Vec<Vec<&[u8]>> = vec![Vec::new(); 1 << 16];
+    for tag in &truth.tags {
+        by_prefix[prefix(&tag.0)].push(&tag.0);
+    }
+    let windows = entries.into_iter().flat_map(|entry| entry.windows(32));
+    windows.filter(|window| by_prefix[prefix(window)].contains(window)).count() as u64
 }
 
 /// Guesses how a voter voted. It finds the smallest group of ballots known to include the voter's ballot, and picks
