@@ -48,7 +48,7 @@ def _canonical(point):
     if y >= P:
         return False
     u, v = (y * y - 1) % P, (D * y * y + 1) % P
-    square = u * pow(v, P - 2, P) % P
+    square = u * v % P  # v is never zero, so u·v is a square exactly when u/v is.
     if square == 0:
         return sign == 0
     return pow(square, (P - 1) // 2, P) == 1
