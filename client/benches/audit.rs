@@ -16,6 +16,7 @@
 //! - *raw, keys too*: the same, but each key is decompressed every time.
 //! - *audit*: `tamga_client::verify::audit` of the copy on disk. It covers reading, parsing, signatures, every verdict,
 //!   both trees and all tiles.
+//! - *distant*: the same audit, run once, but each file arrives 40 ms after it is requested. Bandwidth is unlimited.
 //! - *memory*: the peak resident size of `tamga audit` on the copy, read from `/proc` while it runs. Run with two sizes
 //!   to see what grows with the ledger: the state takes 9 to 10¼ bytes per entry and 20 per voter.
 //! - *proofs*: inclusion in both trees at 8,388,608 leaves, with 23 hashes each plus the leaf hash, on one core.
@@ -37,10 +38,10 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_client::author::phase;
-use tamga_client::source::{DirectorySource, download};
+use tamga_client::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, download};
 use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{PublicKey, Signature};
+use tamga_ledger::ids::{PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::sign::{self, Domain, VerificationKey};
 use tamga_ledger::submission::KeySource;
@@ -51,6 +52,7 @@ use tamga_ledger::tree::{
 use tamga_platform::disk::OsDisk;
 
 const ROUNDS: usize = 3;
+const ROUND_TRIP: Duration = Duration::from_millis(40);
 
 fn main() {
     let mut numbers = std::env::args().skip(1).filter_map(|argument| argument.parse::<usize>().ok());
@@ -84,6 +86,7 @@ fn main() {
         signatures.len(),
         rayon::current_num_threads()
     );
+    let copy = DirectorySource::new(Arc::new(OsDisk), folder.path());
     let mut raw = Vec::new();
     let mut keys = Vec::new();
     let mut whole = Vec::new();
@@ -99,12 +102,10 @@ fn main() {
                 &one.signature
             )))
         }));
-        whole.push(measure(|| {
-            let source = DirectorySource::new(Arc::new(OsDisk), folder.path());
-            let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
-            assert!(audit(&opened, |_, _| {}).unwrap().report.ok);
-        }));
+        whole.push(time_audit(&copy, &world));
     }
+    let distant = time_audit(&DistantSource(copy), &world);
+    println!("distant:        {distant:.1?}, against {:.1?} from disk", median(&mut whole));
     let rate = |times: &mut Vec<Duration>| signatures.len() as f64 / median(times).as_secs_f64();
     let raw = rate(&mut raw);
     let keys = rate(&mut keys);
@@ -125,6 +126,31 @@ fn main() {
     println!("start:          {:.1} ms", start_time(tamga).as_secs_f64() * 1e3);
     print_size(tamga, folder.path());
     println!("load after: {}", load_average());
+}
+
+fn time_audit(source: &dyn Source, world: &World) -> Duration {
+    measure(|| {
+        let opened = VerifiedSource::open(source, world.scribe.election()).unwrap();
+        assert!(audit(&opened, |_, _| {}).unwrap().report.ok);
+    })
+}
+
+/// A local copy with the latency of a distant server.
+struct DistantSource(DirectorySource);
+
+impl Source for DistantSource {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
+        std::thread::sleep(ROUND_TRIP);
+        self.0.fetch(resource)
+    }
+
+    fn find(&self, record: &RecordId) -> Result<Option<LeafIndex>, SourceError> {
+        self.0.find(record)
+    }
+
+    fn name(&self) -> &str {
+        self.0.name()
+    }
 }
 
 struct SignedMessage {

@@ -1,10 +1,13 @@
 //! Reads a source's archive of published checkpoints page by page, using a node's listing or a static copy's index.
 
+use super::download::CONCURRENT_REQUESTS;
 use super::{FetchOutcome, LedgerFiles, Resource, SourceError};
 use tamga_ledger::tree::TreeSize;
 
 /// Checkpoints per page when reading a static copy.
 const PAGE: usize = 256;
+/// The minimum number of checkpoint files that justifies another thread.
+const NOTES_PER_THREAD_MIN: usize = 16;
 
 /// An unverified page of checkpoints, as listed by a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,8 +84,8 @@ impl<'a> Archive<'a> {
                     return Ok(None);
                 }
                 let mut page = ArchivePage::default();
-                for size in sizes {
-                    match self.files.fetch(&Resource::Archived(size))? {
+                for (&size, fetched) in sizes.iter().zip(fetch_notes(self.files, &sizes)?) {
+                    match fetched {
                         FetchOutcome::Found(note) => page.notes.push((size, note)),
                         FetchOutcome::Absent | FetchOutcome::Withheld(_) => page.missing.push(size),
                     }
@@ -106,6 +109,24 @@ impl<'a> Archive<'a> {
         notes.retain(|(size, _)| *size <= self.upto);
         Ok(ArchivePage { notes, missing: Vec::new() })
     }
+}
+
+/// Fetches archived checkpoints concurrently, and returns them in the order of `sizes`. A mirror has one file for each
+/// checkpoint, which makes tens of thousands in a day.
+fn fetch_notes(files: LedgerFiles<'_>, sizes: &[TreeSize]) -> Result<Vec<FetchOutcome>, SourceError> {
+    let fetch_part = |part: &[TreeSize]| -> Result<Vec<FetchOutcome>, SourceError> {
+        part.iter().map(|size| files.fetch(&Resource::Archived(*size))).collect()
+    };
+    let mut parts = sizes.chunks(sizes.len().div_ceil(CONCURRENT_REQUESTS).max(NOTES_PER_THREAD_MIN));
+    let first = parts.next().unwrap_or_default();
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = parts.map(|part| scope.spawn(move || fetch_part(part))).collect();
+        let mut notes = fetch_part(first)?;
+        for thread in threads {
+            notes.extend(thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+        }
+        Ok(notes)
+    })
 }
 
 fn malformed(files: LedgerFiles<'_>, what: &str) -> SourceError {
@@ -139,6 +160,32 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "test code")]
 
     use super::*;
+    use crate::source::DirectorySource;
+    use std::path::Path;
+    use std::sync::Arc;
+    use tamga_platform::disk::{Disk as _, MemDisk};
+
+    #[test]
+    fn a_long_archive_keeps_its_order_and_reports_gaps_and_errors() {
+        let disk = Arc::new(MemDisk::default());
+        let folder = Path::new("/copy/checkpoints");
+        disk.create_dir_all(folder).unwrap();
+        let all: Vec<TreeSize> = (1..=250).map(|size| TreeSize::new(size).unwrap()).collect();
+        let note = |size: &TreeSize| format!("{size}\n").into_bytes();
+        disk.replace(&folder.join("index"), &all.iter().flat_map(note).collect::<Vec<_>>()).unwrap();
+        let (missing, present): (Vec<TreeSize>, Vec<TreeSize>) = all.iter().partition(|size| size.get() % 70 == 0);
+        for size in &present {
+            disk.replace(&folder.join(size.to_string()), &note(size)).unwrap();
+        }
+        let source = DirectorySource::new(disk.clone(), Path::new("/copy"));
+        let open = || Archive::open(LedgerFiles::new(&source), TreeSize::ZERO, all[249]);
+        let (_, page) = open().unwrap().unwrap();
+        assert_eq!(page.missing, missing);
+        assert_eq!(page.notes, present.iter().map(|size| (*size, note(size))).collect::<Vec<_>>());
+
+        disk.replace(&folder.join("200"), &vec![b'x'; Resource::Checkpoint.bytes_max() + 1]).unwrap();
+        assert!(open().is_err());
+    }
 
     /// Checks the parser for the checkpoint archive's index against the test vectors that all implementations share
     /// (FORMAT.md §15).

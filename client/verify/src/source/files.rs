@@ -40,6 +40,11 @@ impl<'a> LedgerFiles<'a> {
         Self { latest: Some(latest), ..self }
     }
 
+    /// Returns a reader that fetches the same ledger's files through `source`.
+    pub(crate) const fn with_source(self, source: &dyn Source) -> LedgerFiles<'_> {
+        LedgerFiles { source, latest: self.latest }
+    }
+
     /// Returns the underlying source.
     #[must_use]
     pub const fn source(&self) -> &'a dyn Source {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `mod` | the main pass over the policy history, the archive, the entries and the tiles |
 //! | `reader` | fetches the next bundles, a limited number of bytes at a time |
+//! | `read_ahead` | fetches files concurrently, before `reader` asks for them |
 //! | `cache` | the audit cache, which lets a run resume after an interruption and read only new entries |
 //! | `earlier` | computes the state at an earlier size, using the cache |
 //! | `cache_error` | messages that explain why the cache was not used |
@@ -13,6 +14,7 @@
 mod cache;
 mod cache_error;
 mod earlier;
+mod read_ahead;
 mod reader;
 mod scratch;
 mod seen;
@@ -25,8 +27,9 @@ use super::error::VerifyError;
 use super::extends_head;
 use super::open::VerifiedSource;
 use super::tiles::TileSide;
-use crate::source::{Archive, SourceError, Tree};
+use crate::source::{Archive, LedgerFiles, SourceError, Tree};
 use cache_error::CacheError;
+use read_ahead::ReadAhead;
 use reader::ReadPosition;
 use seen::CheckpointRelation;
 use tamga_ledger::audit::{Auditor, Check, Finding, Progress, Report};
@@ -201,15 +204,30 @@ impl CacheUse<'_> {
 fn walk(
     ledger: &VerifiedSource<'_>,
     mut auditor: Auditor,
+    position: ReadPosition,
+    cache_use: CacheUse<'_>,
+    progress: &mut (impl FnMut(u64, u64) + Send),
+) -> Result<AuditOutcome, VerifyError> {
+    add_checkpoints(ledger, &mut auditor)?;
+    std::thread::scope(|scope| {
+        let ahead = ReadAhead::start(scope, ledger.files.source(), position.next, ledger.size(), position.confidential);
+        audit_entries(ledger, ledger.files.with_source(&ahead), auditor, position, cache_use, progress)
+    })
+}
+
+/// Audits the entries and tiles from `position` onwards, reading them from `files`.
+fn audit_entries(
+    ledger: &VerifiedSource<'_>,
+    files: LedgerFiles<'_>,
+    mut auditor: Auditor,
     mut position: ReadPosition,
     mut cache_use: CacheUse<'_>,
     progress: &mut (impl FnMut(u64, u64) + Send),
 ) -> Result<AuditOutcome, VerifyError> {
     let size = ledger.size();
     let roots = ledger.checkpoint.checkpoint().roots;
-    add_checkpoints(ledger, &mut auditor)?;
-    let mut sha256 = TileSide::<Sha256Tree>::new(ledger.files, Tree::Sha256, size, &roots.sha256)?;
-    let mut blake3 = TileSide::<Blake3Tree>::new(ledger.files, Tree::Blake3, size, &roots.blake3)?;
+    let mut sha256 = TileSide::<Sha256Tree>::new(files, Tree::Sha256, size, &roots.sha256)?;
+    let mut blake3 = TileSide::<Blake3Tree>::new(files, Tree::Blake3, size, &roots.blake3)?;
     let mut unused = None;
     let mut remainder = None;
     while auditor.state().size() < size {
@@ -220,7 +238,7 @@ fn walk(
             if left == 0 {
                 return Ok(None);
             }
-            let chunk = position.chunk(&mut remainder, ledger, (&mut sha256, &mut blake3), &mut found)?;
+            let chunk = position.chunk(&mut remainder, ledger, files, (&mut sha256, &mut blake3), &mut found)?;
             left = left.saturating_sub(chunk.as_ref().map_or(0, |chunk| chunk.entries.len() as u64));
             Ok(chunk)
         };

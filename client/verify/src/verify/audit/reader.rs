@@ -52,6 +52,7 @@ impl ReadPosition {
         &mut self,
         remainder: &mut Option<BundleRemainder>,
         ledger: &VerifiedSource<'_>,
+        files: LedgerFiles<'_>,
         sides: (&mut TileSide<'_, Sha256Tree>, &mut TileSide<'_, Blake3Tree>),
         found: &mut Vec<Finding>,
     ) -> Result<Option<Chunk>, SourceError> {
@@ -70,7 +71,7 @@ impl ReadPosition {
             }
             let mut bundle = match remainder.take().filter(|remainder| remainder.index == index) {
                 Some(remainder) => remainder,
-                None => self.bundle(index, ledger, (&mut *sha256, &mut *blake3), found)?,
+                None => self.bundle(index, ledger, files, (&mut *sha256, &mut *blake3), found)?,
             };
             while bytes < BYTES_AT_ONCE
                 && let Some(entry) = bundle.entries.next()
@@ -94,6 +95,7 @@ impl ReadPosition {
         &mut self,
         index: u64,
         ledger: &VerifiedSource<'_>,
+        files: LedgerFiles<'_>,
         (sha256, blake3): (&mut TileSide<'_, Sha256Tree>, &mut TileSide<'_, Blake3Tree>),
         found: &mut Vec<Finding>,
     ) -> Result<BundleRemainder, SourceError> {
@@ -101,7 +103,7 @@ impl ReadPosition {
         // An earlier run may have stopped partway through this bundle.
         let skip = self.next.saturating_sub(index * TILE_WIDTH) as usize;
         let hashes = sha256.leaves(index)?.zip(blake3.leaves(index)?);
-        let BundleContents { mut entries, whole, fault } = ledger.files.entries(index, size)?;
+        let BundleContents { mut entries, whole, fault } = files.entries(index, size)?;
         if let Some(fault @ SourceError::BundleLong { .. }) = &fault {
             found.push(trailing_data_finding(index, entries.len(), fault));
         }
@@ -113,7 +115,7 @@ impl ReadPosition {
             entries.truncate(whole);
             self.ended = true;
         }
-        let bodies = self.bodies(ledger.files, index, size, entries.len(), found)?;
+        let bodies = self.bodies(files, index, size, entries.len(), found)?;
         if index == 0 && entries.first().is_some_and(|entry| *entry != ledger.genesis) {
             // Opening the source already checked the record against the pin, so the entry's time or verdict must
             // differ.
