@@ -150,7 +150,7 @@ impl State {
     /// in its counters.
     fn admitted_elsewhere(&self, id: UnitId) -> impl Iterator<Item = &Collision> {
         let elsewhere = move |one: &&Collision| one.unit == id && one.first_unit.is_some_and(|first| first != id);
-        self.collisions().iter().filter(elsewhere)
+        self.collisions_of(id).filter(elsewhere)
     }
 
     /// Checks whether a flag on a unit's reports or ballot batches is fully explained by duplicate identifications. If
@@ -225,17 +225,17 @@ impl State {
     /// Returns the collisions (voters identified twice) in the order in which they were recorded.
     #[must_use]
     pub fn collisions(&self) -> &[Collision] {
-        &self.collisions
+        self.collisions.as_slice()
     }
 
     /// Returns the collisions (voters identified twice) in which this unit made either the first or the second
     /// identification.
     pub fn collisions_of(&self, unit: UnitId) -> impl Iterator<Item = &Collision> {
-        self.collisions.iter().filter(move |one| one.unit == unit || one.first_unit == Some(unit))
+        self.collisions.involving(unit)
     }
 
     pub(crate) fn remember_collision(&mut self, leaf: u64, unit: UnitId, remote: bool, first_leaf: u64) {
-        if self.collisions.len() >= COLLISIONS_MAX {
+        if self.collisions().len() >= COLLISIONS_MAX {
             return;
         }
         let first_unit = u32::try_from(first_leaf).ok().and_then(|leaf| self.admitted_at(leaf));

@@ -323,8 +323,8 @@ fn check_batch_signers(state: &State, record: &Record, unit: UnitId) -> Result<(
     }
     // Before version 4, no member's key may sign this kind.
     state.check_member_quorum(record)?;
-    let mut scanners = state.keys.values().filter(|key| key.class == HolderClass::Scanner && key.revoked.is_none());
-    let has_key = scanners.any(|key| key.scope == Scope::Unit(unit));
+    let mut scanners = state.keys.covering(unit).filter(|(_, key)| key.class == HolderClass::Scanner);
+    let has_key = scanners.any(|(_, key)| key.scope == Scope::Unit(unit));
     // A copied report covers the whole day, so it must not be added to earlier batches.
     let has_batch = state.units.get(&unit).is_some_and(|recorded| recorded.last_batch > 0);
     if has_key || has_batch { Err(Refusal::KeyNotAuthorised) } else { Ok(()) }

@@ -290,7 +290,7 @@ impl State {
                 self.revoke(&key.id(), leaf);
             }
             if let Some(key) = in_force {
-                self.keys.entry(key.id()).or_insert_with(|| node_key(key, leaf, rules));
+                self.keys.insert_if_absent(key.id(), || node_key(key, leaf, rules));
             }
         }
     }

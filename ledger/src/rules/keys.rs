@@ -189,7 +189,7 @@ pub struct KeyEntry {
 
 impl KeyEntry {
     /// Creates the entry for a key that covers the whole election and never expires, registered at `leaf`.
-    pub(super) fn for_whole_election(key: PublicKey, class: HolderClass, kinds: Vec<u16>, leaf: u64) -> Self {
+    pub(crate) fn for_whole_election(key: PublicKey, class: HolderClass, kinds: Vec<u16>, leaf: u64) -> Self {
         Self {
             key,
             class,
@@ -277,7 +277,9 @@ impl SequenceWindow {
 
 impl State {
     pub(super) fn insert_keys(&mut self, keys: Vec<(KeyId, KeyEntry)>, leaf: u64) {
-        self.keys.extend(keys.into_iter().map(|(id, entry)| (id, KeyEntry { leaf, ..entry })));
+        for (id, entry) in keys {
+            self.keys.insert(id, KeyEntry { leaf, ..entry });
+        }
     }
 
     /// Revokes a key from `leaf` onwards. If the key is already revoked, the earlier revocation stands.

@@ -2,7 +2,8 @@
 //!
 //! The state is a pure function of the entries so far, and nothing in it is iterated in hash order. The data kept for
 //! each kind of record is defined next to that kind's rules ([`crate::rules`]). This module has the state as a whole,
-//! the units (`units`), the voters on a roll (`voters`) and the index from record ids to leaves (`records`).
+//! the units (`units`), the keys (`key_register`), the voters on a roll (`voters`), those who were identified twice
+//! (`collision_log`) and the index from record ids to leaves (`records`).
 //!
 //! Invariants:
 //! - `ids.len() = frontier.size()`, and every id in `ids` refers to a leaf below that size.
@@ -13,7 +14,7 @@ use crate::definition::Definition;
 use crate::disk_index::DiskIndex;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
 use crate::nodes::Nodes;
-use crate::record::{Kind, Scope, UnitId};
+use crate::record::{Kind, UnitId};
 use crate::rules::ballots::Basis;
 use crate::rules::identification::UsedAttestations;
 use crate::rules::keys::HolderClass;
@@ -30,6 +31,8 @@ use std::sync::Arc;
 use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
 
+mod collision_log;
+mod key_register;
 mod records;
 mod unit_details;
 mod units;
@@ -72,7 +75,7 @@ pub struct State {
     #[n(3)]
     pub(crate) parts: usize,
     #[n(4)]
-    pub(crate) keys: BTreeMap<KeyId, KeyEntry>,
+    pub(crate) keys: key_register::KeyRegister,
     #[n(5)]
     #[cbor(with = "compact::arc")]
     pub(crate) nodes: Arc<Nodes>,
@@ -138,7 +141,7 @@ pub struct State {
     pub(crate) statements: BTreeMap<(KeyId, u8), RecordedStatement>,
     /// Identifications of voters who had already been admitted, in the order of recording.
     #[n(26)]
-    pub(crate) collisions: Vec<Collision>,
+    pub(crate) collisions: collision_log::CollisionLog,
     /// The entries whose time is earlier than the previous entry's, in leaf order. No verdict depends on them. The
     /// field is optional so that states saved without it still load.
     #[n(27)]
@@ -390,11 +393,7 @@ impl State {
     /// Returns the unrevoked keys of the members of a unit's commission, in ascending order.
     #[must_use]
     pub fn members_of(&self, unit: UnitId) -> Vec<KeyId> {
-        let member = |(id, key): (&KeyId, &KeyEntry)| {
-            let own = key.class == HolderClass::Member && key.scope.covers(&Scope::Unit(unit));
-            (own && key.revoked.is_none()).then_some(*id)
-        };
-        self.keys.iter().filter_map(member).collect()
+        self.keys.covering(unit).filter(|(_, key)| key.class == HolderClass::Member).map(|(id, _)| *id).collect()
     }
 
     /// Returns the units that have at least one record.

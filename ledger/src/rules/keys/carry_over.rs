@@ -22,7 +22,7 @@ impl State {
         let definition = Arc::clone(&self.definition);
         let Some(carried) = definition.carried_keys() else { return };
         for key in carried.keys.iter().filter(|key| !self.nodes.holds_key(&key.key)) {
-            self.keys.entry(key.key.id()).or_insert_with(|| KeyEntry {
+            self.keys.insert_if_absent(key.key.id(), || KeyEntry {
                 key: key.key,
                 class: key.class,
                 scope: key.scope,
