@@ -4,6 +4,7 @@
 mod compare;
 mod territorial;
 
+pub use compare::TableChecker;
 pub(crate) use territorial::TerritorialState;
 pub(super) use territorial::decide_territorial;
 pub use territorial::{TerritorialTable, TerritorialTableInForce, check_territorial_table, compute_territorial_table};
@@ -17,7 +18,7 @@ use crate::ids::{Digest, KeyId, Maybe, RecordId};
 use crate::record::{Scope, UnitId};
 use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
-use compare::{Area, compare};
+use compare::Area;
 use minicbor::{Decode, Encode};
 
 /// Maximum number of source records that one summary table can add up. Their ids take 1,500 × 34 = 51,000 bytes of its
@@ -141,7 +142,7 @@ fn check_figures(
     form: &Form,
     time_ms: u64,
 ) -> Result<Vec<Flag>, Refusal> {
-    let check = compare(state, area, table, &state.legal_at(time_ms));
+    let check = TableChecker::new(state, &state.legal_at(time_ms)).check_area(area, table);
     let votes_differ = !check.counts.is_empty() || check.lines.iter().any(|(code, ..)| is_disclosing(form, code));
     // While some stations are still embargoed, a table may only repeat what its sources have published.
     if votes_differ && state.is_embargoed(Scope::Election, time_ms) && discloses(form, &table.lines, &table.counts) {
@@ -195,10 +196,11 @@ impl TableCheck {
     }
 }
 
-/// Compares a summary table for `scope` with the protocols and tables that are currently in force.
+/// Compares a summary table for `scope` with the protocols and tables that are currently in force. For several
+/// tables, a [`TableChecker`] is faster.
 #[must_use]
 pub fn check_table(state: &State, scope: Scope, table: &SummaryTable, legal: &Legal) -> TableCheck {
-    compare(state, Area::from_scope(scope), table, legal)
+    TableChecker::new(state, legal).check(scope, table)
 }
 
 /// Returns the short code that is printed on a paper protocol for people to read aloud.

@@ -7,7 +7,7 @@ use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_ledger::summary::check_territorial_table;
+use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::tally_at;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
@@ -209,8 +209,12 @@ impl Planner<'_> {
         let Self { state, language, .. } = self;
         let definition = state.definition();
         let with_stations = definition.territories().iter().filter(|territory| !territory.stations.is_empty());
+        let legal = state.legal();
+        let checker = TableChecker::new(state, &legal);
         let lacks_table = |territory: u32| {
-            table_constituencies(state, territory).into_iter().any(|one| !has_current_table(state, territory, one))
+            table_constituencies(state, territory)
+                .into_iter()
+                .any(|one| !has_current_table(state, &checker, territory, one))
         };
         let late = with_stations.filter(|territory| lacks_table(territory.number));
         let late: Vec<&str> = late.map(|territory| names::title(&territory.title, language)).collect();
@@ -232,9 +236,9 @@ pub(super) fn table_constituencies(state: &State, territory: u32) -> Vec<u32> {
 }
 
 /// Returns whether the territory has a summary table that still matches all of the territory's protocols.
-pub(super) fn has_current_table(state: &State, territory: u32, constituency: u32) -> bool {
+pub(super) fn has_current_table(state: &State, checker: &TableChecker<'_>, territory: u32, constituency: u32) -> bool {
     state.territorial_table(territory, constituency).is_some_and(|table| {
-        let check = check_territorial_table(state, &table.body, &state.legal());
+        let check = checker.check_territorial(&table.body);
         check.void_sources.is_empty() && check.lines.is_empty() && check.counts.is_empty() && check.uncovered.is_empty()
     })
 }

@@ -14,7 +14,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Collision, State, UnitStatus};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::summary::{TableCheck, check_table, paper_code, paper_qr};
+use tamga_ledger::summary::{TableCheck, TableChecker, paper_code, paper_qr};
 
 /// A report on one unit at one ledger size.
 #[derive(Debug, Clone, Serialize)]
@@ -311,8 +311,9 @@ pub struct TableReport {
 #[must_use]
 pub fn table_reports(state: &State) -> Vec<TableReport> {
     let legal = state.legal();
+    let checker = TableChecker::new(state, &legal);
     let one = |(id, table): (&RecordId, &tamga_ledger::summary::TableInForce)| {
-        let check = check_table(state, table.scope, &table.table, &legal);
+        let check = checker.check(table.scope, &table.table);
         let constituency = match table.scope {
             Scope::Constituency(number) => Some(number),
             _ => None,

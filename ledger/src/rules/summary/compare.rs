@@ -1,6 +1,6 @@
 //! Compares a summary table with the protocols and tables that it names as its sources.
 
-use super::{SummaryTable, TableCheck};
+use super::{SummaryTable, TableCheck, TerritorialTable};
 use crate::definition::Definition;
 use crate::ids::RecordId;
 use crate::record::{Scope, UnitId};
@@ -8,6 +8,7 @@ use crate::rules::acts::Legal;
 use crate::rules::ballots::Basis;
 use crate::rules::protocols::{LineValue, ProtocolInForce};
 use crate::state::State;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The part of the election that a summary table has to cover, such as a constituency or a territory.
@@ -27,12 +28,16 @@ impl Area {
     }
 
     fn contains(self, definition: &Definition, unit: UnitId) -> bool {
-        let shows = |constituency| definition.shown_constituency(unit.station) == constituency;
+        self == Self::Election || self.includes(definition, Location::new(definition, unit))
+    }
+
+    fn includes(self, definition: &Definition, location: Location) -> bool {
         match self {
             Self::Election => true,
-            Self::Constituency(number) => shows(number),
+            Self::Constituency(number) => location.constituency == number,
             Self::Territory { territory, constituency } => {
-                shows(constituency) && definition.territory_contains(territory, unit.station)
+                location.constituency == constituency
+                    && location.territory.is_some_and(|own| definition.territory_includes(territory, own))
             }
         }
     }
@@ -51,8 +56,22 @@ impl Area {
     }
 }
 
+/// The constituency whose counts a unit shows, and the territory that directly contains the unit.
+#[derive(Debug, Clone, Copy)]
+struct Location {
+    constituency: u32,
+    territory: Option<u32>,
+}
+
+impl Location {
+    fn new(definition: &Definition, unit: UnitId) -> Self {
+        let territory = definition.territory_of(unit.station).map(|territory| territory.number);
+        Self { constituency: definition.shown_constituency(unit.station), territory }
+    }
+}
+
 /// The figures that one protocol or lower-level table adds to a summary table.
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 struct Contribution<'a> {
     lines: &'a [LineValue],
     counts: &'a [u64],
@@ -61,17 +80,22 @@ struct Contribution<'a> {
 }
 
 /// The protocols and tables in force that a summary table can add up.
+#[derive(Debug)]
 struct Sources<'a> {
     state: &'a State,
     protocols: BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)>,
     territorial: BTreeMap<RecordId, (Area, Contribution<'a>)>,
+    /// The units that owe a hand protocol, whether or not it has arrived.
+    due: Vec<(UnitId, Location)>,
 }
 
 impl<'a> Sources<'a> {
     fn new(state: &'a State, legal: &Legal) -> Self {
         let protocols = protocols_in(state, Area::Election, legal);
         let protocols = protocols.into_iter().map(|(unit, protocol)| (protocol.id, (unit, protocol))).collect();
-        let mut sources = Self { state, protocols, territorial: BTreeMap::new() };
+        let due = state.definition().units().filter(|unit| state.is_due(*unit, Basis::Hand));
+        let due = due.map(|unit| (unit, Location::new(state.definition(), unit))).collect();
+        let mut sources = Self { state, protocols, territorial: BTreeMap::new(), due };
         // A district has a higher number than its region, so this order adds it first.
         let tables: Vec<_> = state.territorial_tables().collect();
         for in_force in tables.into_iter().rev() {
@@ -125,9 +149,42 @@ impl<'a> Sources<'a> {
     }
 }
 
-/// Compares a summary table for `area` with the protocols and tables that are currently in force.
-pub(super) fn compare(state: &State, area: Area, table: &SummaryTable, legal: &Legal) -> TableCheck {
-    let sources = Sources::new(state, legal);
+/// Compares summary tables with the protocols and tables that are currently in force.
+///
+/// The first comparison indexes the whole country's protocols, so use one checker for all tables.
+#[derive(Debug)]
+pub struct TableChecker<'a> {
+    state: &'a State,
+    legal: &'a Legal,
+    sources: OnceCell<Sources<'a>>,
+}
+
+impl<'a> TableChecker<'a> {
+    /// Creates a checker for `state` under the legal acts in `legal`.
+    #[must_use]
+    pub const fn new(state: &'a State, legal: &'a Legal) -> Self {
+        Self { state, legal, sources: OnceCell::new() }
+    }
+
+    /// Checks the summary table of a constituency or of the whole election.
+    #[must_use]
+    pub fn check(&self, scope: Scope, table: &SummaryTable) -> TableCheck {
+        self.check_area(Area::from_scope(scope), table)
+    }
+
+    /// Checks a territory's summary table.
+    #[must_use]
+    pub fn check_territorial(&self, body: &TerritorialTable) -> TableCheck {
+        self.check_area(body.area(), &body.table)
+    }
+
+    pub(super) fn check_area(&self, area: Area, table: &SummaryTable) -> TableCheck {
+        compare(self.sources.get_or_init(|| Sources::new(self.state, self.legal)), area, table, self.legal)
+    }
+}
+
+fn compare(sources: &Sources<'_>, area: Area, table: &SummaryTable, legal: &Legal) -> TableCheck {
+    let state = sources.state;
     let mut check = TableCheck::default();
     let mut lines: BTreeMap<&str, u64> = BTreeMap::new();
     let mut counts = vec![0_u64; table.counts.len()];
@@ -158,9 +215,8 @@ pub(super) fn compare(state: &State, area: Area, table: &SummaryTable, legal: &L
     }
     let counts = (1..).zip(table.counts.iter().zip(counts)).filter(|(_, (stated, due))| **stated != *due);
     check.counts = counts.map(|(position, (stated, due))| (position, *stated, due)).collect();
-    let definition = state.definition();
-    let due = definition.units().filter(|id| area.contains(definition, *id) && state.is_due(*id, Basis::Hand));
-    let left_out: Vec<UnitId> = due.filter(|id| !covered.contains(id)).collect();
+    let due = sources.due.iter().filter(|(_, location)| area.includes(state.definition(), *location));
+    let left_out: Vec<UnitId> = due.map(|(id, _)| *id).filter(|id| !covered.contains(id)).collect();
     // The table's figures might still include the ballots of a unit that it omits (since rules version 3).
     check.hides |= state.has_rules_3() && left_out.iter().any(|id| !shows_counts(state, *id));
     check.uncovered = left_out.into_iter().filter(|id| !legal.is_annulled(*id)).collect();

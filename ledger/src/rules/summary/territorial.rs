@@ -3,7 +3,7 @@
 //! A table sums only the counts that its units show. Hidden cells are released for a whole constituency and never by
 //! territory, so no subtraction can isolate them.
 
-use super::compare::{Area, compare, protocols_in};
+use super::compare::{Area, TableChecker, protocols_in};
 use super::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TableCheck, check_figures, check_shape};
 use crate::definition::Form;
 use crate::ids::{Maybe, RecordId};
@@ -125,10 +125,11 @@ fn check_signers(state: &State, record: &Record, territory: u32) -> Result<(), R
     if record.signers.iter().all(is_responsible) { Ok(()) } else { state.check_commission(record) }
 }
 
-/// Compares a territory's summary table with the protocols and tables that are currently in force.
+/// Compares a territory's summary table with the protocols and tables that are currently in force. For several
+/// tables, a [`TableChecker`] is faster.
 #[must_use]
 pub fn check_territorial_table(state: &State, body: &TerritorialTable, legal: &Legal) -> TableCheck {
-    compare(state, body.area(), &body.table, legal)
+    TableChecker::new(state, legal).check_territorial(body)
 }
 
 /// Computes the summary table that a territorial commission would sign now, by adding up the current hand protocols

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::kinds::{ActEffect, CaseState, Issuer, SummaryTable};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct, RecordedCase, State};
-use tamga_ledger::summary::{TableCheck, TableInForce, check_table};
+use tamga_ledger::summary::{TableCheck, TableChecker, TableInForce};
 
 /// The legal acts, cases (such as complaints) and summary tables at one ledger size, each in ledger order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -151,8 +151,9 @@ pub struct Unequal {
 pub(super) fn decisions(state: &State, legal: &Legal) -> Decisions {
     let mut cases: Vec<CaseView> = state.cases().values().map(case).collect();
     cases.sort_by_key(|case| case.leaf);
+    let checker = TableChecker::new(state, legal);
     let mut tables: Vec<TableView> =
-        state.tables().iter().map(|(id, found)| table(state, legal, id.to_string(), found)).collect();
+        state.tables().iter().map(|(id, found)| table(&checker, id.to_string(), found)).collect();
     tables.sort_by_key(|table| table.leaf);
     Decisions { acts: state.acts().iter().map(|found| act(found, legal)).collect(), cases, tables }
 }
@@ -203,8 +204,8 @@ fn case(found: &RecordedCase) -> CaseView {
     }
 }
 
-fn table(state: &State, legal: &Legal, id: String, found: &TableInForce) -> TableView {
-    let check = check_table(state, found.scope, &found.table, legal);
+fn table(checker: &TableChecker<'_>, id: String, found: &TableInForce) -> TableView {
+    let check = checker.check(found.scope, &found.table);
     TableView::from_check(found.leaf, id, DecisionSubject::from(found.scope).constituency, &found.table, check)
 }
 

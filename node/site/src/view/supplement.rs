@@ -8,7 +8,7 @@ use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::state::{Legal, State};
-use tamga_ledger::summary::check_territorial_table;
+use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certain_results_under, territory_results};
 use tamga_paper_audit::AuditStatus;
 
@@ -232,10 +232,11 @@ fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout
 }
 
 fn check_territorial_tables(state: &State, legal: &Legal) -> Vec<(u32, TableView)> {
+    let checker = TableChecker::new(state, legal);
     let mut tables = Vec::new();
     for table in state.territorial_tables() {
         let body = &table.body;
-        let check = check_territorial_table(state, body, legal);
+        let check = checker.check_territorial(body);
         let view = TableView::from_check(table.leaf, table.id.to_string(), Some(body.constituency), &body.table, check);
         tables.push((body.territory, view));
     }

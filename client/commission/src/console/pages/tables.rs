@@ -13,6 +13,7 @@ use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::kinds::{Basis, Form};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::Legal;
+use tamga_ledger::summary::TableChecker;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_words::say;
 
@@ -81,6 +82,8 @@ fn render(page: &Page, form: &FormData) -> Response {
         language.say("A table adds up the protocols in the ledger. Compare it with the paper table before you sign.");
     let tables = tables(page);
     let legal = page.state().legal_at(page.now_ms);
+    let ledger_legal = page.state().legal();
+    let checker = TableChecker::new(page.state(), &ledger_legal);
     let main = html! {
         (form.render_errors(language))
         p {
@@ -96,7 +99,7 @@ fn render(page: &Page, form: &FormData) -> Response {
                     } }
                     tbody { @for (territory, constituency) in tables {
                         @let (received, total) = count_protocols(page, &legal, territory, constituency);
-                        @let is_current = has_current_table(page.state(), territory, constituency);
+                        @let is_current = has_current_table(page.state(), &checker, territory, constituency);
                         tr data-territory=(territory) data-current[is_current] {
                             th scope="row" { (names::territory(definition, territory, language)) }
                             td { (names::place(definition, Scope::Constituency(constituency), language)) }

@@ -15,7 +15,7 @@ use tamga_client::report::{TableReport, table_reports};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
-use tamga_ledger::summary::check_territorial_table;
+use tamga_ledger::summary::TableChecker;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_verify::words::TextOptions;
@@ -44,8 +44,9 @@ impl TerritorialReport {
 /// Checks the current summary tables of all territories.
 fn territorial_reports(state: &State) -> Vec<TerritorialReport> {
     let legal = state.legal();
+    let checker = TableChecker::new(state, &legal);
     let reports = state.territorial_tables().map(|in_force| {
-        let check = check_territorial_table(state, &in_force.body, &legal);
+        let check = checker.check_territorial(&in_force.body);
         let table = TableReport {
             leaf: in_force.leaf,
             id: in_force.id.to_string(),
