@@ -76,10 +76,15 @@ pub(crate) struct Capacities<'a> {
 }
 
 impl Capacities<'_> {
+    /// Returns how many voters of `constituency` the unit admitted.
+    pub(crate) fn admitted(&self, constituency: u32) -> u64 {
+        self.voters.count(constituency)
+    }
+
     pub(crate) fn get(&self, constituency: u32) -> u64 {
         let allowance = if constituency == self.shown { self.shown_allowance } else { self.other_allowance };
         let raised = self.raised.and_then(|raised| raised.get(&constituency).copied());
-        (self.voters.count(constituency) + allowance).max(u64::from(raised.unwrap_or(0)))
+        (self.admitted(constituency) + allowance).max(u64::from(raised.unwrap_or(0)))
     }
 }
 
@@ -172,7 +177,7 @@ impl State {
             let numbers = || self.definition.constituencies().iter().map(|constituency| constituency.number);
             let ballots = |number| self.ballots_in(protocol, id, number);
             let capacities = self.current_capacities(id);
-            above_admitted += u64::from(numbers().any(|number| ballots(number) > capacities.voters.count(number)));
+            above_admitted += u64::from(numbers().any(|number| ballots(number) > capacities.admitted(number)));
             above_capacity += u64::from(numbers().any(|number| ballots(number) > capacities.get(number)));
         }
         let figures =

@@ -93,7 +93,7 @@ impl Participation {
         for unit in &units.all {
             sums.identified += match is_national {
                 true => unit.recorded.map_or(0, UnitState::identified),
-                false => identified_for(units.state, unit, constituency),
+                false => identified_for(unit, constituency),
             };
             sums.ballots += unit.counted().map_or(0, |protocol| unit.ballots(protocol, constituency));
             sums.share_line.add(read_line(units, unit, share_base(definition)));
@@ -171,8 +171,8 @@ pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Bas
 
 /// Returns the number of voters from `constituency` who were identified at `unit`. Visitors are included only under
 /// rules version 4, and only after the Voting seal.
-fn identified_for(state: &State, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
-    state.admitted_voters(unit.id, constituency).unwrap_or_else(|| {
+fn identified_for(unit: &TallyUnit<'_>, constituency: u32) -> u64 {
+    unit.capacities.as_ref().map(|capacities| capacities.admitted(constituency)).unwrap_or_else(|| {
         let own = unit.recorded.filter(|_| unit.shown == constituency);
         own.map_or(0, |recorded| u64::from(recorded.identified_local))
     })
