@@ -399,12 +399,24 @@ impl PublicNode {
     /// # Errors
     /// Returns a [`KeyError`] if the keys cannot be loaded, or if `public.json` is invalid or lists different keys.
     pub fn of_folder(disk: &dyn Disk, folder: &Path, passphrases: &Passphrases) -> Result<Self, KeyError> {
+        Self::load_with_keys(disk, folder, passphrases).map(|(public, _)| public)
+    }
+
+    /// Like [`of_folder`](Self::of_folder), but also returns the unlocked keys, because decrypting them is slow.
+    fn load_with_keys(
+        disk: &dyn Disk,
+        folder: &Path,
+        passphrases: &Passphrases,
+    ) -> Result<(Self, LoadedIdentity), KeyError> {
         let path = folder.join("public.json");
         let text = read_text(disk, &path)?;
         let stated: Self = serde_json::from_str(&text).map_err(|error| other_keys(&path, &error.to_string()))?;
         let identity = LoadedIdentity::load(disk, folder, passphrases)?;
         let found = Self::new(&identity.public(stated.id, &stated.cosigner_name), &identity.tls);
-        if found == stated { Ok(found) } else { Err(other_keys(&path, "it speaks of other keys than are beside it")) }
+        if found != stated {
+            return Err(other_keys(&path, "it lists other keys than the folder holds"));
+        }
+        Ok((found, identity))
     }
 
     /// Creates the node's card for the founding ceremony: its public description, with a proof of possession for each
@@ -427,8 +439,7 @@ impl PublicNode {
         passphrases: &Passphrases,
         address: Option<&str>,
     ) -> Result<NodeCard, KeyError> {
-        let stated = Self::of_folder(disk, folder, passphrases)?;
-        let LoadedIdentity { signers, tls, .. } = LoadedIdentity::load(disk, folder, passphrases)?;
+        let (stated, LoadedIdentity { signers, tls, .. }) = Self::load_with_keys(disk, folder, passphrases)?;
         let fault = |what: String| KeyError::Tls { path: folder.join("tls.key"), what };
         let spki = tls.spki().map_err(|error| fault(error.to_string()))?;
         let keys = [&*signers.cosigner, &*signers.log, &*signers.promise, &*signers.batch];
