@@ -2,11 +2,14 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use tamga_ledger::ids::Nonce;
+use std::cell::Cell;
+use tamga_ledger::ids::{KeyId, Nonce, Signature};
 use tamga_ledger::kinds::AttestedVoter;
 use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::{Domain, VerificationKey};
+use tamga_ledger::state::State;
 use tamga_ledger::submission::{
-    AttestationCheck, Confidential, Content, RandomnessSource, Secret, Submission, authenticate_all,
+    AttestationCheck, Confidential, Content, KeySource, RandomnessSource, Secret, Submission, authenticate_all,
     authenticate_submission,
 };
 use tamga_test_election::*;
@@ -67,4 +70,39 @@ fn a_false_attestation_is_seen_among_many() {
     let alone = authenticate_submission(submissions[70].clone(), &election, &world.state, policy).unwrap();
     assert!(matches!(alone.content(), Content::Identification(_, Secret::Known(_, AttestationCheck::Invalid))));
     assert_eq!(assert_alike(&world, &submissions), 300);
+}
+
+/// Counts the signatures that are verified individually.
+struct CountingKeys<'a> {
+    state: &'a State,
+    single_checks: Cell<usize>,
+}
+
+impl KeySource for CountingKeys<'_> {
+    fn find(&self, id: &KeyId) -> Option<VerificationKey> {
+        self.state.find(id)
+    }
+
+    fn verify_signature(&self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
+        self.single_checks.set(self.single_checks.get() + 1);
+        key.verify(domain, bytes, signature)
+    }
+}
+
+/// The tests above, and the node's test of a forwarded burst, only reach batch verification while these limits hold.
+#[test]
+fn batch_verification_starts_at_128_identifications_on_a_node_and_256_in_an_audit() {
+    let mut world = World::open();
+    let submissions = identifications(&mut world);
+    let count_single_checks = |records: usize, randomness| {
+        let keys = CountingKeys { state: &world.state, single_checks: Cell::new(0) };
+        let items = submissions[..records].iter().map(|one| ((), Some((one.clone(), world.state.election_id()))));
+        let results = authenticate_all(items, &keys, Confidential::Required, randomness);
+        assert!(results.iter().all(|((), result)| matches!(result, Some(Ok(_)))));
+        keys.single_checks.get()
+    };
+    for (randomness, threshold) in [(RandomnessSource::Secret([3; 32]), 128), (RandomnessSource::Public, 256)] {
+        assert_eq!(count_single_checks(threshold - 1, randomness), 2 * (threshold - 1));
+        assert_eq!(count_single_checks(threshold, randomness), 0);
+    }
 }

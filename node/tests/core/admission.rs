@@ -1,4 +1,4 @@
-//! Admission keeps secret counts, and records whose id collides with another one, out of the log.
+//! Admission keeps forgeries, secret counts, and records whose id collides with another one, out of the log.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -66,6 +66,20 @@ fn refusal_code(answer: Answer) -> String {
         Answer::Refusal { code, .. } => code,
         other => panic!("{other:?}"),
     }
+}
+
+/// The call is large enough for batch verification, whose result says nothing about which signature is invalid.
+#[tokio::test(start_paused = true)]
+async fn a_forgery_in_a_forwarded_burst_is_dropped_and_the_other_records_are_kept() {
+    let mut world = World::open_under(3, &[1]);
+    let (alone, _) = start_with(&world).await;
+    let mut burst: Vec<_> = (0..300).map(|number| world.identification(1, 1, kit::voter(1, number % 10))).collect();
+    burst[70].signed.signatures[0].0[40] ^= 1;
+    assert!(alone.core.forward(2, burst.iter().map(|record| record.to_bytes().into()).collect()).await);
+    assert!(alone.eventually(|alone| alone.core.lookup(&burst[299].signed.id()).is_some()).await);
+    let missing: Vec<_> = (0..300).filter(|index| alone.core.lookup(&burst[*index].signed.id()).is_none()).collect();
+    assert_eq!(missing, [70]);
+    alone.core.shutdown().await;
 }
 
 /// Election night. Station 3 corrects its protocol by one ballot, which makes a drafted total stale.
