@@ -25,7 +25,10 @@ CATEGORIES = [
     ("kernel", r"^\[kernel"),
     ("Chromium and Node.js", r"^(chrom|headless_shell|libnode|node )"),
     ("Python", r"^(lib)?python"),
-    ("compiler", r"^(librustc|libLLVM|rust-lld|cargo )"),
+    ("rustc without LLVM", r"^librustc"),
+    ("LLVM", r"^libLLVM"),
+    # The compiler's executables mainly contain its allocator, which LLVM uses too.
+    ("other build tools", r"^(rustc|rustdoc|rustfmt|clippy-driver|rust-lld|cargo|cc1|cc1plus) "),
     ("signatures and proofs", r"25519|bulletproofs|merlin|keccak|subtle::|sha2::sha512|tamga_proof::sign::"),
     ("SHA-256 and BLAKE3", r"sha2::|blake3"),
     ("scrypt", r"scrypt|salsa20"),
