@@ -219,7 +219,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
     }
 
     fn add_unit(&mut self, unit: &TallyUnit<'_>) {
-        let in_total = self.total.cell(unit.id);
+        let in_total = self.total.cell(unit);
         match unit.protocol {
             _ if unit.is_annulled => {
                 self.push(Reason::AnnulledInTotal, Effect::Excess, unit, in_total.ballots);

@@ -226,7 +226,7 @@ fn freeze_unit(
                 ballots: *ballots,
                 admitted,
                 commitment: Digest(commitment.to_bytes()),
-                is_in_total: total.cell(unit.id).is_current,
+                is_in_total: total.cell(unit).is_current,
             });
         }
     }

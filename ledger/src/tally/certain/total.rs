@@ -47,12 +47,16 @@ impl<'a> TotalInForce<'a> {
         Self { units, constituency, counts, cells, may_change: OnceCell::new() }
     }
 
-    pub(super) fn cell(&self, unit: UnitId) -> CellInTotal {
+    pub(super) fn cell(&self, unit: &TallyUnit<'_>) -> CellInTotal {
         match &self.cells {
-            Cells::Inferred(cells) => cells.get(&unit).copied().unwrap_or_default(),
-            Cells::Released(set) => set.cell(unit).map_or_else(CellInTotal::default, |released| {
-                let in_force = self.units.state.hidden_cell_in_force(unit, self.constituency);
-                let is_current = in_force.is_some_and(|cell| released.matches(&cell));
+            Cells::Inferred(cells) => cells.get(&unit.id).copied().unwrap_or_default(),
+            Cells::Released(set) => set.cell(unit.id).map_or_else(CellInTotal::default, |released| {
+                // Every checkpoint compares all cells. `State::hidden_cell_in_force` would search their proofs too.
+                let protocol = unit.recorded.and_then(|recorded| recorded.protocol(Basis::Hand));
+                let in_force = protocol.and_then(|protocol| protocol.cells.get(&self.constituency));
+                let is_current = in_force.is_some_and(|(ballots, commitment)| {
+                    *ballots == released.ballots && commitment.to_bytes() == released.commitment.0
+                });
                 CellInTotal { ballots: u64::from(released.ballots), is_current }
             }),
         }
