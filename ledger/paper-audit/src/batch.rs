@@ -69,6 +69,12 @@ impl<'a> Batch<'a> {
         }
     }
 
+    /// Returns whether the audit board found exactly the reported figures.
+    pub(crate) fn matches(&self, observation: Observation<'_>) -> bool {
+        let Observation::Counted { counts, line } = observation else { return false };
+        line == self.line && self.counts.is_none_or(|reported| reported == counts)
+    }
+
     /// Returns how much the batch's reported figures contribute to the weighted sum that `inequality` tests. For a
     /// hidden cell, this is an upper bound.
     pub(crate) fn reported(&self, inequality: &Inequality) -> i128 {

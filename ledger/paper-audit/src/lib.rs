@@ -44,7 +44,7 @@ pub use estimate::{Estimate, estimate, forecast};
 pub use report::{
     AssertionStatus, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, format_risk,
 };
-pub use status::{majority_line, remaining_units, status};
+pub use status::{majority_line, remaining_units, status, status_from_certain};
 
 /// The fixed-point representation of 1. Weights, errors and risks have twelve decimal places.
 const ONE: u128 = 1_000_000_000_000;

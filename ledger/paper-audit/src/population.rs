@@ -3,6 +3,7 @@
 use crate::ONE;
 use crate::assertion::{Assertion, Contest, Inequality};
 use crate::batch::{Batch, Observation};
+use std::collections::BTreeMap;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::state::{FrozenContest, FrozenResults};
 
@@ -40,8 +41,14 @@ impl<'a> Population<'a> {
             return None;
         }
         let mut total: u128 = 0;
-        let add = |batch: &Batch<'_>| {
-            total = total.saturating_add(self.largest_share(|inequality| batch.overstatement_max(inequality)));
+        // Most batches are small hidden cells, and those of the same size have the same weight.
+        let mut weights = BTreeMap::new();
+        let add = |batch: &Batch<'a>| {
+            let Batch { unit: _, counts, ballots, ballots_max, line, line_max } = *batch;
+            let weight = weights
+                .entry((counts, ballots, ballots_max, line, line_max))
+                .or_insert_with(|| self.largest_share(|inequality| batch.overstatement_max(inequality)));
+            total = total.saturating_add(*weight);
             (total <= TOTAL_WEIGHT_MAX).then_some(total)
         };
         self.batches.iter().map(add).collect()
@@ -77,6 +84,9 @@ impl<'a> Population<'a> {
     /// as the batch's weight, and is capped at that weight.
     pub(crate) fn error(&self, index: usize, observation: Observation<'_>) -> u128 {
         let batch = &self.batches[index];
+        if batch.matches(observation) {
+            return 0;
+        }
         self.largest_share(|inequality| batch.overstatement(inequality, observation)).min(self.weight(index))
     }
 }

@@ -28,6 +28,12 @@ pub fn status(state: &State) -> Option<AuditStatus> {
     if state.paper_audits().is_empty() {
         return None;
     }
+    status_from_certain(state, &certain_results_under(state, &state.legal()))
+}
+
+/// Like [`status`], for a caller that has already computed the certain results of `state` under the acts in force.
+#[must_use]
+pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<AuditStatus> {
     let legal = state.legal();
     let counts = state.paper_audits().iter().flat_map(|audit| audit.counts.values());
     let boards: Boards = counts.map(|count| (count.leaf, count.board.as_slice().into())).collect();
@@ -43,7 +49,7 @@ pub fn status(state: &State) -> Option<AuditStatus> {
         }
         Some(report)
     };
-    let constituencies: Vec<_> = certain_results_under(state, &legal).iter().filter_map(audit_constituency).collect();
+    let constituencies: Vec<_> = certain.iter().filter_map(audit_constituency).collect();
     let decision = constituencies.iter().map(|audit| audit.decision).max()?;
     Some(AuditStatus { decision, constituencies })
 }
@@ -106,7 +112,8 @@ impl<'a> Evaluation<'a> {
     fn finish(self, boards: &Boards) -> ConstituencyAudit {
         let Self { audit, contest, population, .. } = &self;
         let limit_ppm = audit.plan.risk_limit_ppm;
-        let margins: Vec<i128> = population.assertions.iter().map(|one| self.current_margin(one)).collect();
+        let annulled: Vec<_> = population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit)).collect();
+        let margins: Vec<i128> = population.assertions.iter().map(|one| self.current_margin(one, &annulled)).collect();
         let initial_draws = clean_draws(population.total_weight(), limit_ppm);
         let sample = audit.seed.as_ref().map(|seed| {
             let tickets = tickets(&audit.id, contest.constituency, &seed.dice, population.total_weight());
@@ -146,13 +153,12 @@ impl<'a> Evaluation<'a> {
 
     /// Returns the vote margin for `assertion`, one of the claims that the paper audit tests. The margin is reduced by
     /// the worst-case effect of any annulments made or lifted since the audit was planned.
-    fn current_margin(&self, assertion: &Assertion) -> i128 {
+    fn current_margin(&self, assertion: &Assertion, annulled: &[&Batch<'_>]) -> i128 {
         let inequality = &assertion.inequality;
-        let annulled = self.population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit));
         let removed =
             |batch: &Batch<'_>| batch.reported(inequality) - inequality.annulled.min(0) * i128::from(batch.line_max);
         let loss_per_ballot = inequality.loss_max() - inequality.line.min(0) + inequality.annulled.max(0);
-        assertion.margin - annulled.map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
+        assertion.margin - annulled.iter().copied().map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
     }
 
     /// Returns the smallest total counting error that would reduce one of the current `margins` to zero. The result

@@ -144,7 +144,7 @@ impl Supplement {
         let paper_audit = if is_audit_current {
             previous.paper_audit.clone()
         } else {
-            tamga_paper_audit::status(state).map(Arc::new)
+            tamga_paper_audit::status_from_certain(state, &certain).map(Arc::new)
         };
         Self {
             certain,
