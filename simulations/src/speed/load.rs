@@ -1,9 +1,9 @@
 //! Generates load. In a closed loop each client waits for its answer; in an open loop records arrive at a fixed rate.
 
+use super::usage::{cpu_time, disk_bytes_written};
 use crate::measure::{Latencies, Percentiles};
 use crate::recovery::RecoveryError;
 use std::fmt;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -170,38 +170,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const POLLS_MAX: usize = 40;
 /// The maximum number of bytes that a cluster may write between two checks and still count as idle.
 const QUIET_BYTES: u64 = 1 << 20;
-
-/// The sector size in Linux's disk statistics, regardless of the disk's real sector size.
-const SECTOR_BYTES: u64 = 512;
-
-/// `USER_HZ`, the unit in which Linux reports CPU time. It is 100 on every architecture that nodes run on.
-const TICKS_PER_SECOND: u64 = 100;
-
-/// Returns the total CPU time of these processes since they started. Linux only; see `proc_pid_stat(5)`.
-fn cpu_time(processes: &[u32]) -> Result<Duration, RecoveryError> {
-    let mut ticks = 0;
-    for id in processes {
-        let file = format!("/proc/{id}/stat");
-        let stat = std::fs::read_to_string(&file).map_err(|source| RecoveryError::Io { what: file, source })?;
-        // The name in parentheses may contain spaces. User and system time are the 14th and 15th fields.
-        let fields = stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ');
-        ticks += fields.skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum::<u64>();
-    }
-    Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
-}
-
-/// Returns the number of bytes written since boot to the disk that holds `folder`, by all processes. See Linux's
-/// `Documentation/admin-guide/iostats.rst`. The per-process figure in `/proc/PID/io` is too high, because it counts a
-/// whole group of pages even if only one byte was written.
-fn disk_bytes_written(folder: &Path) -> Option<u64> {
-    let device = std::fs::metadata(folder).ok()?.dev();
-    let major = rustix::fs::major(device).to_string();
-    let minor = rustix::fs::minor(device).to_string();
-    let disks = std::fs::read_to_string("/proc/diskstats").ok()?;
-    let mut disks = disks.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-    let disk = disks.find(|fields| fields.first() == Some(&&*major) && fields.get(1) == Some(&&*minor))?;
-    disk.get(9)?.parse::<u64>().ok().map(|sectors| sectors * SECTOR_BYTES)
-}
 
 #[cfg(test)]
 mod tests {

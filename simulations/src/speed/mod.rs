@@ -3,6 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `load` | closed and open loops, and their cost to the server processes |
+//! | `usage` | CPU time and disk writes, as Linux counts them |
 //! | `tamga` | three nodes; a write is an identification with two signatures, answered with its verdict |
 //! | `etcd` | three members; a write is a put of 300 bytes |
 //! | `report` | medians, the table and the JSON |
@@ -13,6 +14,7 @@ mod etcd;
 mod load;
 mod report;
 mod tamga;
+mod usage;
 
 pub use report::{Idle, Report, Row};
 
@@ -22,12 +24,13 @@ use crate::folder::Folder;
 use crate::recovery::{self, Failover, RecoveryError, io_error, measure_failover};
 use clap::Parser;
 pub(crate) use load::Load;
-use load::{LoadResult, WriteTarget as _, idle_percent, wait_until_quiet};
+use load::{LoadResult, WriteTarget, idle_percent, wait_until_quiet};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use tamga::RunningCluster;
+use usage::MachineTime;
 
 /// The number of Tamga nodes, which equals the number of etcd members.
 const NODES: u32 = 3;
@@ -114,8 +117,7 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
             let members = etcd::EtcdCluster::start(&arguments.etcd, &folder.path.join(format!("etcd-{round}"))).await?;
             wait_until_quiet(&folder.path).await;
             for (load, writes) in &loads {
-                console.line(&format!("etcd, {load}: {writes} records …"));
-                measured.push(("etcd", load.run_against(&members, *writes).await?));
+                measured.push(("etcd", measure_load("etcd", &members, *load, *writes, &console).await?));
             }
             members.stop().await;
         }
@@ -164,10 +166,26 @@ async fn measure_tamga(
     let mut measured = Vec::new();
     for (load, writes) in loads {
         nodes.prepare(*writes).await?;
-        console.line(&format!("{system}, {load}: {writes} records …"));
-        measured.push((system, load.run_against(nodes, *writes).await?));
+        measured.push((system, measure_load(system, nodes, *load, *writes, console).await?));
     }
     Ok(measured)
+}
+
+/// Runs one load, and prints its result together with the machine's CPU usage.
+async fn measure_load(
+    system: &str,
+    target: &impl WriteTarget,
+    load: Load,
+    writes: u64,
+    console: &Console,
+) -> Result<LoadResult, RecoveryError> {
+    console.line(&format!("{system}, {load}: {writes} records …"));
+    let before = MachineTime::read();
+    let result = load.run_against(target, writes).await?;
+    let usage = MachineTime::read().zip(before).map(|(after, before)| format!("; {}", after.since(before)));
+    let usage = usage.unwrap_or_default();
+    console.line(&format!("  {:.0} per second, median {:.1} ms{usage}", result.rate, result.waited.p50));
+    Ok(result)
 }
 
 /// Measures etcd's failover time, with a new cluster for each kill.
