@@ -6,8 +6,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
 
-/// Above this share of steal time, a measurement is reported as unreliable.
-const STEAL_PERCENT_MAX: u64 = 2;
+/// Above this share of steal time, a measurement is reported as unreliable. A few percent are usual.
+const STEAL_PERCENT_MAX: u64 = 5;
 
 /// The sector size in Linux's disk statistics, regardless of the disk's real sector size.
 const SECTOR_BYTES: u64 = 512;
@@ -96,8 +96,8 @@ mod tests {
 
     #[test]
     fn only_steal_time_during_the_measurement_makes_it_unreliable() {
-        assert_eq!(describe("cpu  140 5 20 120 58 2 3 902 30 0"), "CPU 70 % busy, 2 % steal");
-        assert!(describe("cpu  140 5 20 120 57 2 3 903 30 0").starts_with("CPU 70 % busy, 3 % steal (unreliable"));
+        assert_eq!(describe("cpu  140 5 20 120 55 2 3 905 30 0"), "CPU 70 % busy, 5 % steal");
+        assert!(describe("cpu  140 5 20 120 54 2 3 906 30 0").starts_with("CPU 70 % busy, 6 % steal (unreliable"));
     }
 
     #[test]
