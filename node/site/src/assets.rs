@@ -1,6 +1,8 @@
 //! The embedded stylesheet, scripts and icon. Each has an integrity hash (W3C Subresource Integrity), so that a page
 //! that someone has reviewed can only run the scripts that they reviewed with it.
 
+use std::sync::LazyLock;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
@@ -16,12 +18,34 @@ pub(super) struct Asset {
     pub(super) name: &'static str,
     pub(super) text: &'static str,
     media: &'static str,
+    hashes: fn() -> &'static AssetHashes,
+}
+
+/// The hashes of an asset's text. They are computed once, because every page links to several assets.
+#[derive(Debug)]
+struct AssetHashes {
+    integrity: String,
+    /// The query of the asset's URL.
+    version: String,
+    etag: String,
+}
+
+impl AssetHashes {
+    fn new(text: &str) -> Self {
+        Self {
+            integrity: format!("sha384-{}", BASE64.encode(Sha384::digest(text))),
+            version: blake3::hash(text.as_bytes()).to_hex()[..12].to_owned(),
+            etag: tag_of(text.as_bytes()),
+        }
+    }
 }
 
 macro_rules! asset {
-    ($name:literal, $media:literal) => {
-        Asset { name: $name, text: include_str!(concat!("static/", $name)), media: $media }
-    };
+    ($name:literal, $media:literal) => {{
+        const TEXT: &str = include_str!(concat!("static/", $name));
+        static HASHES: LazyLock<AssetHashes> = LazyLock::new(|| AssetHashes::new(TEXT));
+        Asset { name: $name, text: TEXT, media: $media, hashes: || &HASHES }
+    }};
 }
 
 pub(super) const STYLE: Asset = asset!("site.css", "text/css; charset=utf-8");
@@ -51,8 +75,8 @@ pub(super) fn texts() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 impl Asset {
     /// Returns the `sha384-…` value for the `integrity` attribute.
-    pub(super) fn integrity(&self) -> String {
-        format!("sha384-{}", BASE64.encode(Sha384::digest(self.text.as_bytes())))
+    pub(super) fn integrity(&self) -> &'static str {
+        &(self.hashes)().integrity
     }
 
     /// Returns the asset's URL. The URL includes a content hash and changes with every new version, so the asset can be
@@ -63,8 +87,7 @@ impl Asset {
 
     /// Returns the asset's URL relative to any other asset.
     pub(super) fn relative_address(&self) -> String {
-        let digest = blake3::hash(self.text.as_bytes()).to_hex();
-        format!("{}?{}", self.name, &digest[..12])
+        format!("{}?{}", self.name, (self.hashes)().version)
     }
 }
 
@@ -79,14 +102,31 @@ pub(super) fn script(asset: &Asset) -> Markup {
 /// Serves `GET /site/{file}`. The response is marked immutable if `query` is the asset's content hash.
 pub fn asset(file: &str, query: Option<&str>) -> Option<Response> {
     let asset = ALL.iter().find(|asset| asset.name == file)?;
-    let tag = tag_of(asset.text.as_bytes());
-    let named = query.is_some_and(|query| asset.address().ends_with(&format!("?{query}")));
+    let tag = (asset.hashes)().etag.clone();
     let cache = match query {
-        _ if named => "public, max-age=31536000, immutable",
+        Some(query) if query == (asset.hashes)().version => "public, max-age=31536000, immutable",
         // Made-up queries must not fill a cache.
         Some(_) => "no-store",
         None => "no-cache",
     };
     let answer = respond([(header::CONTENT_TYPE, asset.media)], asset.text);
     Some(with_security_headers(with_etag(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_asset_is_immutable_only_at_its_own_address() {
+        for served in ALL {
+            for linked in ALL {
+                let address = linked.address();
+                let response = asset(served.name, address.split('?').nth(1)).unwrap();
+                let cache = response.headers()[header::CACHE_CONTROL].to_str().unwrap();
+                assert_eq!(cache.contains("immutable"), served.name == linked.name, "{} at {address}", served.name);
+                assert_eq!(response.headers()[header::ETAG], tag_of(response.body()));
+            }
+        }
+    }
 }
