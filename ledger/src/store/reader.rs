@@ -129,8 +129,8 @@ impl Store {
         Ok(bundle)
     }
 
-    /// Reads entries and checks each against its SHA-256 leaf hash, so that corrupt or misplaced data is never
-    /// returned.
+    /// Reads entries and checks each against its leaf hash, so that corrupt or misplaced data is never returned. Either
+    /// tree would do, but BLAKE3 is several times faster on processors without SHA instructions.
     fn read_checked(&self, from: u64, to: u64, mut take: impl FnMut(ReadEntry<'_>) -> bool) -> Result<(), StoreError> {
         let edges = self.edges();
         if to > edges.head.size.get() {
@@ -143,7 +143,7 @@ impl Store {
                 tile = (index, self.leaf_tile(&edges, index)?);
             }
             let expected = tile.1.as_chunks::<32>().0.get((place.leaf % TILE_WIDTH) as usize).copied().map(Hash::new);
-            if expected != Some(Sha256Tree::leaf(place.entry())) {
+            if expected != Some(Blake3Tree::leaf(place.entry())) {
                 let what = format!(
                     "the entry at leaf {} does not hash to its leaf hash (a {PREFIX_BYTES}-byte length \
                                     prefix starts here)",
@@ -156,10 +156,10 @@ impl Store {
         self.record_damage(read)
     }
 
-    /// The leaf hashes of a level-0 tile, full or partial.
+    /// Returns the BLAKE3 leaf hashes of a level-0 tile, full or partial.
     fn leaf_tile(&self, edges: &Edges, index: u64) -> Result<Vec<u8>, StoreError> {
         match TilePath::in_tree(TileKind::Hashes(0), index, edges.head.size) {
-            Some(path) => tile_bytes(&edges.sha256, &self.sha256, &path),
+            Some(path) => tile_bytes(&edges.blake3, &self.blake3, &path),
             None => Ok(Vec::new()),
         }
     }

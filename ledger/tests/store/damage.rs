@@ -244,6 +244,11 @@ fn rot_under_a_running_store_is_not_served() {
     assert_eq!((fault.offset, fault.leaf), (8192, Some(leaf(256))));
     expect_damage(store.inclusion_proof::<Sha256Tree>(leaf(300), size(1200)));
 
+    // An intact entry is not served if its leaf hash cannot be read, and the error names the tile.
+    let tile_file = PathBuf::from("/ledger/tiles/blake3/0");
+    flip(&disk, &tile_file, 2 * 8192 + 17);
+    assert_eq!(expect_damage(store.entry(leaf(600))).path, tile_file);
+
     let body_file = PathBuf::from("/ledger/confidential/1/00000000.seg");
     flip(&disk, &body_file, 32 + 24 + 2);
     assert_eq!(expect_damage(store.confidential(leaf(0))).path, body_file);
