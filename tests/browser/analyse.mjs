@@ -1,6 +1,5 @@
 // @ts-check
-// Opens the reports of `tamga analyse` in each language, on a phone and on a desktop, checks them with axe-core and
-// saves screenshots.
+// Opens the reports of `tamga analyse` in each language, on a phone and on a desktop, and checks them with axe-core.
 //
 //   node analyse.mjs CHROMIUM SCREENSHOTS REPORT_FOLDER...
 import assert from "node:assert/strict";
@@ -8,6 +7,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 const [executablePath, screenshots, ...folders] = process.argv.slice(2);
 const axeSource = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
@@ -63,7 +63,7 @@ try {
         const name = `${basename(folder)}-${language}-${width}`;
         await page.locator(`article:visible .languages a[lang=${language}]`).press("Enter");
         await checkLanguage(page, language, name);
-        await page.screenshot({ path: `${screenshots}/${name}.png`, fullPage: true });
+        await screenshot(page, { path: `${screenshots}/${name}.png`, fullPage: true });
         // The languages share their markup, so one of them for each width is enough.
         if (language === (width === WIDTHS[0] ? "ky" : "en")) await checkAccessibility(page, name);
         await page.locator("article:visible .tiles a").last().click();

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -95,7 +96,7 @@ for (const { name, url, isOld, loadCount } of cases) {
     if (file === plan.bundle) assert.match(text, /Act 12\/3 .* annuls the vote: station 1\b.*cannot show/s, name);
   }
   assert.deepEqual({ loads: loads.length, errors }, { loads: loadCount, errors: [] }, name);
-  if (name === "insecure") await page.screenshot({ path: `${out}/any-phone-insecure.png` });
+  if (name === "insecure") await screenshot(page, { path: `${out}/any-phone-insecure.png` });
 }
 
 // A record's page has a button of its own. A script that was altered on the way is not run, and a retry recovers.

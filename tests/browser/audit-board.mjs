@@ -10,6 +10,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 /**
  * @typedef {object} Bag
@@ -94,7 +95,7 @@ async function inspect(name) {
     await page.setViewportSize({ width, height: 900 });
     const fits = await page.evaluate("document.documentElement.scrollWidth <= innerWidth");
     assert.ok(fits, `${name} is too wide at ${width}`);
-    await page.screenshot({ path: join(out, `audit-board-${name}-${width}.png`), fullPage: true });
+    await screenshot(page, { path: join(out, `audit-board-${name}-${width}.png`), fullPage: true });
   }
   /** @type {{ violations: unknown[] }} */
   const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ${AXE_RULES}, resultTypes: ["violations"] })`);

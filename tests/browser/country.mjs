@@ -13,6 +13,7 @@ import { addSigner, attach, awaitHtml, fillAct, navigate, openIncoming, openSeal
 import { CANDIDATES, DISTRICT, ELECTION, STATIONS, country, voter } from "./country-world.mjs";
 import { enrolStation, openStation, readFormCode, typeNewPassphrase, typeSheet, waitForDesk } from "./enrolment.mjs";
 import { reservedPort, until } from "./founding.mjs";
+import { screenshot } from "./gallery.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick } from "./keyboard.mjs";
 import { admitVoter, closePolls, enterProtocol, fileComplaint, finishDay, openPolls } from "./station-day.mjs";
 
@@ -59,7 +60,7 @@ context.setDefaultTimeout(90000);
 const scriptErrors = [];
 context.on("weberror", (error) => { scriptErrors.push(String(error.error())); });
 /** @param {Page} page @param {string} name */
-const shoot = (page, name) => page.screenshot({ path: join(out, `country-${name}.png`), fullPage: true });
+const shoot = (page, name) => screenshot(page, { path: join(out, `country-${name}.png`), fullPage: true });
 /** Checks a console's page with axe-core and for sideways scrolling, and takes a screenshot. @param {Page} page @param {string} name */
 async function inspect(page, name) {
   await shoot(page, name);

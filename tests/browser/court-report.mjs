@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 const [executablePath, report, out] = process.argv.slice(2);
 const axe = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
@@ -21,7 +22,7 @@ for (const width of [390, 1280]) {
   await page.setViewportSize({ width, height: 900 });
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, "the page does not scroll sideways");
   for (const language of ["ky", "ru", "en"]) {
-    await page.locator(`#${language}`).screenshot({ path: `${out}/court-report-${language}-${width}.png` });
+    await screenshot(page.locator(`#${language}`), { path: `${out}/court-report-${language}-${width}.png` });
   }
 }
 

@@ -13,6 +13,7 @@ import {
   waitForDesk,
 } from "./enrolment.mjs";
 import { reservedPort, until } from "./founding.mjs";
+import { screenshot } from "./gallery.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo } from "./keyboard.mjs";
 import {
   admitVoter, closePolls, enterProtocol, finishDay, openPolls, openReport, signForm, visit,
@@ -69,7 +70,7 @@ context.setDefaultTimeout(60000);
 const scriptErrors = [];
 context.on("weberror", (error) => { scriptErrors.push(String(error.error())); });
 /** @param {Page} page @param {string} name */
-const check = (page, name) => page.screenshot({ path: join(out, `${name}.png`), fullPage: true });
+const check = (page, name) => screenshot(page, { path: join(out, `${name}.png`), fullPage: true });
 
 // Stand-ins for the programs that open a browser on Linux and macOS. They record each address that they are given.
 const openers = join(world.folder, "openers");

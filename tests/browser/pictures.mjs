@@ -4,6 +4,7 @@
 // or does not say what it is there for.
 import { mkdirSync, readFileSync } from "node:fs";
 import { chromium } from "playwright-core";
+import { GALLERY } from "./gallery.mjs";
 
 const [planFile, out, stage] = process.argv.slice(2);
 const plan = JSON.parse(readFileSync(planFile, "utf8"));
@@ -51,6 +52,7 @@ for (const viewport of SCREENS) {
   const page = await browser.newPage({ viewport });
   /** @param {string} language @param {string} name */
   const keep = async (language, name) => {
+    if (!GALLERY) return;
     const height = Math.min(LONGEST, await page.evaluate(() => document.documentElement.scrollHeight));
     const clip = { x: 0, y: 0, width: viewport.width, height };
     await page.screenshot({ path: `${folder}/${name}-${language}-${viewport.width}.png`, fullPage: true, clip });

@@ -2,6 +2,7 @@
 // OUT takes screenshots. Ends with 1 if anything is not as it should be.
 import { readFileSync, writeFileSync, mkdirSync } from "node:fs";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 const [planFile, out] = process.argv.slice(2);
 const plan = JSON.parse(readFileSync(planFile, "utf8"));
@@ -79,7 +80,7 @@ await open({ colorScheme: "dark", viewport: { width: 1200, height: 900 } }, asyn
   for (const path of ["", "stations/1", "verify"]) {
     await page.goto(`${plan.nodes[0]}/en/${path}`);
     await accessible(page, `dark en/${path}`);
-    await page.screenshot({ path: `${out}/dark-${path.replaceAll("/", "-") || "overview"}.png`, fullPage: true });
+    await screenshot(page, { path: `${out}/dark-${path.replaceAll("/", "-") || "overview"}.png`, fullPage: true });
   }
 });
 
@@ -109,7 +110,7 @@ await open({ javaScriptEnabled: false, locale: "ru", viewport: PHONE }, async (p
   await page.goto(`${plan.nodes[0]}/ru/verify`);
   expect(await page.locator(".without-script").isVisible(), "without scripts: verification says what to do instead");
   expect(!(await page.locator("#verify-form").isVisible()), "without scripts: no form that does nothing");
-  await page.screenshot({ path: `${out}/noscript-ru-verify.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/noscript-ru-verify.png`, fullPage: true });
 });
 
 // The same where one of its scripts does not load.
@@ -183,7 +184,7 @@ await open({ viewport: PHONE }, async (page) => {
     await page.press("#c0", "Enter");
     await page.waitForSelector("[role=status].note");
     expect((await page.innerText("[role=status].note")).includes(sign), `${typed} against ${right}: ${sign}`);
-    await page.screenshot({ path: `${out}/ru-paper-${sign === "✓" ? "same" : "other"}.png`, fullPage: true });
+    await screenshot(page, { path: `${out}/ru-paper-${sign === "✓" ? "same" : "other"}.png`, fullPage: true });
   }
   const file = await page.request.get(new URL(await page.getAttribute("a[download]", "href"), page.url()).href);
   expect((await file.text()).includes("countersign copy"), "the comparison is a file to go on with");
@@ -251,7 +252,7 @@ for (const language of LANGUAGES) {
       if (language === "en") expect(text.includes("only if the election id below"), `what nobody has compared: ${text}`);
       expect((await page.locator("#verify-result .good").count()) >= 3 + (time - 1), `${language}: record, time ${time}: ${text}`);
     }
-    await page.screenshot({ path: `${out}/${language}-record-verified.png`, fullPage: true });
+    await screenshot(page, { path: `${out}/${language}-record-verified.png`, fullPage: true });
     await accessible(page, `${language}: verified record`);
   });
   expect(noise.length === 0, `${language}: console while verifying: ${noise.join(" | ")}`);
@@ -273,12 +274,12 @@ await open({}, async (page) => {
   expect(found === "verified" && text.includes("matches the id you entered") && text.includes("3 of 3"), `good receipt: ${text}`);
   expect(text.includes("Proven: hand count protocol, station 1"), `what a receipt proves: ${text}`);
   expect(!text.includes("only if the election id"), `the id was given: ${text}`);
-  await page.screenshot({ path: `${out}/en-receipt-good.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/en-receipt-good.png`, fullPage: true });
   for (const [name, forged] of Object.entries(plan.forged)) {
     [found, text] = await judge({ receipt: forged, election: plan.election });
     expect(found === "refuted", `forged receipt (${name}): ${found}: ${text}`);
   }
-  await page.screenshot({ path: `${out}/en-receipt-forged.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/en-receipt-forged.png`, fullPage: true });
   [found, text] = await judge({ receipt: plan.receipt, election: "07".repeat(32) });
   expect(found === "unchecked" && text.includes("another election"), `another election: ${text}`);
   [found, text] = await judge({ receipt: "", election: plan.election });
@@ -289,7 +290,7 @@ await open({}, async (page) => {
   expect(found === "unchecked", `beyond the end: ${text}`);
   [found, text] = await judge({ "nodes-list": plan.nodes.join("\n"), election: plan.election }, "#compare");
   expect(found === "verified", `nodes compared: ${text}`);
-  await page.screenshot({ path: `${out}/en-compared.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/en-compared.png`, fullPage: true });
 });
 
 // A server shows one election after the other. Receipts of the one before are as good as they were.
@@ -330,7 +331,7 @@ for (const language of LANGUAGES) {
         expect(/Record \d+: .*, station 1, unit 1, time/.test(text), `bundle: its entries are listed: ${text}`);
       }
     }
-    await page.screenshot({ path: `${out}/${language}-court.png`, fullPage: true });
+    await screenshot(page, { path: `${out}/${language}-court.png`, fullPage: true });
     await accessible(page, `${language}: verified bundle`);
   });
   expect(noise.length === 0, `${language}: console while verifying a bundle: ${noise.join(" | ")}`);
@@ -354,7 +355,7 @@ await open({}, async (page) => {
     const claimsNothing = ["half a file", "another ledger's"].includes(name);
     expect(found === (claimsNothing ? "unchecked" : "refuted") && text.includes(reasons[name] ?? "?"), `wrong bundle (${name}): ${found}: ${text}`);
   }
-  await page.screenshot({ path: `${out}/en-court-forged.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/en-court-forged.png`, fullPage: true });
   let [found, text] = await judge(plan.court.wrong["another ledger's"], "");
   expect(text.includes("came from the server") || found !== "verified", `another ledger's without an id: ${found}: ${text}`);
   expect(found !== "verified", `another ledger's beside this node: ${found}: ${text}`);
@@ -392,7 +393,7 @@ for (const [name, meddle, verdicts, sentence] of [
     await page.click("#compare");
     const [found, text] = await verdict(page);
     expect(found === verdicts && text.includes(sentence), `comparison, a node ${name}: ${found}: ${text}`);
-    await page.screenshot({ path: `${out}/en-compared-${name.replaceAll(" ", "-")}.png`, fullPage: true });
+    await screenshot(page, { path: `${out}/en-compared-${name.replaceAll(" ", "-")}.png`, fullPage: true });
   });
 }
 
@@ -448,7 +449,7 @@ await open({}, async (page) => {
     expect(!/record \d+/.test(await page.locator("#verify-result .good").last().innerText()), `a record's number is not proven: ${text}`);
     expect(!asked.some((url) => url.includes(tag) || url.includes(tag.slice(0, 32))), "the code was sent");
   }
-  await page.screenshot({ path: `${out}/en-own.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/en-own.png`, fullPage: true });
 });
 await open({}, async (page) => {
   await page.route(/\/admitted\/leaves\//, async (route) => {
@@ -478,7 +479,7 @@ await open({ acceptDownloads: true, locale: "ru" }, async (page, context) => {
   await page.click("#verify-receipt");
   [found, text] = await verdict(page);
   expect(found === "verified", `saved page: ${found}: ${text}`);
-  await page.screenshot({ path: `${out}/ru-saved-offline.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/ru-saved-offline.png`, fullPage: true });
   await form(page, { receipt: plan.forged.entry });
   await page.click("#verify-receipt");
   [found, text] = await verdict(page);
@@ -488,7 +489,7 @@ await open({ acceptDownloads: true, locale: "ru" }, async (page, context) => {
   await page.click("#verify-receipt");
   [found, text] = await verdict(page);
   expect(found === "verified", `saved page, bundle: ${found}: ${text}`);
-  await page.screenshot({ path: `${out}/ru-saved-court.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/ru-saved-court.png`, fullPage: true });
   await page.setInputFiles("#receipt-file", plan.court.wrong["one bit of an entry"]);
   await page.click("#verify-receipt");
   [found, text] = await verdict(page);
@@ -532,7 +533,7 @@ await open({ locale: "ky", viewport: PHONE }, async (page) => {
   // What came in above moves the page, not what is read.
   expect(Math.abs((await top()) - high) < 30, `the table was at ${high}, then at ${await top()}`);
   await accessible(page, "a page with news");
-  await page.screenshot({ path: `${out}/ky-news.png`, fullPage: true });
+  await screenshot(page, { path: `${out}/ky-news.png`, fullPage: true });
 });
 
 await browser.close();

@@ -9,13 +9,13 @@ import { createServer } from "node:http";
 import { extname, join, normalize } from "node:path";
 import { gzipSync } from "node:zlib";
 import { chromium } from "playwright-core";
+import { GALLERY, screenshot } from "./gallery.mjs";
 
 const [executablePath, mirrors, out, filter = ""] = process.argv.slice(2);
 const axeSource = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
 const LANGUAGES = ["ky", "ru", "en"];
 const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1280, height: 900 };
-const GALLERY = process.env.TAMGA_GALLERY === "1";
 const FIRST_PAGE_BYTES_MAX = 30_000;
 const SCREENSHOT_HEIGHT_MAX = 2600;
 const WCAG = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
@@ -130,7 +130,7 @@ for (const [screen, viewport] of [PHONE, DESKTOP].entries()) {
       expect((await page.locator(due).count()) > 0, `${name}: has no ${due}`);
       await checkSums(page, name);
       const clip = { x: 0, y: 0, width: viewport.width, height: Math.min(scrollHeight, SCREENSHOT_HEIGHT_MAX) };
-      if (GALLERY) await page.screenshot({ path: `${out}/site/${name}.png`, fullPage: true, clip });
+      await screenshot(page, { path: `${out}/site/${name}.png`, fullPage: true, clip });
       if (isTurn) await checkAccessibility(page, name);
     }
   }
@@ -142,7 +142,7 @@ for (const mirror of ["president", "parliament"]) {
   await dark.goto(`${origin}/${mirror}/ru/`);
   await checkAccessibility(dark, `${mirror} in the dark scheme`);
   expect((await dark.evaluate(() => document.documentElement.scrollWidth)) <= 320, `${mirror}: fits 320 px`);
-  if (GALLERY) await dark.screenshot({ path: `${out}/site/${mirror}-dark-320.png`, fullPage: true });
+  await screenshot(dark, { path: `${out}/site/${mirror}-dark-320.png`, fullPage: true });
 }
 
 servedBytes = 0;

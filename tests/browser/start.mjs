@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 
 const [tamga = "", executablePath = "", copy = "", digest = "", out = "", ...startArguments] = process.argv.slice(2);
 mkdirSync(out, { recursive: true });
@@ -49,7 +50,7 @@ const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 /** @param {string} name */
 async function checkPage(name) {
   assert.deepEqual(await page.evaluate(`${axe}; axe.run().then((run) => run.violations.map((one) => one.id))`), []);
-  await page.screenshot({ path: join(out, `start-${name}.png`), fullPage: true });
+  await screenshot(page, { path: join(out, `start-${name}.png`), fullPage: true });
 }
 
 /** Submits a form and returns the exit code of its command. @param {string} button */

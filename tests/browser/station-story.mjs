@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { ELECTION, country, voter } from "./country-world.mjs";
 import { until } from "./founding.mjs";
+import { screenshot } from "./gallery.mjs";
 import { expect, fill, go, press, reads, tabTo, typeText } from "./keyboard.mjs";
 import * as day from "./station-day.mjs";
 
@@ -79,7 +80,7 @@ const problems = [];
 page.on("console", (message) => { if (message.type() === "error") problems.push(message.text()); });
 page.on("pageerror", (error) => { problems.push(String(error)); });
 /** @type {day.Station} */
-const station = { page, passphrases: PASSPHRASE, shot: (name) => page.screenshot({ path: `${out}/${name}.png` }) };
+const station = { page, passphrases: PASSPHRASE, shot: (name) => screenshot(page, { path: `${out}/${name}.png` }) };
 
 /** Returns whether all these elements are entirely within the window. @param {string} selector */
 const isOnScreen = (selector) => page.$$eval(selector, (elements) => elements.length > 0 && elements.every((element) => {

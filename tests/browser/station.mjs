@@ -5,6 +5,7 @@
 //   node station.mjs TAMGA TAMGA-NODE CHROMIUM OUT      the programs, and a folder for pictures. Ends with 1 if anything is wrong
 import { mkdirSync } from "node:fs";
 import { chromium } from "playwright-core";
+import { screenshot } from "./gallery.mjs";
 import { pin, rehearsal } from "./rehearsal.mjs";
 
 const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv.slice(2);
@@ -115,7 +116,7 @@ async function report(phase, fields = {}) {
 }
 
 /** @param {string} name */
-const picture = (name) => page.screenshot({ path: `${out}/station-${name}.png`, fullPage: true });
+const picture = (name) => screenshot(page, { path: `${out}/station-${name}.png`, fullPage: true });
 
 await page.goto(world.address);
 await open("/day");

@@ -1,8 +1,8 @@
 //! Tests the site in Debian's Chromium, driven by Playwright (`tests/browser/run.mjs`), with accessibility checks by
 //! axe-core.
 //!
-//! Needs `chromium`, `node`, and `npm ci` in `tests/browser` (`.ci/run` sees to all three). Screenshots stay in
-//! `target/browser/`.
+//! Needs `chromium`, `node`, and `npm ci` in `tests/browser` (`.ci/run` sees to all three). With `TAMGA_GALLERY=1`,
+//! screenshots are saved in `target/browser/`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -137,7 +137,7 @@ async fn people_read_and_verify_in_a_browser() {
     pictures.taken("annulled", &seen).await;
 }
 
-/// Takes screenshots of the pages for manual review, in `target/browser/STAGE`.
+/// Checks the pages on a phone and a desktop. With `TAMGA_GALLERY=1`, also saves screenshots in `target/browser/STAGE`.
 struct Pictures<'a> {
     node: &'a Path,
     folder: &'a Path,

@@ -1,5 +1,5 @@
 //! A whole election in a real browser: enrolment, the stations' day and the commissions' consoles
-//! (`tests/browser/country.mjs`). Screenshots stay in `target/browser/`.
+//! (`tests/browser/country.mjs`). With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
 use std::path::{Path, PathBuf};
 use tamga_tests::faults::needs;

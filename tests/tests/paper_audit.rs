@@ -1,5 +1,5 @@
 //! A paper audit on real nodes: the organisations use the commands, and a board counts in a browser
-//! (`tests/browser/audit-board.mjs`). Screenshots stay in `target/browser/`.
+//! (`tests/browser/audit-board.mjs`). With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 

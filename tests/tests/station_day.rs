@@ -1,5 +1,5 @@
-//! A station's day in a real browser (`tests/browser/station-story.mjs`). Screenshots and printouts stay in
-//! `target/browser/station/`.
+//! A station's day in a real browser (`tests/browser/station-story.mjs`). Printouts stay in
+//! `target/browser/station/`, with screenshots if `TAMGA_GALLERY=1`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
