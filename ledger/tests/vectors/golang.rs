@@ -21,7 +21,9 @@ fn program(folder: &Path) -> Option<std::path::PathBuf> {
     let _building = BUILDING.lock();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker/go");
     let program = folder.join("interop");
-    let built = Command::new("go").args(["build", "-o"]).arg(&program).arg(".").current_dir(source).output();
+    // Without optimisation, the build is a quarter shorter. The program itself hardly takes any time.
+    let build = ["build", "-gcflags=all=-N -l", "-o"];
+    let built = Command::new("go").args(build).arg(&program).arg(".").current_dir(source).output();
     match built {
         Ok(output) if output.status.success() => Some(program),
         Ok(output) => {
