@@ -195,15 +195,14 @@ impl Stage {
 
 /// Waits until `holds` is true. On a timeout, the error contains the late node's status.
 async fn eventually(what: &str, core: &Core, holds: impl Fn(&Core) -> bool) -> Result<(), String> {
-    // Every crash waits here for simulated seconds, and a node's status is slow to compute in a debug build.
-    for _ in 0..4_800 {
+    for _ in 0..24_000 {
         if core.status().fatal.is_some() {
             break;
         }
         if holds(core) {
             return Ok(());
         }
-        tokio::time::sleep(Duration::from_millis(25)).await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
     Err(format!("never: {what}: {:?}", core.status()))
 }
