@@ -22,7 +22,9 @@ for (const width of [390, 1280]) {
   await page.setViewportSize({ width, height: 900 });
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, "the page does not scroll sideways");
   for (const language of ["ky", "ru", "en"]) {
-    await screenshot(page.locator(`#${language}`), { path: `${out}/court-report-${language}-${width}.png` });
+    const summary = page.locator(`#${language}`);
+    await summary.waitFor({ state: "visible" });
+    await screenshot(summary, { path: `${out}/court-report-${language}-${width}.png` });
   }
 }
 
