@@ -1,4 +1,4 @@
-//! The HTTP interfaces of commits 0c3142f and 79e1e5b, which every later version must keep.
+//! The HTTP interfaces of commits 0c3142f, 79e1e5b and b40eb4a, which every later version must keep.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
@@ -13,6 +13,11 @@ fn what_programs_could_ask_of_0c3142f_is_still_there() {
 #[test]
 fn what_programs_could_ask_of_79e1e5b_is_still_there() {
     assert_still_documented(include_str!("../../../tests/compat/http-79e1e5b.json"));
+}
+
+#[test]
+fn the_http_interface_of_b40eb4a_is_still_documented() {
+    assert_still_documented(include_str!("../../../tests/compat/http-b40eb4a.json"));
 }
 
 /// Asserts that the current OpenAPI document has every route, parameter and field of an earlier one, with the same

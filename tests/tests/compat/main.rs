@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod client;
+mod services;
 mod version_4;
 
 use std::os::unix::fs::PermissionsExt as _;
@@ -139,12 +140,15 @@ fn files_in(folder: &Path, files: &mut Vec<PathBuf>) {
 fn unpack(folder: &Path, to: &Path) {
     for line in fs::read_to_string(folder.join("MANIFEST")).unwrap().lines() {
         let [length, digest, path] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
-        let mut bytes = fs::read(folder.join("files").join(path)).unwrap();
-        bytes.resize(length.parse().unwrap(), 0);
-        assert_eq!(blake3::hash(&bytes).to_hex().as_str(), digest, "{path} in {} was changed", folder.display());
+        let bytes = fs::read(folder.join("files").join(path)).unwrap();
         let path = to.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(&path, bytes).unwrap();
+        // Preallocated logs have hundreds of megabytes of trailing zeros, so restore those as a hole.
+        let file = fs::File::options().read(true).write(true).open(&path).unwrap();
+        file.set_len(length.parse().unwrap()).unwrap();
+        let found = blake3::Hasher::new().update_reader(file).unwrap().finalize();
+        assert_eq!(found.to_hex().as_str(), digest, "{} from {} was changed", path.display(), folder.display());
         // Git does not preserve this mode, and key files that others can read are rejected.
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
@@ -310,7 +314,7 @@ fn cut_power(disk: &SimDisk) -> SimDisk {
 }
 
 #[test]
-#[ignore = "writes the folder of this version; see tests/compat/README.md"]
+#[ignore = "manual: writes the folder of this version; see tests/compat/README.md"]
 fn write_the_folder_of_this_version() {
     let (left, expected) = life(tamga_client::author::NEW_ELECTIONS_RULES, small_intervals());
     write_folder(&format!("{}-{}", env!("CARGO_PKG_VERSION"), commit()), &left, expected);

@@ -99,7 +99,7 @@ fn describe_results(state: &State, time_ms: u64) -> Value {
 }
 
 #[test]
-#[ignore = "writes the folder of rules version 4; see tests/compat/README.md"]
+#[ignore = "manual: writes the folder of rules version 4; see tests/compat/README.md"]
 fn write_the_folder_of_rules_version_4() {
     let disk = SimDisk::new(1);
     let expected = block_on(run_election(&disk));
