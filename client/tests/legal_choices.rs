@@ -152,6 +152,24 @@ fn founders_read_names_local_times_and_choices() {
 }
 
 #[test]
+fn check_asks_to_confirm_the_disputed_day_of_the_presidential_election() {
+    let desk = Desk::new();
+    for (code, day, is_disputed) in [
+        ("kg-2027-president", "2027-01-24", true),
+        (SMALL, "2027-01-27", true),
+        (SMALL, "2027-01-25", false),
+        ("example-small", "2027-01-24", false),
+    ] {
+        let folder = format!("{code}-{day}");
+        assert_prints(&desk.tamga(&["election", "copy", code, "--day", day, "--out", &folder]), 0, &[]);
+        let checked = desk.tamga(&["election", "check", &folder]);
+        assert_eq!((checked.code, checked.out.contains("24 or 27 January 2027")), (0, is_disputed), "{checked:?}");
+        let json = desk.tamga(&["--json", "election", "check", &folder]);
+        assert_eq!(json.out.contains("confirm_day"), is_disputed, "{json:?}");
+    }
+}
+
+#[test]
 fn a_real_election_is_warned_of_the_rehearsal_form_and_needs_four_organisations() {
     let desk = Desk::new();
     desk.write("real/election.toml", &real(&shipped_text(SMALL)));

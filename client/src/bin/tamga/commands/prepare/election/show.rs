@@ -53,6 +53,21 @@ pub(super) struct DefinitionSummary<'a> {
     /// Warnings about things that are valid but probably unintended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Problem>,
+    /// Whether the election's day is one on which sources disagree.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    confirm_day: bool,
+}
+
+/// The days that different sources give for the first round of the presidential election of 2027.
+const DISPUTED_DAYS: [&str; 2] = ["2027-01-24", "2027-01-27"];
+
+/// Returns whether the plan is the first round of a presidential election on one of the [`DISPUTED_DAYS`].
+fn has_disputed_day(plan: &ElectionPlan) -> bool {
+    let is_disputed = |hours: &PollingHours| {
+        let local = iso_utc(hours.opens_ms.saturating_add_signed(hours.offset_minutes * 60_000));
+        DISPUTED_DAYS.iter().any(|day| local.starts_with(day))
+    };
+    plan.definition().needs_majority() && plan.follows().is_none() && plan.voting().iter().any(is_disputed)
 }
 
 impl<'a> DefinitionSummary<'a> {
@@ -89,6 +104,7 @@ impl<'a> DefinitionSummary<'a> {
             majority: plan.definition().needs_majority(),
             follows: plan.follows().copied(),
             notices: plan.notices().to_vec(),
+            confirm_day: has_disputed_day(plan),
         }
     }
 
@@ -146,6 +162,13 @@ impl<'a> DefinitionSummary<'a> {
         }
         for notice in &self.notices {
             let _ = write!(text, "\n{}: {}", language.say("notice"), language.translate_error(&notice.to_string()));
+        }
+        if self.confirm_day {
+            let reminder = language.say(
+                "sources disagree on whether the presidential election is on 24 or 27 January 2027. Confirm the day \
+                 with the Central Election Commission",
+            );
+            let _ = write!(text, "\n{}: {reminder}", language.say("notice"));
         }
         text
     }
