@@ -9,7 +9,7 @@ set -euo pipefail
 programs=$(realpath "$1")
 out=$2
 commit=$3
-version=$("$programs/tamga-node" --version | cut -d' ' -f2)
+version=$("$programs/tamga-node" --version | sed 's/^[^ ]* //; s/+.*//')
 architecture=$(dpkg --print-architecture)
 maintainer="The Tamga project <maintainers@tamga.invalid>"
 archive="tamga-$version-linux-$architecture"

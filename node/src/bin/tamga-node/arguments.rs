@@ -9,6 +9,9 @@ use tamga_ledger::ids::ElectionId;
 use tamga_node::keys::{Passphrases, Purpose};
 use tamga_words::Language;
 
+/// The version and commit of this program.
+pub(crate) const VERSION: &str = tamga_version::with_commit!();
+
 /// Run and maintain a node of a Tamga ledger.
 ///
 /// Exit codes: 0 success (run: stopped by a signal; fsck: clean; repair: intact or repaired); 1 failed (run: did not
@@ -16,7 +19,7 @@ use tamga_words::Language;
 /// repair: not everything could be repaired); 2 invalid arguments or configuration; 3 run, repair: this node must not
 /// rejoin under its id.
 #[derive(Debug, Parser)]
-#[command(version, long_about = None, after_help = "Exit codes: 0 done, clean or repaired, 1 failed or errors found, 2 invalid arguments or configuration, 3 this \
+#[command(version = VERSION, long_about = None, after_help = "Exit codes: 0 done, clean or repaired, 1 failed or errors found, 2 invalid arguments or configuration, 3 this \
      node needs a new id.")]
 pub(crate) struct Arguments {
     /// The language of messages. Codes and JSON field names are the same in every language.

@@ -31,7 +31,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
 
-use arguments::{Arguments, Command, ProtectionArguments};
+use arguments::{Arguments, Command, ProtectionArguments, VERSION};
 use commands::join::JoinArguments;
 use commands::protection::{KeyProtection, protect_keys};
 use ed25519_dalek::SigningKey;
@@ -201,6 +201,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
         tracing::warn!(remedy = remark.todo, "{}", remark.found);
         config.limits.public_connections_max = config.limits.public_connections_within(open_files);
     }
+    config.tuning.announced_software.get_or_insert_with(|| VERSION.to_owned());
     if config.tuning.executable_sha256.is_none() {
         let own = own_sha256().inspect_err(|error| tracing::warn!(%error, "this program cannot read its own file"));
         config.tuning.executable_sha256 = own.ok();

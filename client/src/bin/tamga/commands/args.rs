@@ -28,7 +28,7 @@ use tamga_words::Language;
 ///
 /// Exit codes: 0 verified or accepted, 1 refuted or rejected, 2 could not check.
 #[derive(Debug, Parser)]
-#[command(name = "tamga", version, max_term_width = 100)]
+#[command(name = "tamga", version = tamga_version::with_commit!(), max_term_width = 100)]
 pub(crate) struct Arguments {
     /// Print one JSON object instead of text.
     #[arg(long, global = true)]

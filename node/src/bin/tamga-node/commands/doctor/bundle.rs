@@ -36,7 +36,7 @@ pub(super) fn write(
 ) -> Result<(), Failure> {
     let process = process_of(&config.data_dir);
     let log = log.map(Path::to_owned).or_else(|| log_of(process.as_ref()?));
-    let mut text = format!("tamga-node {} · report for a maintainer\n", env!("CARGO_PKG_VERSION"));
+    let mut text = format!("tamga-node {} · report for a maintainer\n", crate::VERSION);
     let mut part = |name: &str, content: &str| {
         let _ = write!(text, "\n===== {name}\n{}\n", content.trim_end());
     };

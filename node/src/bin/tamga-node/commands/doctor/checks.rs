@@ -433,7 +433,7 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<CheckResult> {
     if let Some(ahead) = ahead.get(ahead.len() / 2) {
         checks.push(clock_off(-ahead));
     }
-    let own = env!("CARGO_PKG_VERSION");
+    let own = crate::VERSION;
     let versions: Vec<String> =
         answers().map(|(node, answer)| format!("node {node} runs {}", answer.software)).collect();
     if !versions.is_empty() {
