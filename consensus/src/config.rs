@@ -110,9 +110,9 @@ impl Config {
             enable_pre_vote: Some(true),
             // Send entries to followers while the leader's own fsync is still running.
             broadcast_submitted_on_append: Some(true),
-            // A restarted leader must win an election like any other node.
+            // A restarted leader must not campaign at once and without a pre-vote, which could depose its successor.
             enable_leader_restore: Some(false),
-            // A leader without a quorum stops sending heartbeats, so that another node can be elected (#2080).
+            // A leader without a quorum pauses all its messages, so that another node can be elected (#2080).
             quorum_loss_probe_interval: Some(self.election_ms_max.saturating_mul(2).saturating_add(self.heartbeat_ms)),
             // Messages are mainly limited by size (MESSAGE_BYTES_MAX / 4). This limit is for tiny entries.
             max_payload_entries: 4_096,
@@ -126,7 +126,7 @@ impl Config {
             state_machine_channel_size: Some(64 * 1024),
             // A short timeout is enough: a snapshot is only metadata, and the reply does not wait for its installation.
             install_snapshot_timeout: self.rpc_timeout_ms.saturating_mul(4),
-            backoff: "100ms 200ms 400ms ...1s".to_owned(),
+            backoff: Some("100ms 200ms 400ms ...1s".to_owned()),
             ..openraft::Config::default()
         };
         let valid = config.validate().map_err(|error| StartError::Config(error.to_string()))?;

@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::impls::ProgressResponder;
@@ -241,8 +242,8 @@ impl Consensus {
     /// Returns the log position up to which a replica must apply entries to see everything committed so far. The leader
     /// supplies the position once a quorum has confirmed that it is still the leader.
     async fn read_position(&self) -> Result<LogPosition, ReadError> {
-        let forward = match self.0.peers.reads().confirm(&self.0.raft).await {
-            Ok(read) => return Ok(position_from_raft(read)),
+        let forward = match self.0.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
+            Ok(read) => return Ok(position_from_raft(*read.read_log_id().log_id())),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => forward,
             Err(RaftError::APIError(error)) => return Err(ReadError::Unavailable(error.to_string())),
             Err(RaftError::Fatal(fatal)) => return Err(self.fatal(&fatal).into()),
@@ -344,7 +345,7 @@ impl Consensus {
             newest_leader: self.0.newest_leader.clone(),
             shun_for: Duration::from_millis(election_ms_max.saturating_mul(SHUN_FACTOR)),
         };
-        Service::new(self.0.raft.clone(), self.0.installer.clone(), gate, self.0.peers.reads().clone())
+        Service::new(self.0.raft.clone(), self.0.installer.clone(), gate)
     }
 
     fn failure(&self) -> Option<Fatal> {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::Disk;
@@ -367,7 +367,7 @@ async fn append_in(
         entries: entries.into_iter().map(|entry| entry_from_wal(entry).unwrap()).collect(),
     };
     match consensus.0.raft.append_entries(request).await.map_err(|error| error.to_string())? {
-        AppendEntriesResponse::Success => Ok(()),
+        Ok(_) => Ok(()),
         other => Err(format!("entries from {first}: {other:?}")),
     }
 }

@@ -55,7 +55,7 @@ impl Consensus {
 
         let timeout = Duration::from_millis(config.rpc_timeout_ms);
         let store = LogStore::new(wal.clone(), config.observer.clone());
-        let peers = PeerConnections::new(config.cluster, config.node, timeout, deps.dialer, store.watch_truncations());
+        let peers = PeerConnections::new(config.cluster, config.node, timeout, deps.dialer);
         // This applies the committed entries after the application's position, before any request is served.
         let started = Raft::new(config.node.0, settings, peers.clone(), store, machine).await;
         let raft = match started {

@@ -8,7 +8,6 @@ mod contact;
 mod dialer;
 mod peer;
 mod pipeline;
-mod reads;
 mod service;
 mod wire;
 
@@ -25,7 +24,6 @@ pub use contact::LOG_DIRECTIVES;
 pub use dialer::{Dialer, Stream, TcpDialer};
 pub(crate) use peer::{PeerConnections, ReadIndex};
 pub use proto::raft_server::RaftServer;
-pub(crate) use reads::PendingReads;
 pub use service::Service;
 pub(crate) use service::{BlockedPeers, Gate, LastHeard};
 

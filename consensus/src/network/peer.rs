@@ -1,7 +1,4 @@
 //! The client side of the peer protocol. Every call has a deadline, and a stream that makes no progress is abandoned.
-//!
-//! openraft retries immediately after a failure. Its delay (the `backoff` of [`Config`](crate::Config)) happens inside
-//! the request stream that it passes in, so [`Peer::stream_append`] takes the first request before it makes the call.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -15,19 +12,17 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
 use openraft::network::{RPCOption, RPCTypes};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+    VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
-use tokio::sync::watch;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 
 use super::contact::Contact;
 use super::dialer::Dialer;
-use super::pipeline::{Pipeline, until_truncated};
+use super::pipeline::Pipeline;
 use super::proto::{self, raft_client::RaftClient};
-use super::reads::PendingReads;
 use super::wire;
 use crate::error::DecodeError;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
@@ -45,27 +40,13 @@ struct ConnectionPool {
     dialer: Arc<dyn Dialer>,
     channels: Mutex<BTreeMap<NodeId, (String, Channel)>>,
     contact: Contact,
-    reads: PendingReads,
-    truncations: watch::Receiver<()>,
 }
 
 impl PeerConnections {
-    pub(crate) fn new(
-        cluster: ClusterId,
-        node: NodeId,
-        timeout: Duration,
-        dialer: Arc<dyn Dialer>,
-        truncations: watch::Receiver<()>,
-    ) -> Self {
+    pub(crate) fn new(cluster: ClusterId, node: NodeId, timeout: Duration, dialer: Arc<dyn Dialer>) -> Self {
         let channels = Mutex::default();
         let contact = Contact::default();
-        let reads = PendingReads::default();
-        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact, reads, truncations }))
-    }
-
-    /// Returns the reads that are waiting for acknowledgements on these connections.
-    pub(crate) fn reads(&self) -> &PendingReads {
-        &self.0.reads
+        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact }))
     }
 
     fn peer(&self, target: &Member) -> Peer {
@@ -222,7 +203,7 @@ fn malformed(error: DecodeError) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(format!("unusable reply: {error}")))
 }
 
-type Replies<'s> = BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+type Replies<'s> = BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 impl RaftNetworkV2<TypeConfig> for Peer {
     type SnapshotData = Bytes;
@@ -231,11 +212,13 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let previous = request.prev_log_id;
+        let last = wire::last_log_id(&request);
         let message = wire::append_request(self.envelope(), request);
         let mut client = self.client.clone();
         let reply = self.call(RPCTypes::AppendEntries, self.time_limit(&option), client.append(message)).await?;
-        wire::append_reply_back(reply).map_err(malformed)
+        wire::append_reply_back(reply, previous, last).map_err(malformed)
     }
 
     fn stream_append<'s, S>(
@@ -248,14 +231,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     {
         Box::pin(async move {
             let time_limit = self.time_limit(&option);
-            let input = until_truncated(input, self.peers.0.truncations.clone());
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
-            // openraft's pause after a failure happens while its first request is taken. Without this line, a refused
-            // connection would be retried thousands of times a second.
-            pipeline.send_next().await;
-            if !pipeline.awaits_reply() {
-                return Ok(stream::empty().boxed());
-            }
             let mut client = self.client.clone();
             let call = self.call(RPCTypes::AppendEntries, time_limit, client.append_stream(messages));
             let replies = pipeline.send_until(call).await?;
@@ -323,11 +299,11 @@ struct AppendCall<S> {
     time_limit: Duration,
 }
 
-type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
+type NextReply<S> = (Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
 
 impl Peer {
-    /// Sends append requests until the peer returns a reply that must be passed on to openraft. The timeout only
-    /// applies while a request is awaiting a reply, because the stream is normally idle between proposals.
+    /// Sends append requests until the peer replies. The timeout only applies while the peer owes a reply, because the
+    /// stream is normally idle between proposals. openraft never cancels a stream, so nothing else ends a stalled one.
     async fn next_reply<S>(&self, call: Option<AppendCall<S>>) -> Option<NextReply<S>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
@@ -339,11 +315,8 @@ impl Peer {
             match call.pipeline.send_until(reply).await {
                 Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
                     Ok(Ok(matching)) => {
-                        // A read that begins from now on is newer than every request sent so far, so no acknowledgement
-                        // of those can confirm it.
-                        if call.pipeline.acknowledge(matching) || self.peers.reads().is_empty() {
-                            return Some((Ok(Ok(matching)), Some(call)));
-                        }
+                        call.pipeline.acknowledge();
+                        return Some((Ok(Ok(matching)), Some(call)));
                     }
                     Ok(Err(refusal)) => return Some((Ok(Err(refusal)), None)),
                     Err(error) => return Some((Err(malformed(error)), None)),

@@ -24,7 +24,7 @@ impl io::Write for Lines {
 }
 
 /// Regression test for a busy loop: a refused connection used to be retried thousands of times per second. openraft
-/// only backs off if the transport has consumed a request, but the connection failed before that point.
+/// must back off even if the connection fails before the transport has consumed a request.
 #[tokio::test(start_paused = true)]
 async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_reported_once() {
     const SECONDS: usize = 30;

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::{Stream, StreamExt, stream};
+use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::raft::{AppendEntriesRequest, VoteResponse};
@@ -15,9 +16,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::pipeline::has_later_commit;
 use super::proto::{self, raft_server};
-use super::{PendingReads, wire};
+use super::wire;
 use crate::application::Observer;
 use crate::error::DecodeError;
 use crate::raft::{EntryPayload, Installer, Local, OfferOutcome, Raft, TypeConfig, Vote, position_from_raft};
@@ -29,7 +29,6 @@ pub struct Service {
     raft: Raft,
     installer: Installer,
     gate: Gate,
-    reads: PendingReads,
 }
 
 impl fmt::Debug for Service {
@@ -39,8 +38,8 @@ impl fmt::Debug for Service {
 }
 
 impl Service {
-    pub(crate) const fn new(raft: Raft, installer: Installer, gate: Gate, reads: PendingReads) -> Self {
-        Self { raft, installer, gate, reads }
+    pub(crate) const fn new(raft: Raft, installer: Installer, gate: Gate) -> Self {
+        Self { raft, installer, gate }
     }
 
     fn hears_another_leader(&self, candidate: NodeId) -> bool {
@@ -266,8 +265,9 @@ impl raft_server::Raft for Service {
     async fn append(&self, request: Request<proto::AppendRequest>) -> Result<Response<proto::AppendReply>, Status> {
         let identity = self.gate.identity(&request)?;
         let request = checked_append(&self.gate, identity, request.into_inner())?;
+        let last = wire::last_log_id(&request);
         let response = self.raft.append_entries(request).await.map_err(stopped)?;
-        Ok(Response::new(wire::append_reply(response)))
+        Ok(Response::new(wire::append_reply(response, last)))
     }
 
     type AppendStreamStream = ReplyStream;
@@ -306,10 +306,10 @@ impl raft_server::Raft for Service {
         let sender = self.gate.admit(identity, request.envelope.as_ref())?;
         self.gate.refuse_if_blocked(sender)?;
         let pre_vote = request.pre_vote;
-        let request = wire::vote_request_back(request).map_err(malformed)?;
+        let vote = self.raft.metrics().borrow_watched().vote;
+        let request = wire::vote_request_back(request, vote).map_err(malformed)?;
         own(sender, &request.vote)?;
-        if !request.leadership_transfer && self.hears_another_leader(sender) {
-            let vote = self.raft.metrics().borrow_watched().vote;
+        if request.leadership_transfer_from.is_none() && self.hears_another_leader(sender) {
             return Ok(Response::new(wire::vote_reply(VoteResponse::new(vote, None, false))));
         }
         #[cfg(feature = "testing")]
@@ -356,8 +356,8 @@ impl raft_server::Raft for Service {
         let identity = self.gate.identity(&request)?;
         self.gate.admit(identity, request.get_ref().envelope.as_ref())?;
         let mut reply = proto::ReadIndexReply::default();
-        match self.reads.confirm(&self.raft).await {
-            Ok(read) => reply.position = Some(wire::position(read)),
+        match self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
+            Ok(read) => reply.position = Some(wire::position(*read.read_log_id().log_id())),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
                 reply.leader = forward.leader_id;
             }
@@ -387,6 +387,14 @@ fn blind_to_logs(request: openraft::raft::VoteRequest<TypeConfig>) -> openraft::
     let last = crate::types::LogPosition { term: request.vote.leader_id.term, leader: NodeId(0), index: u64::MAX / 2 };
     let last = Some(crate::raft::position_to_raft(last));
     openraft::raft::VoteRequest { last_log_id: last, ..request }
+}
+
+/// Returns whether an append request's commit position comes from a newer leader than the sender.
+///
+/// Early builds of Tamga 0.2.0 can send one at the moment when they are deposed (openraft #2245). A follower that still
+/// has the old vote would then apply stale entries that the new leader has replaced.
+fn has_later_commit(request: &AppendEntriesRequest<TypeConfig>) -> bool {
+    request.leader_commit.is_some_and(|commit| commit.leader_id > request.vote.leader_id)
 }
 
 fn checked_append(

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
 use super::proto;
@@ -109,45 +109,57 @@ pub(super) fn append_request_back(
     })
 }
 
-pub(super) fn append_reply(response: AppendEntriesResponse<TypeConfig>) -> proto::AppendReply {
-    use AppendEntriesResponse::{Conflict, HigherVote, PartialSuccess, Success};
-    let (outcome, matching, ballot) = match response {
-        Success => (outcome::SUCCESS, None, None),
-        PartialSuccess(matching) => (outcome::PARTIAL, matching.map(position), None),
-        Conflict => (outcome::CONFLICT, None, None),
-        HigherVote(vote) => (outcome::HIGHER, None, Some(ballot(&vote))),
+/// Returns the log id up to which a follower's log matches the leader's once it has accepted all of `request`.
+pub(super) fn last_log_id(request: &AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
+    request.entries.last().map(|last| last.log_id).or(request.prev_log_id)
+}
+
+/// Encodes the result of a single append request that ends at `last`.
+pub(super) fn append_reply(result: AppendResult<TypeConfig>, last: Option<LogId>) -> proto::AppendReply {
+    let (outcome, matching, ballot) = match result {
+        Ok(matching) if matching == last => (outcome::SUCCESS, None, None),
+        Ok(matching) => (outcome::PARTIAL, matching.map(position), None),
+        Err(AppendError::Conflict { .. }) => (outcome::CONFLICT, None, None),
+        Err(AppendError::HigherVote(vote)) => (outcome::HIGHER, None, Some(ballot(&vote))),
     };
     proto::AppendReply { outcome, matching, ballot }
 }
 
-pub(super) fn append_reply_back(reply: proto::AppendReply) -> Result<AppendEntriesResponse<TypeConfig>, DecodeError> {
+/// Decodes the reply to a single append request that follows `previous` and ends at `last`.
+pub(super) fn append_reply_back(
+    reply: proto::AppendReply,
+    previous: Option<LogId>,
+    last: Option<LogId>,
+) -> Result<AppendResult<TypeConfig>, DecodeError> {
     match reply.outcome {
-        outcome::SUCCESS => Ok(AppendEntriesResponse::Success),
-        outcome::PARTIAL => Ok(AppendEntriesResponse::PartialSuccess(reply.matching.as_ref().map(log_id))),
-        outcome::CONFLICT => Ok(AppendEntriesResponse::Conflict),
-        outcome::HIGHER => Ok(AppendEntriesResponse::HigherVote(vote(reply.ballot)?)),
+        outcome::SUCCESS => Ok(Ok(last)),
+        outcome::PARTIAL => Ok(Ok(reply.matching.as_ref().map(log_id))),
+        outcome::CONFLICT => Ok(Err(conflict(previous)?)),
+        outcome::HIGHER => Ok(Err(AppendError::HigherVote(vote(reply.ballot)?))),
         other => Err(DecodeError::Kind("outcome of an append", other)),
     }
 }
 
-pub(super) fn stream_reply(result: StreamAppendResult<TypeConfig>) -> proto::AppendStreamReply {
+/// Builds a conflict at `log_id`. The protocol carries no hint, so the leader finds the common prefix by bisection.
+fn conflict(log_id: Option<LogId>) -> Result<AppendError<TypeConfig>, DecodeError> {
+    let log_id = log_id.ok_or(DecodeError::Missing("position of a conflict"))?;
+    Ok(AppendError::Conflict { log_id, hint: None })
+}
+
+pub(super) fn stream_reply(result: AppendResult<TypeConfig>) -> proto::AppendStreamReply {
     let (outcome, position, ballot) = match result {
         Ok(matching) => (outcome::SUCCESS, matching.map(position), None),
-        Err(StreamAppendError::Conflict(at)) => (outcome::CONFLICT, Some(position(at)), None),
-        Err(StreamAppendError::HigherVote(vote)) => (outcome::HIGHER, None, Some(ballot(&vote))),
+        Err(AppendError::Conflict { log_id, hint: _ }) => (outcome::CONFLICT, Some(position(log_id)), None),
+        Err(AppendError::HigherVote(vote)) => (outcome::HIGHER, None, Some(ballot(&vote))),
     };
     proto::AppendStreamReply { outcome, position, ballot }
 }
 
-pub(super) fn stream_reply_back(
-    reply: proto::AppendStreamReply,
-) -> Result<StreamAppendResult<TypeConfig>, DecodeError> {
+pub(super) fn stream_reply_back(reply: proto::AppendStreamReply) -> Result<AppendResult<TypeConfig>, DecodeError> {
     match reply.outcome {
         outcome::SUCCESS => Ok(Ok(reply.position.as_ref().map(log_id))),
-        outcome::CONFLICT => {
-            Ok(Err(StreamAppendError::Conflict(some_log_id(reply.position, "position of a conflict")?)))
-        }
-        outcome::HIGHER => Ok(Err(StreamAppendError::HigherVote(vote(reply.ballot)?))),
+        outcome::CONFLICT => Ok(Err(conflict(reply.position.as_ref().map(log_id))?)),
+        outcome::HIGHER => Ok(Err(AppendError::HigherVote(vote(reply.ballot)?))),
         other => Err(DecodeError::Kind("outcome of an append", other)),
     }
 }
@@ -161,14 +173,23 @@ pub(super) fn vote_request(
         envelope: Some(envelope),
         ballot: Some(ballot(&request.vote)),
         last: request.last_log_id.map(position),
-        leadership_transfer: request.leadership_transfer,
+        leadership_transfer: request.leadership_transfer_from.is_some(),
         pre_vote,
     }
 }
 
-pub(super) fn vote_request_back(request: proto::VoteRequest) -> Result<VoteRequest<TypeConfig>, DecodeError> {
-    let mut back = VoteRequest::new(vote(request.ballot)?, request.last.as_ref().map(log_id));
-    back.leadership_transfer = request.leadership_transfer;
+/// Decodes a vote request for a replica whose own vote is `local`.
+///
+/// openraft only overrides a lease for a transfer that names the lease's holder, but the protocol only says whether the
+/// election is a transfer. It is attributed to `local` if that is from an earlier term, so a delayed transfer cannot
+/// depose a leader that was elected since. A wrong guess only costs an election, because no read relies on a lease.
+pub(super) fn vote_request_back(
+    request: proto::VoteRequest,
+    local: Vote,
+) -> Result<VoteRequest<TypeConfig>, DecodeError> {
+    let mut back = VoteRequest::<TypeConfig>::new(vote(request.ballot)?, request.last.as_ref().map(log_id));
+    let is_authorised = request.leadership_transfer && local.leader_id.term < back.vote.leader_id.term;
+    back.leadership_transfer_from = is_authorised.then_some(local);
     Ok(back)
 }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
-use tokio::sync::watch;
 
 use super::{
     Entry, LogId, TypeConfig, Vote, entry_from_wal, entry_to_wal, position_from_raft, position_to_raft, vote_from_raft,
@@ -27,17 +26,11 @@ const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
 pub(crate) struct LogStore {
     wal: Wal,
     observer: Option<Arc<dyn Observer>>,
-    truncated: watch::Sender<()>,
 }
 
 impl LogStore {
     pub(crate) fn new(wal: Wal, observer: Option<Arc<dyn Observer>>) -> Self {
-        Self { wal, observer, truncated: watch::Sender::new(()) }
-    }
-
-    /// Returns a channel that changes whenever the log is truncated. A leader never truncates its log.
-    pub(crate) fn watch_truncations(&self) -> watch::Receiver<()> {
-        self.truncated.subscribe()
+        Self { wal, observer }
     }
 
     async fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Entry>> {
@@ -69,7 +62,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     /// Reads entries beginning at index `start`. Returns an empty list if that entry has been purged, because openraft
-    /// would mistake the first remaining entry for entry `start`. `network/pipeline.rs` explains when this happens.
+    /// would mistake the first remaining entry for entry `start`.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
@@ -151,7 +144,6 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
-        self.truncated.send_replace(());
         self.wal.truncate(last.map(|last| last.index)).map_err(io::Error::other)
     }
 
