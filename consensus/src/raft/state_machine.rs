@@ -147,8 +147,10 @@ impl StateMachine {
             return Err(Fatal::new(what));
         }
         let current = SnapshotState::default();
-        let covers = |snapshot: &Snapshot| snapshot.meta.last_log_id.map(position_from_raft) >= begins;
-        snapshot.filter(covers).into_iter().for_each(|snapshot| current.set(snapshot));
+        // openraft asks for a new snapshot at startup if this one ends before the log starts.
+        if let Some(snapshot) = snapshot {
+            current.set(snapshot);
+        }
         let signals = Signals::default();
         let writes = signals.writers.subscribe();
         Ok(Self {
