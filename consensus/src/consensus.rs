@@ -10,6 +10,8 @@ mod members;
 #[cfg(feature = "testing")]
 mod observe;
 #[cfg(test)]
+mod replication;
+#[cfg(test)]
 mod shutdown;
 mod silence;
 mod start;

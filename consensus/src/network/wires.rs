@@ -18,8 +18,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::{Dialer, Stream};
 use crate::{
-    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, Fatal, LogPosition, Member, NodeId,
-    ProposeError,
+    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, Fatal, InstallError, LogPosition, Member,
+    NodeId, ProposeError,
 };
 
 /// Blocks a replica's disk access for as long as the test simulates a hung disk.
@@ -65,6 +65,11 @@ impl Application for PositionOnly {
 
     fn snapshot(&self) -> Option<(LogPosition, Bytes)> {
         self.applied.map(|position| (position, Bytes::from_static(b"position only")))
+    }
+
+    async fn install(&mut self, position: LogPosition, _: Bytes) -> Result<(), InstallError> {
+        self.applied = Some(position);
+        Ok(())
     }
 }
 
