@@ -27,9 +27,28 @@ const ATTEMPTS: u32 = 4;
 
 impl Consensus {
     /// Starts a task that watches the leader's replication streams. Whenever a stream closes, the task checks whether
-    /// the leader is still running.
+    /// the leader is still running. Also starts the task that ends a lease from before a restart.
     pub(super) fn spawn_succession_watch(&self) {
         tokio::spawn(self.clone().replace_lost_leaders(self.0.streams.subscribe()));
+        tokio::spawn(self.clone().end_restored_lease());
+    }
+
+    /// Ends the lease of the leader that this replica followed before it restarted, unless a leader makes contact
+    /// within the minimum election timeout.
+    ///
+    /// openraft renews that lease at startup to protect lease reads, which this crate does not use. Left alone, it
+    /// would delay the first election after a restart of the whole cluster by the maximum election timeout.
+    async fn end_restored_lease(self) {
+        let mut status = self.watch_roles();
+        let stopped = async { status.wait_for(|status| status.role == Role::Stopped).await.map(drop) };
+        let time_limit = Duration::from_millis(self.0.config.election_ms_min);
+        let is_running = tokio::time::timeout(time_limit, stopped).await.is_err();
+        let has_heard = self.0.newest_leader.borrow().is_some();
+        let leader = self.leader_id().filter(|leader| *leader != self.0.config.node);
+        if let Some(leader) = leader.filter(|_| is_running && !has_heard) {
+            // An error means that consensus has stopped, which `watch_fatal` reports.
+            let _ = self.end_lease(leader).await;
+        }
     }
 
     async fn replace_lost_leaders(self, mut streams: watch::Receiver<usize>) {

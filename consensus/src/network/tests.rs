@@ -206,6 +206,49 @@ async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_noth
     }
 }
 
+/// Asks `service` to vote for node 3, whose log is long enough, in `term`. Returns whether it did.
+async fn is_vote_granted(service: &Service, term: u64, leadership_transfer: bool) -> bool {
+    let request = proto::VoteRequest {
+        envelope: Some(wire::envelope(CLUSTER, NodeId(3), ME)),
+        ballot: Some(proto::Ballot { term, node: 3, committed: false }),
+        last: Some(proto::Position { term: 3, leader: 2, index: 9 }),
+        leadership_transfer,
+        pre_vote: false,
+    };
+    service.vote(Request::new(request)).await.unwrap().get_ref().granted
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_transfer_overrides_only_the_lease_of_a_leader_from_an_earlier_term() {
+    let (_consensus, service) = service(false).await;
+    service.append(append(3, b"entry", false)).await.unwrap();
+    tokio::time::sleep(Duration::from_millis(5)).await;
+    assert!(!is_vote_granted(&service, 4, false).await, "an ordinary election");
+    assert!(!is_vote_granted(&service, 3, true).await, "a delayed transfer from the leader of term 2");
+    assert!(is_vote_granted(&service, 4, true).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restarted_follower_keeps_the_lease_only_if_its_leader_makes_contact() {
+    for makes_contact in [false, true] {
+        let disk = Arc::new(MemDisk::default());
+        let settings = || Config { require_peer_identity: false, ..config() };
+        let (consensus, service) = service_on(&disk, settings()).await;
+        service.append(append(3, b"entry", false)).await.unwrap();
+        consensus.shutdown().await;
+
+        let (_consensus, service) = service_on(&disk, settings()).await;
+        // Asking early starts the clock by which the replica measures its leader's silence.
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        assert!(!is_vote_granted(&service, 4, false).await);
+        if makes_contact {
+            service.append(append(3, b"entry", false)).await.unwrap();
+        }
+        tokio::time::sleep(Duration::from_millis(config().election_ms_min)).await;
+        assert_eq!(is_vote_granted(&service, 4, false).await, !makes_contact);
+    }
+}
+
 #[tokio::test]
 async fn a_log_that_must_be_there_is_not_begun_anew() {
     let disk = Arc::new(MemDisk::default());
