@@ -119,3 +119,7 @@ impl State {
         self.finish_flush(packed);
     }
 }
+
+// Earlier versions had these auto traits, before a roll could refer to an on-disk index.
+impl std::panic::UnwindSafe for crate::state::StationRoll {}
+impl std::panic::RefUnwindSafe for crate::state::StationRoll {}

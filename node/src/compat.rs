@@ -1,6 +1,7 @@
 //! Former names of public items, kept so that older programs still compile. Each submodule is re-exported by the module
 //! of the same name.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -10,7 +11,9 @@ use tamga_ledger::trust::Trust;
 use crate::admin::Admin;
 use crate::core::{Core, DraftFailed, DraftReview, Roster};
 use crate::server::certificates::Certificates;
-use crate::server::tls::Pins;
+use crate::server::tls::{Pins, ReloadableCertificate};
+use crate::server::{Gate, Pass};
+use crate::view::MemViews;
 use crate::witnesses::Witnesses;
 
 pub(crate) mod core {
@@ -91,3 +94,12 @@ impl Roster {
         Self::from_state(state, trust)
     }
 }
+
+// Earlier versions had these auto traits, which a lock without poisoning removes.
+impl UnwindSafe for Gate {}
+impl RefUnwindSafe for Gate {}
+impl UnwindSafe for Pass {}
+impl RefUnwindSafe for Pass {}
+impl UnwindSafe for ReloadableCertificate {}
+impl RefUnwindSafe for ReloadableCertificate {}
+impl RefUnwindSafe for MemViews {}

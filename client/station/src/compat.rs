@@ -46,3 +46,6 @@ impl Desk {
         self.mark_ballot_given(identification)
     }
 }
+
+// Earlier versions were `Unpin` for every adapter. The server never pins its adapter.
+impl<A> Unpin for crate::connection::RegistryServer<A> {}

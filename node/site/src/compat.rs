@@ -39,3 +39,6 @@ impl Buckets {
         Self::from_file(list)
     }
 }
+
+// Earlier versions had this auto trait, which a shared lock without poisoning removes.
+impl std::panic::UnwindSafe for crate::view::Views {}
