@@ -53,7 +53,11 @@ class Libraries:
             self.packages.append(name)
         (folder / "probe/src").mkdir(parents=True, exist_ok=True)
         (folder / "probe/src/lib.rs").touch()
-        (folder / "probe/Cargo.toml").write_text(manifest)
+        file = folder / "probe/Cargo.toml"
+        if not file.exists() or file.read_text() != manifest:
+            # The documentation may be that of another checkout with the same target folder.
+            shutil.rmtree(folder / "doc", ignore_errors=True)
+            file.write_text(manifest)
         shutil.copy(source / "Cargo.lock", folder / "probe")
 
     def _run_cargo(self, *arguments: str) -> str:
