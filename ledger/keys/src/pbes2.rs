@@ -28,6 +28,8 @@ const SEED_HEAD: [u8; 2] = [0x04, 0x20];
 const COST: u64 = 1 << 14;
 const BLOCK_SIZE: u16 = 8;
 const PARALLELIZATION: u16 = 5;
+/// The cost of the keys that tests make by the hundred.
+const WEAK_TEST_COST: u64 = 1 << 4;
 /// The maximum amount of memory that a file's scrypt parameters may require, in bytes (128 · N · r).
 const SCRYPT_BYTES_MAX: u64 = 256 << 20;
 /// The largest value of scrypt's `p` parameter (the number of passes over its memory) that a file may specify.
@@ -178,10 +180,19 @@ pub fn unprotect_pem(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<Str
     document.to_pem(CLEAR, LineEnding::LF).map_err(|_| EncryptError::Malformed)
 }
 
+/// Returns scrypt's cost for a new file.
+///
+/// A weak cost needs both a feature, which only the build for tests and the demo has, and a variable, which cargo sets
+/// for the programs that it runs in this workspace. A released program ignores the variable.
+fn cost_of_new_files() -> u64 {
+    let is_test = cfg!(feature = "weak-test-keys") && std::env::var_os("TAMGA_WEAK_TEST_KEYS").is_some();
+    if is_test { WEAK_TEST_COST } else { COST }
+}
+
 fn encrypt_document(document: &[u8], passphrase: &str, entropy: &dyn Entropy) -> Result<String, EncryptError> {
     let kdf = Kdf::Scrypt(ScryptParams {
         salt: Salt::new(random_bytes::<16>(entropy)).map_err(|_| EncryptError::Malformed)?,
-        cost_parameter: COST,
+        cost_parameter: cost_of_new_files(),
         block_size: BLOCK_SIZE,
         parallelization: PARALLELIZATION,
         key_length: None,

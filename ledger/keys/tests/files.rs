@@ -79,6 +79,9 @@ fn a_file_whose_secret_is_not_that_of_its_public_key_is_refused() {
 
 #[test]
 fn a_file_that_would_cost_too_much_to_open_is_refused_at_once() {
+    if rerun_with_real_cost("a_file_that_would_cost_too_much_to_open_is_refused_at_once") {
+        return;
+    }
     // N = 2^30 with r = 8 would need a tebibyte of memory.
     let passphrase = Passphrase::new(PHRASE);
     let entropy = SeededEntropy::new(1);
@@ -116,12 +119,34 @@ fn keys_in_the_clear_are_known_as_such_and_files_are_never_replaced() {
     assert!(matches!(again, KeyFileError::Io { source, .. } if source.kind() == std::io::ErrorKind::AlreadyExists));
 }
 
+/// Runs a test again in a process that encrypts keys as a released program does. Returns `false` in that process.
+fn rerun_with_real_cost(test: &str) -> bool {
+    const WEAK_KEYS: &str = "TAMGA_WEAK_TEST_KEYS";
+    if std::env::var_os(WEAK_KEYS).is_none() {
+        return false;
+    }
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    let output = command.args(["--include-ignored", "--exact", test]).env_remove(WEAK_KEYS).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
+    true
+}
+
 #[test]
+fn new_files_get_the_documented_scrypt_cost() {
+    if rerun_with_real_cost("new_files_get_the_documented_scrypt_cost") {
+        return;
+    }
+    let pem = tamga_keys::encrypt_secret_key(&[7; 32], &Passphrase::new(PHRASE), &SeededEntropy::new(3)).unwrap();
+    let (_, document) = pkcs8::Document::from_pem(&pem).unwrap();
+    let info: pkcs8::EncryptedPrivateKeyInfoOwned = document.decode_msg().unwrap();
+    let scrypt = info.encryption_algorithm.pbes2().unwrap().kdf.scrypt().unwrap();
+    assert_eq!((scrypt.cost_parameter, scrypt.block_size, scrypt.parallelization), (1 << 14, 8, 5));
+}
+
+#[test]
+#[ignore = ".ci/run: needs OpenSSL"]
 fn openssl_reads_our_files_and_we_read_its() {
-    let there = Command::new("openssl").arg("version").output().is_ok_and(|output| output.status.success());
-    if !there {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "openssl is not installed");
-        eprintln!("SKIPPED: openssl is not installed");
+    if rerun_with_real_cost("openssl_reads_our_files_and_we_read_its") {
         return;
     }
     let folder = tempfile::tempdir().unwrap();
@@ -189,6 +214,7 @@ fn a_new_key_survives_a_power_cut() {
 /// For `LoadCredential=` with `User=`, systemd creates a root-owned file with mode 0400 and an access control list for
 /// that user.
 #[test]
+#[ignore = ".ci/run: needs a file system with access control lists"]
 fn a_credential_that_systemd_lends_to_this_user_is_taken() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("passphrase");
@@ -208,11 +234,7 @@ fn a_credential_that_systemd_lends_to_this_user_is_taken() {
         rustix::fs::setxattr(&path, "system.posix_acl_access", &list, rustix::fs::XattrFlags::empty())
     };
     let own = rustix::process::geteuid().as_raw();
-    if let Err(error) = lend(own, 0) {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "no access control lists here: {error}");
-        eprintln!("SKIPPED: the file system of the temporary folder has no access control lists: {error}");
-        return;
-    }
+    lend(own, 0).expect("the temporary folder supports access control lists");
     let mode = std::fs::metadata(&path).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o440, "the mask shows as the group's bits");
     assert_eq!(Passphrases::choose(Some(&path), None).get().unwrap().as_str(), PHRASE);

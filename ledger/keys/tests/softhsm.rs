@@ -29,12 +29,9 @@ fn softhsm() -> Option<PathBuf> {
 }
 
 #[test]
+#[ignore = ".ci/run: needs SoftHSM"]
 fn a_key_that_never_leaves_its_device_signs() {
-    let Some(module) = softhsm() else {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "softhsm2 is not installed");
-        eprintln!("SKIPPED: softhsm2 is not installed (Debian: apt-get install softhsm2)");
-        return;
-    };
+    let module = softhsm().expect("SoftHSM is installed");
     if std::env::var_os(INNER).is_some() {
         return in_the_device(&module);
     }
@@ -49,7 +46,7 @@ fn a_key_that_never_leaves_its_device_signs() {
     let made = Command::new("softhsm2-util").args(init).env("SOFTHSM2_CONF", &conf).output().unwrap();
     assert!(made.status.success(), "{made:?}");
     let inner = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "a_key_that_never_leaves_its_device_signs", "--nocapture"])
+        .args(["--ignored", "--exact", "a_key_that_never_leaves_its_device_signs", "--nocapture"])
         .env("SOFTHSM2_CONF", &conf)
         .env(INNER, "1")
         .output()
