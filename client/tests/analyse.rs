@@ -10,6 +10,7 @@ use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::trust::Trust;
 use tamga_tables::read::{Format, Table};
+use tamga_test_election::tools;
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis, voter};
 use tempfile::TempDir;
@@ -285,18 +286,10 @@ fn a_station_without_a_constituency_has_copies_if_it_shows_its_counts() {
 }
 
 #[test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 fn the_reports_are_accessible_on_a_phone_and_on_a_desktop() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let find = |name: &str| {
-        let path = std::env::var_os("PATH")?;
-        std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
-    };
-    let has_driver = root.join("tests/browser/node_modules/playwright-core/package.json").is_file();
-    let (Some(chromium), Some(node), true) = (find("chromium"), find("node"), has_driver) else {
-        let reason = "this test needs chromium, node, and `npm ci` in tests/browser";
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{reason}");
-        return eprintln!("skipped: {reason}");
-    };
+    let chromium = tools::chromium();
     let folder = Folder::new();
     folder.run(&documented("tamga analyse table protocols.csv").replace("--out report", "--out table"), 0);
     let genesis = write_ledger(&folder);
@@ -304,7 +297,7 @@ fn the_reports_are_accessible_on_a_phone_and_on_a_desktop() {
         &format!("analyse ledger kg-2027 --genesis {genesis} --copies copies.csv --desk-limit 10 --out ledger"),
         0,
     );
-    let mut command = Command::new(node);
+    let mut command = Command::new("node");
     command.arg(root.join("tests/browser/analyse.mjs")).arg(chromium).arg(root.join("target/browser/analyse"));
     let output = command.args([folder.path("table"), folder.path("ledger")]).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -135,6 +135,16 @@ fn a_presidential_result_shows_the_half_way_line_and_no_constituency() {
 
     ledger.text("export", &["--out", "tables"]);
     assert_eq!(ledger.table("territories.csv")[2]["hand"], "24");
+}
+
+#[test]
+#[ignore = ".ci/run: needs NIST's schema in ../shared"]
+fn a_presidential_export_is_valid_by_the_schema_of_the_standard() {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.extra.territories =
+        vec![Territory::new(1, 0, title("north"), vec![1, 2]), Territory::new(2, 0, title("south"), vec![3, 4])];
+    let ledger = Ledger::with_lost_protocol(&plan, [3, 2, 24, 0, 1]);
+    ledger.text("export", &["--out", "tables"]);
     let nist = std::fs::read(ledger.desk.path("tables/nist-sp-1500-100.json")).unwrap();
     crate::nist::assert_valid(&serde_json::from_slice(&nist).unwrap());
 }

@@ -13,6 +13,7 @@ use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::copy::Copy;
 use tamga_test_election::counted::opening;
+use tamga_test_election::tools;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
 use tamga_test_election::{World, sign_genesis, unit};
 
@@ -297,14 +298,10 @@ fn signers_read_no_constituency_in_a_presidential_election() {
 
 /// Prints a crowded report in Chromium (`tests/browser/court-report.mjs`).
 #[test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 fn each_summary_fits_one_sheet_of_paper_and_a_phone() {
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/browser");
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let chromium = std::env::split_paths(&path).map(|folder| folder.join("chromium")).find(|file| file.is_file());
-    let Some(chromium) = chromium.filter(|_| scripts.join("node_modules/playwright-core").is_dir()) else {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "chromium or the npm packages are missing");
-        return eprintln!("SKIPPED: it needs chromium, node, and `npm ci` in tests/browser");
-    };
+    let chromium = tools::chromium();
     let mut case = Case::close();
     for round in 1..=3 {
         case.refile(ProtocolBasis::Hand, [26 - round, 2 + round, 1, 0, 1]);

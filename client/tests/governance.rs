@@ -74,23 +74,28 @@ fn organisations_name_the_programs_that_nodes_should_run() {
     assert!(refused.code == 2 && refused.err.contains("founded under rules version 1"), "{refused:?}");
 }
 
-#[test]
-fn a_rebuilt_node_is_compared_with_the_approved_release() {
+/// Returns a copy of a ledger that approves one node, with the decision's leaf and the node's digest.
+fn approve_release() -> (GovernanceDesk, u64, Digest) {
     let mut world = World::founded(0, Setting { rules: 2, ..Setting::default() });
     let approved = Digest(Sha256::digest("the approved node").into());
     let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
     let leaf = decide(&mut world, 1, &release);
-    let GovernanceDesk { desk, id } = GovernanceDesk::from_world(&world);
+    (GovernanceDesk::from_world(&world), leaf, approved)
+}
 
+#[test]
+fn an_audit_lists_the_approved_release() {
+    let (GovernanceDesk { desk, id }, leaf, approved) = approve_release();
     let audit = desk.tamga(&["--json", "audit", "copy", "--genesis", &id]);
     let report: serde_json::Value = serde_json::from_str(&audit.out).unwrap();
     let expected = serde_json::json!([{ "leaf": leaf, "version": "2.0.0", "digests": [approved.to_string()] }]);
     assert_eq!(report["releases"], expected, "{audit:?}");
+}
 
-    let Some(python) = std::env::var_os("TAMGA_PYTHON") else {
-        eprintln!("SKIPPED: packaging/rebuild.py, because TAMGA_PYTHON is not set");
-        return;
-    };
+#[test]
+#[ignore = ".ci/run: needs Python"]
+fn a_rebuilt_node_is_compared_with_the_approved_release() {
+    let (GovernanceDesk { desk, id }, ..) = approve_release();
     desk.write("rebuilt/BUILDINFO", "commit: test\n");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_tamga"), desk.path("rebuilt/tamga")).unwrap();
     let other_election = "ab".repeat(32);
@@ -98,7 +103,7 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
         [("the approved node", &id, 0), ("another node", &id, 1), ("the approved node", &other_election, 2)]
     {
         desk.write("rebuilt/tamga-node", node);
-        let compared = Command::new(&python)
+        let compared = Command::new("python3")
             .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/rebuild.py"))
             .args(["--no-build", "--out", "rebuilt", "--ledger", "copy", "--genesis", genesis])
             .current_dir(desk.path("."))

@@ -1,6 +1,6 @@
 //! The client's tests form one program, so that they are linked once and a long test does not hold up the others.
 //!
-//! To run one topic: `cargo test -p tamga-client --test client tampering`.
+//! To run one topic: `cargo test --workspace --test client tampering`.
 
 #[path = "common/cards.rs"]
 mod cards;

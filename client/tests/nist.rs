@@ -6,7 +6,6 @@ use crate::common;
 
 use common::World;
 use serde_json::Value;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use tamga_client::report::{Stamp, nist_report};
 use tamga_client::verify::results;
@@ -25,24 +24,16 @@ fn report(world: &World) -> Value {
 }
 
 /// Finds the schema that NIST publishes, which is stored outside the repository.
-fn schema() -> Option<PathBuf> {
+fn schema() -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/nist");
     let file = folder.join("NIST_V2_election_results_reporting.json");
-    if !file.is_file() {
-        // Avoid `eprintln!`, whose output the test runner would capture.
-        let output = format!(
-            "\n*** NOT TESTED: the NIST export against its schema, because {} is not there ***\n",
-            file.display()
-        );
-        std::io::stderr().write_all(output.as_bytes()).unwrap();
-        return None;
-    }
-    Some(file)
+    assert!(file.is_file(), "NIST's schema is missing: {}", file.display());
+    file
 }
 
-/// Checks a report against the schema, if that is available.
+/// Checks a report against the schema.
 pub(crate) fn assert_valid(report: &Value) {
-    let Some(file) = schema() else { return };
+    let file = schema();
     let mut schemas = boon::Schemas::new();
     let mut compiler = boon::Compiler::new();
     compiler.add_resource("nist.json", serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap()).unwrap();
@@ -51,8 +42,9 @@ pub(crate) fn assert_valid(report: &Value) {
 }
 
 #[test]
+#[ignore = ".ci/run: needs NIST's schema in ../shared"]
 fn the_nist_export_is_valid_by_the_schema_of_the_standard() {
-    let Some(file) = schema() else { return };
+    let file = schema();
     let read = |file: &Path| -> Value { serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap() };
     let mut schemas = boon::Schemas::new();
     let mut compiler = boon::Compiler::new();

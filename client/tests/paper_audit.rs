@@ -138,34 +138,31 @@ impl Election {
         desk.tamga(&line.split_whitespace().collect::<Vec<_>>())
     }
 
-    /// Checks the decision, and that `tamga audit` and the Python checker derive the same status from a copy.
+    /// Checks the decision, and that `tamga audit` derives the same status from a copy.
     #[track_caller]
-    fn assert_all_agree(&self, decision: Decision) {
+    fn assert_audit_agrees(&self, decision: Decision) {
         let expected = status(&self.world.state).unwrap();
         assert_eq!(expected.decision, decision, "{expected:#?}");
         let expected = serde_json::to_value(expected).unwrap();
         let desk = self.write_copy();
         let ran = self.tamga(&desk, "audit", "--json");
         assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap()["paper_audit"], expected, "{ran:?}");
-        let Some(mut python) = python() else { return };
+    }
+
+    /// Checks that the Python checker derives the same status from a copy.
+    #[track_caller]
+    fn assert_python_agrees(&self, decision: Decision) {
+        let expected = status(&self.world.state).unwrap();
+        assert_eq!(expected.decision, decision, "{expected:#?}");
+        let expected = serde_json::to_value(expected).unwrap();
+        let desk = self.write_copy();
+        let mut python = Command::new(tamga_test_election::tools::checker_python());
         python.args(["-B", "-m", "tamga_check", "paper-audit"]).arg(desk.path("copy"));
         python.arg(self.world.state.election_id().to_string());
         let output = python.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/checker")).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), expected);
     }
-}
-
-/// Returns a Python interpreter that has the checker's dependencies, if there is one.
-fn python() -> Option<Command> {
-    let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let probe = Command::new(&python).args(["-c", "import blake3, cryptography"]).output();
-    if probe.is_ok_and(|output| output.status.success()) {
-        return Some(Command::new(python));
-    }
-    assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{python} lacks the checker's dependencies");
-    eprintln!("SKIPPED: the comparison with the Python checker; see tests/checker/README.md");
-    None
 }
 
 #[track_caller]
@@ -178,6 +175,10 @@ fn assert_prints(ran: &Ran, code: i32, parts: &[&str]) {
 
 #[test]
 fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
+    play_growing_sample(Election::assert_audit_agrees);
+}
+
+fn play_growing_sample(assert_agrees: fn(&Election, Decision)) {
     let mut election = Election::presidential();
     assert_eq!(status(&election.world.state), None);
     let desk = election.write_copy();
@@ -198,7 +199,7 @@ fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
     election.correct(drawn.station, [3, 8, 1, 0, 0]);
     assert_eq!(election.audit(), first);
     election.count(drawn, [3, 8, 1, 0, 0]);
-    election.assert_all_agree(Decision::DrawMore);
+    assert_agrees(&election, Decision::DrawMore);
     assert_eq!(election.finish(REPORTED), Decision::Confirmed);
     let confirmed = election.audit();
     assert!(confirmed.units_counted < STATIONS / 2 && (1..=50_000).contains(&confirmed.risk_ppm), "{confirmed:#?}");
@@ -216,28 +217,32 @@ fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
         assert!(annulled.world.by_organisations(&[1], Scope::Station(station), &act).is_accepted());
     }
     assert!(annulled.audit().draws > confirmed.draws);
-    annulled.assert_all_agree(annulled.audit().decision);
+    assert_agrees(&annulled, annulled.audit().decision);
 
     // A new outcome needs a new plan, and if the old outcome returns, so does its audit.
     let others: Vec<u32> = (1..=STATIONS).filter(|station| *station != drawn.station).take(9).collect();
     others.iter().for_each(|station| election.correct(*station, [0, 11, 1, 0, 0]));
-    election.assert_all_agree(Decision::Restart);
+    assert_agrees(&election, Decision::Restart);
     election.plan();
     election.roll_dice();
-    election.assert_all_agree(Decision::CountEverything);
+    assert_agrees(&election, Decision::CountEverything);
     election.correct(others[0], REPORTED);
     assert_eq!(election.audit(), confirmed);
 }
 
 #[test]
 fn false_protocols_and_broken_seals_lead_to_a_full_count() {
+    play_full_count(Election::assert_audit_agrees);
+}
+
+fn play_full_count(assert_agrees: fn(&Election, Decision)) {
     let mut election = Election::presidential();
     election.plan();
     election.roll_dice();
 
     let mut broken = election.fork();
     broken.report(broken.audit().sample[0].unit, |count| count.condition = BallotCondition::SealsBroken as u8);
-    broken.assert_all_agree(Decision::CountEverything);
+    assert_agrees(&broken, Decision::CountEverything);
     assert_eq!(broken.remaining().len() as u32, STATIONS - 1);
     assert_eq!(broken.finish(REPORTED), Decision::Confirmed);
     assert_eq!(broken.audit().risk_ppm, 0);
@@ -250,7 +255,7 @@ fn false_protocols_and_broken_seals_lead_to_a_full_count() {
             count.line = 24;
         });
     }
-    understated.assert_all_agree(Decision::NotConfirmed);
+    assert_agrees(&understated, Decision::NotConfirmed);
 
     assert_eq!(election.finish([5, 6, 1, 0, 0]), Decision::NotConfirmed);
     let ran = election.tamga(&election.write_copy(), "paper-audit status", "");
@@ -259,6 +264,10 @@ fn false_protocols_and_broken_seals_lead_to_a_full_count() {
 
 #[test]
 fn a_hidden_cell_that_does_not_match_counts_as_its_largest_error() {
+    play_mismatched_cell(Election::assert_audit_agrees);
+}
+
+fn play_mismatched_cell(assert_agrees: fn(&Election, Decision)) {
     let mut election = Election::parliamentary();
     election.plan();
     election.roll_dice();
@@ -274,9 +283,17 @@ fn a_hidden_cell_that_does_not_match_counts_as_its_largest_error() {
     // The lead of 14 votes survives one cell of 6 ballots that is entirely wrong, but not two.
     let mut both = election.fork();
     both.report(unit(4), |count| count.mismatches = vec![1]);
-    both.assert_all_agree(Decision::NotConfirmed);
+    assert_agrees(&both, Decision::NotConfirmed);
     election.report(unit(4), |_| {});
-    election.assert_all_agree(Decision::Confirmed);
+    assert_agrees(&election, Decision::Confirmed);
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn the_python_checker_derives_the_same_paper_audit_status() {
+    for play in [play_growing_sample, play_full_count, play_mismatched_cell] {
+        play(Election::assert_python_agrees);
+    }
 }
 
 #[test]

@@ -91,6 +91,7 @@ fn each_hash_of_each_tile_of_a_small_ledger_is_guarded() {
 }
 
 #[test]
+#[ignore = ".ci/run: slow"]
 fn each_byte_of_each_archived_checkpoint_and_of_their_index_is_guarded() {
     let copy = small();
     let archived: Vec<String> = copy.files.keys().filter(|name| name.starts_with("checkpoints/")).cloned().collect();

@@ -1,6 +1,6 @@
 //! The ledger's tests by topic, in one program so that they are linked only once. The vectors have their own.
 //!
-//! To run one topic, use `cargo test -p tamga-ledger --test ledger tally`.
+//! To run one topic, use `cargo test --workspace --test ledger tally`.
 
 mod audit;
 mod batch_verify;

@@ -342,12 +342,10 @@ fn a_leader_that_reads_a_damaged_byte_gives_way_says_which_byte_and_is_repaired_
 
 /// A YubiKey's PIN has at most eight characters, too few for a passphrase. SoftHSM stands in for the device.
 #[test]
+#[ignore = ".ci/run: needs SoftHSM"]
 fn a_device_has_its_own_short_pin() {
     let module = ["/usr/lib/softhsm/libsofthsm2.so", "/usr/local/lib/softhsm/libsofthsm2.so"];
-    let Some(module) = module.into_iter().find(|path| Path::new(path).exists()) else {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "softhsm2 is not installed");
-        return eprintln!("SKIPPED: softhsm2 is not installed (Debian: apt-get install softhsm2)");
-    };
+    let module = module.into_iter().find(|path| Path::new(path).exists()).expect("SoftHSM is installed");
     let temporary = tempfile::tempdir().unwrap();
     let folder = temporary.path();
     std::fs::create_dir(folder.join("tokens")).unwrap();

@@ -92,7 +92,7 @@ fn a_region_comes_back_with_six_thousand_identifications_twenty_of_them_second_v
 }
 
 #[test]
-#[ignore = "the whole region of 300 stations: about a minute in a release build"]
+#[ignore = "manual: a region of 300 stations, for a release build"]
 fn a_region_comes_back_with_sixty_thousand_identifications_twenty_of_them_second_votes() {
     everything_at_once(0.125, 300, 200);
 }

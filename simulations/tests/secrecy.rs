@@ -142,13 +142,14 @@ fn nothing_is_gained_at_any_checkpoint_nor_from_what_a_node_stores() {
 }
 
 #[test]
-#[ignore = "a larger day, for a release build: some minutes"]
+#[ignore = "manual: a larger day, for a release build"]
 fn nothing_is_gained_on_a_larger_day() {
     nothing_is_gained(12, 0.02);
 }
 
 /// One test, because proving the day's cells takes most of its time.
 #[test]
+#[ignore = ".ci/run: slow"]
 fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
     let day = Day::with_rules(4, 19, 0.002);
     let DryRun { world, measures, state, .. } = &day.dry;

@@ -52,7 +52,7 @@
 //! | `browser` | the site in Chromium: three languages, scripts on and off, valid and forged receipts, accessibility |
 //! | `surface` | tiles, checkpoint, proofs and problem responses, checked by third-party code |
 //!
-//! Run one story with `cargo test -p tamga-tests --test stories kill`, which first builds the programs under test. If
+//! Run one story with `cargo test --workspace --test stories kill`, which first builds the programs under test. If
 //! you run the test executable without cargo, it uses the programs next to it as they are. To add a story, add a file
 //! in `tests/` and a line in `tests/stories.rs`.
 //!

@@ -7,18 +7,15 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
-use tamga_tests::faults::needs;
+use tamga_test_election::tools;
 use tamga_tests::program::{run, tamga};
 use tamga_tests::{Plan, Rehearsal};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn receipts_and_bundles_verify_without_webcrypto() {
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser");
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let chromium = std::env::split_paths(&path).map(|folder| folder.join("chromium")).find(|file| file.is_file());
-    if chromium.is_none() || !scripts.join("node_modules/playwright-core").is_dir() {
-        return needs::skipped("any_phone", "it needs chromium, node, and `npm ci` in tests/browser");
-    }
+    let chromium = tools::chromium();
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
     let act = LegalAct {
         number: "12/3".to_owned(),

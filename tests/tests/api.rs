@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
-use tamga_tests::faults::needs::skipped;
 use tamga_tests::http::{self, Answer};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, day};
@@ -254,11 +253,9 @@ const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_co
 
 /// Schemathesis generates valid and invalid requests from the OpenAPI document, and checks the responses against it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Schemathesis"]
 async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     let tool = std::env::var("TAMGA_SCHEMATHESIS").unwrap_or_else(|_| "schemathesis".to_owned());
-    if tokio::process::Command::new(&tool).arg("--version").output().await.is_err() {
-        return skipped("schemathesis", "it needs schemathesis in PATH or in TAMGA_SCHEMATHESIS");
-    }
     let mut rehearsal = Rehearsal::open(Plan::closing_early(1)).await;
     day::pass(&rehearsal, false).await;
     // The tool asks for receipts that will never be there, and would wait half a minute for each.

@@ -1,8 +1,7 @@
 //! Tests the site in Debian's Chromium, driven by Playwright (`tests/browser/run.mjs`), with accessibility checks by
 //! axe-core.
 //!
-//! Needs `chromium`, `node`, and `npm ci` in `tests/browser` (`.ci/run` sees to all three). With `TAMGA_GALLERY=1`,
-//! screenshots are saved in `target/browser/`.
+//! With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -15,7 +14,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
-use tamga_tests::faults::needs;
+use tamga_test_election::tools;
 use tamga_tests::program::{run, tamga, tamga_node};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
@@ -24,21 +23,14 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("browser")
 }
 
-fn program(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn people_read_and_verify_in_a_browser() {
-    let driver = folder().join("node_modules/playwright-core/package.json");
-    let (Some(chromium), Some(node), true) = (program("chromium"), program("node"), driver.is_file()) else {
-        return needs::skipped("browser", "it needs chromium, node, and `npm ci` in tests/browser");
-    };
+    let chromium = tools::chromium();
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
     day::enter_equipment(&rehearsal).await;
     let nodes: Vec<String> = rehearsal.ids().map(|id| format!("http://{}", rehearsal.public(id))).collect();
-    let pictures = Pictures { node: &node, folder: rehearsal.folder() };
+    let pictures = Pictures { folder: rehearsal.folder() };
     let seen = json!({ "nodes": nodes, "chromium": chromium });
     let voted = day::vote(&rehearsal).await;
     pictures.taken("day", &seen).await;
@@ -106,7 +98,7 @@ async fn people_read_and_verify_in_a_browser() {
     }
     let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
     let mut ran = std::pin::pin!(
-        tokio::process::Command::new(&node)
+        tokio::process::Command::new("node")
             .arg(folder().join("run.mjs"))
             .args([&plan_file, &out])
             .kill_on_drop(true)
@@ -139,7 +131,6 @@ async fn people_read_and_verify_in_a_browser() {
 
 /// Checks the pages on a phone and a desktop. With `TAMGA_GALLERY=1`, also saves screenshots in `target/browser/STAGE`.
 struct Pictures<'a> {
-    node: &'a Path,
     folder: &'a Path,
 }
 
@@ -148,7 +139,7 @@ impl Pictures<'_> {
         let file = self.folder.join(format!("{stage}.json"));
         std::fs::write(&file, plan.to_string()).unwrap();
         let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
-        let ran = tokio::process::Command::new(self.node)
+        let ran = tokio::process::Command::new("node")
             .arg(folder().join("pictures.mjs"))
             .args([&file, &out])
             .arg(stage)
@@ -182,13 +173,11 @@ async fn annul(rehearsal: &Rehearsal) {
 
 /// `station.mjs` starts the programs itself, as docs/guides/founding.md and docs/guides/station.md say.
 #[tokio::test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn a_station_goes_through_its_day_with_the_keyboard_while_everything_fails_once() {
-    let driver = folder().join("node_modules/playwright-core/package.json");
-    let (Some(chromium), Some(node), true) = (program("chromium"), program("node"), driver.is_file()) else {
-        return needs::skipped("station", "it needs chromium, node, and `npm ci` in tests/browser");
-    };
+    let chromium = tools::chromium();
     let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
-    let mut command = tokio::process::Command::new(node);
+    let mut command = tokio::process::Command::new("node");
     command.arg(folder().join("station.mjs")).args([tamga(), tamga_node(), chromium, out]).kill_on_drop(true);
     let ran = command.output().await.unwrap();
     let said = String::from_utf8_lossy(&ran.stdout);

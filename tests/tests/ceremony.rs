@@ -11,7 +11,6 @@ use std::time::Duration;
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tamga_platform::port::ReservedPort;
-use tamga_tests::faults::needs::skipped;
 use tamga_tests::page::{Reader, Step};
 use tamga_tests::program::{ProgramOutput, run, run_with, tamga, tamga_node};
 use tamga_tests::wait::GENEROUS;
@@ -302,8 +301,6 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
             sleep(Duration::from_millis(50)).await;
         }
     }
-    let addresses: Addresses = serde_json::from_slice(&std::fs::read(&running[0].1).unwrap()).unwrap();
-    prometheus_is_content(http::get(addresses.admin, "/metrics").await.unwrap().text()).await;
     the_doctor_comes(&all[0], &mut running).await;
     for (child, _) in &mut running {
         child.kill().await.unwrap();
@@ -311,11 +308,14 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
 }
 
 /// Checks the metric names with Prometheus's own tool, which also loads the alerts and runs their tests.
-async fn prometheus_is_content(metrics: &str) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs promtool"]
+async fn promtool_accepts_the_metrics_and_the_alert_rules() {
+    let rehearsal = tamga_tests::Rehearsal::open(Plan::with_nodes(3)).await;
+    let answer = http::get(rehearsal.node(1).admin_address(), "/metrics").await.unwrap();
+    let metrics = answer.text();
+    assert!(metrics.contains("tamga_published_size"), "{metrics}");
     let promtool = PathBuf::from("promtool");
-    if Command::new(&promtool).arg("--version").output().await.is_err() {
-        return skipped("metrics and alerts", "promtool is not installed (Debian: prometheus)");
-    }
     let checked = run_with(promtool.clone(), &["check", "metrics"], metrics).await;
     // Metric names from earlier versions are kept.
     let kept = ["tamga_clock_off_ms", "tamga_clock_skew_ms"];

@@ -22,6 +22,7 @@ use tamga_tests::world::Voter;
 use tamga_tests::{Plan, Rehearsal, http};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: slow"]
 async fn a_commission_does_its_whole_day_with_the_programs() {
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
     let desk = Desk::new(&rehearsal);
@@ -217,6 +218,7 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 /// Follows a ballot scanner's counts from the first batch to the nationwide sum. Cells with fewer than three ballots
 /// are never shown individually.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: slow"]
 async fn a_machines_count_is_committed_and_opened_with_the_programs() {
     let mut rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
     let desk = Desk::new(&rehearsal);

@@ -11,7 +11,7 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_tests::aftermath::nothing_is_lost;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
-use tamga_tests::faults::needs::{mounts, skipped};
+use tamga_tests::faults::needs::mounts;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
@@ -27,11 +27,8 @@ const LEFT_BYTES: u64 = (2 << 20) - (64 << 10);
 /// The space left for checkpoints that were already cut when all disks are full.
 const ARCHIVE_BYTES: u64 = 512 << 10;
 
-async fn open(story: &str) -> Option<(Rehearsal, Arc<FaultyGround>)> {
-    if let Err(why) = mounts() {
-        skipped(story, &why);
-        return None;
-    }
+async fn open() -> (Rehearsal, Arc<FaultyGround>) {
+    mounts().unwrap();
     let tuning = CoreTuning {
         heartbeat_ms: Some(200),
         election_ms_min: Some(900),
@@ -43,7 +40,7 @@ async fn open(story: &str) -> Option<(Rehearsal, Arc<FaultyGround>)> {
     };
     let ground = Arc::new(FaultyGround::plain().tuned(tuning).on_small_disks(DISK_MIB));
     let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, ground.clone()).await;
-    Some((rehearsal, ground))
+    (rehearsal, ground)
 }
 
 /// Waits until a node says that its disk is full, or that it is not.
@@ -71,8 +68,9 @@ async fn stays_readable(rehearsal: &mut Rehearsal, node: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs root, to mount file systems"]
 async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers() {
-    let Some((mut rehearsal, ground)) = open("full disks of single nodes").await else { return };
+    let (mut rehearsal, ground) = open().await;
     let crowd = Crowd::start(&rehearsal, 1);
     crowd.more(SOME).await;
     for follows in [true, false] {
@@ -97,8 +95,9 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs root, to mount file systems"]
 async fn with_all_disks_full_nothing_is_taken_everything_is_readable_and_space_ends_it() {
-    let Some((mut rehearsal, ground)) = open("full disks everywhere").await else { return };
+    let (mut rehearsal, ground) = open().await;
     let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     for node in rehearsal.ids() {

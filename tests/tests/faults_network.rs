@@ -10,7 +10,7 @@ use tamga_tests::aftermath::nothing_is_lost;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::links::{FOUL, Links};
-use tamga_tests::faults::needs::{namespaces, skipped};
+use tamga_tests::faults::needs::namespaces;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
@@ -30,15 +30,12 @@ fn tuning() -> CoreTuning {
 }
 
 /// Starts nodes in network namespaces connected by our switch, and returns the links that control their packets.
-async fn switched(story: &str, nodes: u32) -> Option<(Rehearsal, Links)> {
-    if let Err(why) = namespaces() {
-        skipped(story, &why);
-        return None;
-    }
+async fn switched(nodes: u32) -> (Rehearsal, Links) {
+    namespaces().unwrap();
     let links = Links::clear(nodes);
     let ground = FaultyGround::with_switch(nodes, &links, 1).unwrap().tuned(tuning());
     let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(nodes) }, Arc::new(ground)).await;
-    Some((rehearsal, links))
+    (rehearsal, links)
 }
 
 /// Heals all links, then checks that all nodes are ready and agree, and that the clients' history is linearizable.
@@ -75,8 +72,9 @@ async fn the_leader_is_cut_off(rehearsal: &Rehearsal, links: &Links, crowd: Crow
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs root, for network namespaces"]
 async fn a_leader_cut_off_both_ways_and_each_way_loses_nothing_and_admits_nobody_twice() {
-    let Some((rehearsal, links)) = switched("partitions between namespaces", 3).await else { return };
+    let (rehearsal, links) = switched(3).await;
     let crowd = Crowd::start(&rehearsal, 1);
     the_leader_is_cut_off(&rehearsal, &links, crowd).await;
 }
@@ -91,8 +89,9 @@ async fn the_same_through_loopback_proxies_where_no_namespace_may_be_made() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs root, for network namespaces"]
 async fn five_nodes_parted_along_a_ring_and_with_flapping_wires_in_foul_weather() {
-    let Some((rehearsal, links)) = switched("foul weather between namespaces", 5).await else { return };
+    let (rehearsal, links) = switched(5).await;
     let crowd = Crowd::start(&rehearsal, 3);
     links.set_all(FOUL);
     crowd.more(SOME).await;

@@ -57,6 +57,7 @@ async fn a_paused_leader_wakes_up_to_a_world_that_went_on_without_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: slow"]
 async fn leaders_of_five_nodes_die_one_after_the_other_and_two_at_once() {
     let mut rehearsal = open(5).await;
     let crowd = Crowd::start(&rehearsal, 2);

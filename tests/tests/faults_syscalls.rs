@@ -9,7 +9,7 @@ use tamga_node::config::CoreTuning;
 use tamga_tests::aftermath::nothing_is_lost;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
-use tamga_tests::faults::needs::{skipped, strace};
+use tamga_tests::faults::needs::strace;
 use tamga_tests::faults::syscalls::{Failure, Tracer, injected};
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::{Plan, Rehearsal};
@@ -44,10 +44,9 @@ async fn strikes(rehearsal: &mut Rehearsal, crowd: &Crowd, victim: u32, failure:
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs strace"]
 async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missing() {
-    if let Err(why) = strace() {
-        return skipped("system calls that fail under load", &why);
-    }
+    strace().unwrap();
     let ground = FaultyGround::plain();
     let mut rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, Arc::new(ground)).await;
     let crowd = Crowd::start(&rehearsal, 1);
@@ -71,10 +70,9 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
 
 /// Each call that a node makes during startup fails once, in a separate start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs strace"]
 async fn a_node_whose_start_fails_says_so_and_the_next_start_finds_everything() {
-    if let Err(why) = strace() {
-        return skipped("system calls that fail during a start", &why);
-    }
+    strace().unwrap();
     let ground = Arc::new(FaultyGround::plain().tuned(CoreTuning::default()));
     let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(3), ground.clone()).await;
     let crowd = Crowd::start(&rehearsal, 2);

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use tamga_tests::faults::needs;
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
@@ -79,8 +78,8 @@ impl Relay {
 }
 
 /// Serves a folder with Python's web server.
-async fn serve(python: &Path, folder: &Path) -> (Child, String) {
-    let mut server = Command::new(python)
+async fn serve(folder: &Path) -> (Child, String) {
+    let mut server = Command::new("python3")
         .args(["-u", "-m", "http.server", "--bind", "127.0.0.1", "0", "--directory"])
         .arg(folder)
         .stdout(Stdio::piped())
@@ -138,14 +137,12 @@ fn size(answer: &Value) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Python"]
 async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_not_audited() {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let python = std::env::split_paths(&path).map(|folder| folder.join("python3")).find(|file| file.is_file());
-    let Some(python) = python else { return needs::skipped("mirror", "it needs python3 as a web server") };
     let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
     let mirror = rehearsal.folder().join("published");
     std::fs::create_dir(&mirror).unwrap();
-    let (_server, server) = serve(&python, &mirror).await;
+    let (_server, server) = serve(&mirror).await;
     let story = Story { rehearsal, mirror, server };
 
     // Create the mirror.
@@ -215,7 +212,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     assert_eq!(story.audited().await, size(&whole));
     let again = story.update(&node).await.ended_with(0).json();
     assert_eq!(again["changed"], false);
-    the_pages_are_those_of_a_node(&story, &python).await;
+    the_pages_are_those_of_a_node(&story).await;
     the_manual_leads_a_reader_to_the_same(&story, &day).await;
 }
 
@@ -247,12 +244,12 @@ fn without_first_note(page: &str) -> String {
 }
 
 /// Checks that a new mirror has the same pages as its source node, and no broken links.
-async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
+async fn the_pages_are_those_of_a_node(story: &Story) {
     let node = story.node(1);
     let folder = story.rehearsal.folder().join("new");
     let url = format!("http://{node}");
     story.tamga(&["mirror", &url, folder.to_str().unwrap(), "--address", &url]).await.ended_with(0);
-    let (_server, server) = serve(python, &folder).await;
+    let (_server, server) = serve(&folder).await;
     let server: SocketAddr = server.strip_prefix("http://").unwrap().parse().unwrap();
     let sections =
         ["", "results", "constituencies", "constituencies/1", "stations", "stations/1", "acts", "irregularities"];

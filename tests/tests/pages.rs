@@ -2,7 +2,6 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use tamga_tests::faults::needs;
 use tamga_tests::page::{Reader, steps};
 use tamga_tests::program::tamga_planted;
 
@@ -63,12 +62,9 @@ async fn tables_of_protocols_are_checked() {
 }
 
 #[tokio::test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 async fn somebody_tests_an_auditor_with_planted_errors() {
-    let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let has = std::process::Command::new(&python).args(["-c", "import blake3, cryptography"]).output();
-    if !has.is_ok_and(|output| output.status.success()) {
-        return needs::skipped("planted errors", "it needs a Python with blake3 and cryptography: set TAMGA_PYTHON");
-    }
+    let python = tamga_test_election::tools::checker_python();
     let mut reader = Reader::new();
     reader.add_program(&tamga_planted());
     reader.copy_from_repository("tests/checker/tamga_check");

@@ -3,27 +3,20 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 use tamga_simulations::arguments::{Arguments, ElectionKind, Options};
 use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
-use tamga_tests::faults::needs;
+use tamga_test_election::tools;
 use tamga_tests::program::tamga;
 
-fn find_program(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn a_board_counts_the_drawn_ballots_in_a_browser() {
     let browser = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser");
-    let has_driver = browser.join("node_modules/playwright-core/package.json").is_file();
-    let (Some(chromium), Some(node), true) = (find_program("chromium"), find_program("node"), has_driver) else {
-        return needs::skipped("audit board", "it needs chromium, node, and `npm ci` in tests/browser");
-    };
+    let chromium = tools::chromium();
     let tamga = tamga();
     let folder = tempfile::tempdir().unwrap();
     let dir = Some(folder.path().to_owned());
@@ -37,7 +30,7 @@ async fn a_board_counts_the_drawn_ballots_in_a_browser() {
         while verdict.get().is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
-        let mut command = tokio::process::Command::new(node);
+        let mut command = tokio::process::Command::new("node");
         command.arg(browser.join("audit-board.mjs")).arg(tamga).arg(folder.path().join("round-1")).arg(chromium);
         command.arg(browser.join("../../target/browser")).kill_on_drop(true).status().await.unwrap()
     };

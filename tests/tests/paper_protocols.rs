@@ -3,15 +3,12 @@
 use std::path::Path;
 use std::process::Command;
 use tamga_platform::port::ReservedPort;
-use tamga_tests::faults::needs;
 use tamga_tests::program::{tamga, tamga_node};
 
 /// The ledger rejects a sequence number that is 256 or more below its author's highest.
 #[test]
+#[ignore = ".ci/run: needs Python"]
 fn a_table_longer_than_the_sequence_window_is_entered_with_one_command() {
-    if Command::new("python3").arg("--version").output().is_err() {
-        return needs::skipped("paper protocols", "it needs python3");
-    }
     let tamga = tamga();
     let programs = tamga.parent().unwrap();
     assert_eq!(tamga_node().parent(), Some(programs));

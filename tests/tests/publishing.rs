@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
@@ -115,6 +115,7 @@ async fn silent(rehearsal: &Rehearsal, node: u32, path: &str, keys: &[VerifierKe
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Go"]
 async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
     let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     for number in 0..5 {
@@ -143,30 +144,9 @@ async fn any_one_key_of_the_log_verifies_what_any_node_shows() {
     let text = std::fs::read_to_string(&policy).unwrap();
     assert!(keys.iter().all(|key| text.contains(&format!("log {key}\n"))), "{text}");
     std::fs::write(&note, http::get(rehearsal.public(2), "/checkpoint").await.unwrap().body).unwrap();
-    let Some(program) = interop(rehearsal.folder()).await else { return };
+    let program = tamga_test_election::tools::go_checker(rehearsal.folder());
     let vkeys: Vec<String> = keys.iter().map(ToString::to_string).collect();
     let ran = Command::new(program).arg("checkpoint").args([&note, &policy]).args(vkeys).output().await.unwrap();
     let said = String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned();
     assert!(ran.status.success() && said.contains("4 comparisons, 0 wrong"), "{said}");
-}
-
-/// Builds `tests/checker/go`. If Go or its modules are unavailable, reports the skip and returns `None`.
-async fn interop(folder: &Path) -> Option<PathBuf> {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("checker/go");
-    let program = folder.join("interop");
-    let built = Command::new("go").args(["build", "-o"]).arg(&program).arg(".").current_dir(source).output().await;
-    match built {
-        Ok(built) if built.status.success() => Some(program),
-        Ok(built) => {
-            let said = String::from_utf8_lossy(&built.stderr).into_owned();
-            let unreachable = ["dial tcp", "no such host", "proxy", "toolchain not available", "requires go"];
-            assert!(unreachable.iter().any(|word| said.contains(word)), "{said}");
-            eprintln!("SKIPPED: Go's modules cannot be had here: {said}");
-            None
-        }
-        Err(error) => {
-            eprintln!("SKIPPED: no Go toolchain: {error}");
-            None
-        }
-    }
 }

@@ -3,22 +3,16 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use std::path::{Path, PathBuf};
-use tamga_tests::faults::needs;
+use std::path::Path;
+use tamga_test_election::tools;
 use tamga_tests::program::{tamga, tamga_node};
 
-fn program(name: &str) -> Option<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH")?).map(|folder| folder.join(name)).find(|file| file.is_file())
-}
-
 #[tokio::test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn a_station_finishes_a_parliamentary_election_on_its_pages_without_a_flag() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let driver = tests.join("browser/node_modules/playwright-core/package.json");
-    let (Some(chromium), Some(node), true) = (program("chromium"), program("node"), driver.is_file()) else {
-        return needs::skipped("station day", "it needs chromium, node, and `npm ci` in tests/browser");
-    };
-    let mut command = tokio::process::Command::new(node);
+    let chromium = tools::chromium();
+    let mut command = tokio::process::Command::new("node");
     command.arg(tests.join("browser/station-story.mjs")).kill_on_drop(true);
     command.args([tamga(), tamga_node(), chromium, tests.join("../target/browser/station")]);
     let ran = command.output().await.unwrap();

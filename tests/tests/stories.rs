@@ -1,7 +1,7 @@
 //! All end-to-end tests with real processes. They share one program so that several can run at once, since they mostly
 //! wait.
 //!
-//! One of them: `cargo test -p tamga-tests --test stories one_voter`.
+//! One of them: `cargo test --workspace --test stories one_voter`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 

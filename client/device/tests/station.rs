@@ -196,6 +196,22 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     let (head, _) =
         http(&host, "POST /device/v1/identify", &format!("{json}Authorization: Bearer browser\r\n"), body).await;
     assert!(head.starts_with("HTTP/1.1 403"), "{head}");
+    assert_eq!(town.admitted(), 1);
+}
+
+#[tokio::test]
+#[ignore = ".ci/run: needs Python"]
+async fn the_python_example_identifies_voters_through_the_device_api() {
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let named = format!("Host: {host}\r\n");
+    let (head, _) = http(&host, "GET /?start=browser", &named, "").await;
+    let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
+    let cookie = cookie.split(';').next().unwrap();
+    let form = "Content-Type: application/x-www-form-urlencoded";
+    let headers = format!("{named}Cookie: {cookie}\r\n{form}\r\nOrigin: http://{host}\r\n");
+    let opening = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    http(&host, "POST /en/day", &headers, opening).await;
     let example = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/identify.py"));
     let mut python = tokio::process::Command::new("python3");
     python.arg(example).arg(format!("http://{host}/device/v1")).env("STATION_TOKEN", "device");
@@ -205,7 +221,7 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     let output = String::from_utf8(python.wait_with_output().await.unwrap().stdout).unwrap();
     let due = "print: ballot of constituency 1\nno ballot: had-ballot\nno ballot: not-listed\n";
     assert_eq!(output, due);
-    assert_eq!(town.admitted(), 2);
+    assert_eq!(town.admitted(), 1);
 }
 
 #[tokio::test]

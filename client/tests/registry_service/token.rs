@@ -36,11 +36,9 @@ fn create_token(installation: &Installation) {
 }
 
 #[tokio::test]
+#[ignore = ".ci/run: needs SoftHSM"]
 async fn a_real_registry_signs_attestations_with_a_key_in_a_token() {
-    let Some(module) = MODULES.into_iter().find(|path| Path::new(path).exists()) else {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "softhsm2 is not installed");
-        return eprintln!("SKIPPED: softhsm2 is not installed (Debian: apt-get install softhsm2)");
-    };
+    let module = MODULES.into_iter().find(|path| Path::new(path).exists()).expect("SoftHSM is installed");
     let installation = Installation::new(ROLL);
     installation.publish();
     let tokens = installation.path("tokens");

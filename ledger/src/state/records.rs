@@ -399,7 +399,7 @@ mod tests {
     /// Prints the process's memory use in MiB with ids spilled to a file. Run it with:
     /// `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture eight_million`
     #[test]
-    #[ignore = "a measurement; takes a release build"]
+    #[ignore = "manual: a measurement, for a release build"]
     fn of_eight_million() {
         let rss = || {
             let status = std::fs::read_to_string("/proc/self/status").unwrap();

@@ -177,7 +177,7 @@ fn a_large_state_is_saved_in_steps_that_are_small() {
 /// Benchmarks saving and loading the state of a national election at the end of voting day. Run it with:
 /// `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture national`.
 #[test]
-#[ignore = "a measurement; takes a release build"]
+#[ignore = "manual: a measurement, for a release build"]
 fn national() {
     for protocols in [false, true] {
         let size =

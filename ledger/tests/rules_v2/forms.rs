@@ -79,7 +79,7 @@ fn grants_of_version_1_have_no_kinds_of_version_2() {
 /// The table in docs/reference/RULES.md §15 must match the code.
 #[test]
 fn every_code_stands_in_the_rules_with_its_name_and_sentence() {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/RULES.md");
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/RULES.md");
     let text = std::fs::read_to_string(path).unwrap();
     let section = text.split("\n## 15.").nth(1).unwrap().split("\n## ").next().unwrap();
     let rows: Vec<&str> = section.lines().filter(|line| line.starts_with("| ") && line.contains('`')).collect();

@@ -9,27 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
-
-/// Returns a Python interpreter that has the checker's dependencies, if there is one.
-fn python() -> Option<String> {
-    let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let has = Command::new(&python).args(["-c", "import blake3, cryptography, zcbor"]).output();
-    if has.is_ok_and(|output| output.status.success()) {
-        return Some(python);
-    }
-    assert!(
-        std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(),
-        "{python} with tests/checker/requirements.txt is not installed"
-    );
-    eprintln!(
-        "SKIPPED: no Python with blake3, cryptography and zcbor: see tests/checker/README.md, and set TAMGA_PYTHON"
-    );
-    None
-}
+use tamga_test_election::tools::checker_python;
 
 /// Runs the checker, and returns whether it passed and what it printed.
 fn check(python: &str, arguments: &[&str]) -> (bool, String) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/checker");
     let mut command = Command::new(python);
     command.args(["-B", "-m", "tamga_check"]).args(arguments).current_dir(folder);
     let output = command.output().unwrap();
@@ -39,12 +23,13 @@ fn check(python: &str, arguments: &[&str]) -> (bool, String) {
 }
 
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_agrees_with_every_vector_and_shape() {
-    let Some(python) = python() else { return };
-    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json");
+    let python = checker_python();
+    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json");
     let (good, printed) = check(&python, &["vectors", vectors.to_str().unwrap()]);
     assert!(good, "{printed}");
-    let shapes = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/tamga.cddl");
+    let shapes = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/tamga.cddl");
     let (good, printed) = check(&python, &["shapes", shapes.to_str().unwrap(), vectors.to_str().unwrap()]);
     assert!(good, "{printed}");
 }
@@ -63,9 +48,10 @@ fn an_independent_checker_agrees_about_room_for_all() {
     }
 }
 
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn agrees_about(day: &Day) {
     let vectors = day.vectors();
-    let Some(python) = python() else { return };
+    let python = checker_python();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("limits.json");
     std::fs::write(&file, vectors.to_string()).unwrap();
@@ -100,8 +86,9 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
-    let Some(python) = python() else { return };
+    let python = checker_python();
     let day = Day::whole();
     let digest = day.world.state.election_id().to_string();
     let honest = copy_of(&day);
@@ -160,8 +147,9 @@ fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
 
 /// Under rules version 2, time may step back, but only by more than the allowed difference between clocks.
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_audits_a_ledger_of_version_2() {
-    let Some(python) = python() else { return };
+    let python = checker_python();
     let day = Day::version_2();
     let digest = day.world.state.election_id().to_string();
     let copy = copied_from_genesis_nodes(&day);
@@ -187,11 +175,12 @@ fn an_independent_checker_audits_a_ledger_of_version_2() {
 
 /// Evidence that refers to a copy of the ledger verifies only with an honest copy.
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_verifies_evidence_against_a_copy() {
-    let Some(python) = python() else { return };
+    let python = checker_python();
     let day = Day::whole();
     let digest = day.world.state.election_id().to_string();
-    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json/evidence.json");
+    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json/evidence.json");
     let vectors: serde_json::Value = serde_json::from_slice(&std::fs::read(vectors).unwrap()).unwrap();
     let what = "4: the entries are in a copy, which is not at hand";
     let case = vectors["evidence"].as_array().unwrap().iter().find(|case| case["what"] == what).unwrap();

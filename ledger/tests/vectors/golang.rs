@@ -1,9 +1,6 @@
 //! Tests interoperability with Go's notes, trees, policies, proofs and tlog clients (`golang.org/x/mod/sumdb`,
 //! `transparency-dev/merkle` and `/formats`, `filippo.io/torchwood`). They check our vectors and a copy of a ledger,
 //! and we check their output.
-//!
-//! If Go is missing or its module proxy is unreachable, these tests are skipped with a message, even where skipping is
-//! otherwise forbidden. The modules need Go 1.26, and CI cannot install that because Debian's package is older.
 
 use serde_json::Value;
 use std::path::Path;
@@ -13,38 +10,14 @@ use tamga_ledger::tree::{
     ConsistencyProof, Hash, InclusionProof, LeafIndex, Sha256Tree, TileKind, TilePath, TileWidth, TreeHash as _,
     TreeSize,
 };
-
-/// Builds the Go program and returns its path, or `None` if it cannot be built.
-fn program(folder: &Path) -> Option<std::path::PathBuf> {
-    // With an empty cache, concurrent builds would each compile Go's standard library.
-    static BUILDING: std::sync::Mutex<()> = std::sync::Mutex::new(());
-    let _building = BUILDING.lock();
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/checker/go");
-    let program = folder.join("interop");
-    // Without optimisation, the build is a quarter shorter. The program itself hardly takes any time.
-    let build = ["build", "-gcflags=all=-N -l", "-o"];
-    let built = Command::new("go").args(build).arg(&program).arg(".").current_dir(source).output();
-    match built {
-        Ok(output) if output.status.success() => Some(program),
-        Ok(output) => {
-            let printed = String::from_utf8_lossy(&output.stderr).into_owned();
-            let unreachable = ["dial tcp", "no such host", "proxy", "toolchain not available", "requires go"];
-            assert!(unreachable.iter().any(|word| printed.contains(word)), "{printed}");
-            eprintln!("SKIPPED: Go's modules cannot be had here: {printed}");
-            None
-        }
-        Err(error) => {
-            eprintln!("SKIPPED: no Go toolchain: {error}");
-            None
-        }
-    }
-}
+use tamga_test_election::tools::go_checker;
 
 #[test]
+#[ignore = ".ci/run: needs Go"]
 fn go_agrees_with_our_trees_and_notes_and_we_with_its() {
     let folder = tempfile::tempdir().unwrap();
-    let Some(program) = program(folder.path()) else { return };
-    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json");
+    let program = go_checker(folder.path());
+    let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json");
     let output = Command::new(&program).arg("check").arg(vectors).output().unwrap();
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success() && printed.contains(" comparisons, 0 wrong"), "{printed}");
@@ -115,9 +88,10 @@ fn a_receipt_as_tlog_proof_holds_for_those_who_know_nothing_of_us() {
 /// A third-party client (`filippo.io/torchwood`) reads a copy of the ledger as an ordinary C2SP tlog: tiles, entry
 /// bundles, and the checkpoint under a tlog-policy. Each of our `.tlog-proof` files must equal the one that it writes.
 #[test]
+#[ignore = ".ci/run: needs Go"]
 fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
-    let Some(program) = program(folder.path()) else { return };
+    let program = go_checker(folder.path());
     let day = crate::day::Day::whole();
     let copy = folder.path().join("copy");
     let proofs = folder.path().join("proofs");

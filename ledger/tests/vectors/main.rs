@@ -4,7 +4,7 @@
 //! format, rewrite them with:
 //!
 //! ```text
-//! TAMGA_VECTORS=write cargo test --package tamga-ledger --test vectors
+//! TAMGA_VECTORS=write cargo test --workspace --test vectors
 //! ```
 //!
 //! | file | covers |
@@ -52,7 +52,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 fn file(name: &str) -> std::path::PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json").join(name)
 }
 
 /// Formats each case on its own line, so that a diff is easy to review.
@@ -103,7 +103,7 @@ fn compare(name: &str, value: &Value) {
     assert!(
         committed == due,
         "{} differs from what the code gives, first in line {}. If the format was changed on purpose (FORMAT.md first):\n\
-         TAMGA_VECTORS=write cargo test --package tamga-ledger --test vectors",
+         TAMGA_VECTORS=write cargo test --workspace --test vectors",
         path.display(),
         line + 1
     );
@@ -169,7 +169,7 @@ fn every_code_and_every_flag_is_shown() {
 }
 
 fn format() -> String {
-    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../FORMAT.md")).unwrap()
+    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../FORMAT.md")).unwrap()
 }
 
 /// The limits in FORMAT.md §3 are those of the code.
@@ -236,7 +236,7 @@ fn every_context_is_in_the_format() {
     }
     let format = format();
     let mut files = Vec::new();
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for folder in [
         "ledger/src",
         "ledger/keys/src",

@@ -345,27 +345,25 @@ mod tests {
     /// Tests the signature verification in the site's browser script. The test runs the script in Node.js, where it
     /// behaves the same as in a browser.
     #[test]
+    #[ignore = ".ci/run: needs Node.js"]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::run_script("signatures.mjs");
     }
 
     #[test]
+    #[ignore = ".ci/run: needs Node.js"]
     fn the_script_follows_the_signature_vectors_with_and_without_webcrypto() {
         crate::tests::run_script("fallback-vectors.mjs");
     }
 
     #[test]
+    #[ignore = ".ci/run: needs Node.js and the npm packages"]
     fn the_fallback_script_is_built_from_the_pinned_packages() {
         assert!(
             !assets::FALLBACK.text.contains("</") && !assets::FALLBACK.text.contains("<!--"),
             "it is embedded in HTML"
         );
-        if std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/node_modules")).is_dir() {
-            crate::tests::run_script("fallback-build.mjs");
-        } else {
-            assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "run `npm ci` in tests/browser");
-            eprintln!("SKIPPED: it needs `npm ci` in tests/browser");
-        }
+        crate::tests::run_script("fallback-build.mjs");
     }
 
     #[test]
@@ -376,6 +374,11 @@ mod tests {
             assert!(seen.contains(lang.phrase(words::VERIFY_NOSCRIPT)), "{seen}");
             assert!(!seen.contains("<noscript") && !seen.contains("hidden"), "{seen}");
         }
+    }
+
+    #[test]
+    #[ignore = ".ci/run: needs Node.js"]
+    fn the_verify_page_script_passes_its_tests() {
         crate::tests::run_script("verify-page.mjs");
     }
 

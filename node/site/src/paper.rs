@@ -359,7 +359,11 @@ mod tests {
         }
         assert_eq!(["", " ", "–", "000"].map(figure), [None, None, None, Some(0)]);
         assert_eq!(figure(&"9".repeat(30)), Some(u64::MAX), "it is compared, too");
-        // Mirrors do the comparison in the browser.
+    }
+
+    #[test]
+    #[ignore = ".ci/run: needs Node.js"]
+    fn a_mirror_compares_typed_figures_in_the_browser() {
         crate::tests::run_script("paper.mjs");
     }
 
@@ -379,7 +383,11 @@ mod tests {
         for text in ["", "37", "Жумабаев", "P2DJZ-JACR", "P2DJZ-JACR00", "P2DJZ-JAC\u{0}0"] {
             assert_eq!(code_in(text), None, "{text}");
         }
-        // Mirrors do the search in the browser.
+    }
+
+    #[test]
+    #[ignore = ".ci/run: needs Node.js"]
+    fn a_mirror_searches_in_the_browser() {
         crate::tests::run_script("search.mjs");
     }
 }

@@ -35,13 +35,8 @@ use super::{Ledger, PublishedState, Response, Scene, SeenNode, Site, files};
 /// Runs a script from `tests/browser` in Node.js.
 pub(super) fn run_script(script: &str) {
     let path = format!("{}/../../tests/browser/{script}", env!("CARGO_MANIFEST_DIR"));
-    match std::process::Command::new("node").arg(path).output() {
-        Ok(output) => assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr)),
-        Err(error) => {
-            assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "node is not installed");
-            eprintln!("SKIPPED: no node: {error}");
-        }
-    }
+    let output = std::process::Command::new("node").arg(path).output().expect("Node.js is installed");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 /// A ledger in memory.

@@ -375,18 +375,20 @@ fn every_crash(plan: &Plan, part: usize) -> usize {
 }
 
 #[test]
+#[ignore = ".ci/release: enumerates hundreds of crashes"]
 fn a_node_that_dies_anywhere_while_it_catches_up_ends_with_the_ledger_of_the_others() {
     let crashes = every_crash(&SOME, 0);
     assert!(crashes > 300, "{crashes}");
 }
 
 #[test]
+#[ignore = ".ci/release: enumerates hundreds of crashes"]
 fn a_node_that_dies_anywhere_while_it_catches_up_ends_with_the_ledger_of_the_others_part_2() {
     every_crash(&SOME, 1);
 }
 
 #[test]
-#[ignore = "many minutes: more cuts within each write, more outcomes of what was not synced"]
+#[ignore = "manual: takes many minutes to try more cuts within each write, and more outcomes of unsynced writes"]
 fn a_node_that_dies_anywhere_while_it_catches_up_ends_with_the_ledger_of_the_others_thoroughly() {
     let plan = Plan { cuts_max: 16, combined_max: 4, outcomes: 16 };
     let crashes: usize = (0..PARTS).map(|part| every_crash(&plan, part)).sum();

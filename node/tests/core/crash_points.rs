@@ -189,7 +189,7 @@ fn a_node_that_dies_anywhere_keeps_what_it_has_told_part_4() {
 }
 
 #[test]
-#[ignore = "many minutes: more cuts within each write, more outcomes of what was not synced"]
+#[ignore = "manual: takes many minutes to try more cuts within each write, and more outcomes of unsynced writes"]
 fn a_node_that_dies_anywhere_keeps_what_it_has_told_thoroughly() {
     let plan = Plan { cuts_max: 16, combined_max: 4, outcomes: 16 };
     let crashes = (0..PARTS).map(|part| every_crash(&plan, part)).fold(0, |_, all_parts| all_parts);

@@ -171,6 +171,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
 }
 
 #[test]
+#[ignore = ".ci/run: slow"]
 fn a_state_that_was_being_saved_when_the_node_died_is_loaded_right_or_not_at_all() {
     let story = block_on(story());
     let files = story.disk.list(&state_folder()).unwrap();

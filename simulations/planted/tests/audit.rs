@@ -87,22 +87,19 @@ fn assert_errors_are_found(set: &Set) {
 
 /// The independent Python checker in `tests/checker/` gives exactly the expected answers.
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn the_independent_checker_finds_every_planted_error() {
     assert_checker_gives_answers(&Set::from_seed("7"));
 }
 
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn the_independent_checker_finds_every_forgery_of_version_4() {
     assert_checker_gives_answers(&Set::version_4("7"));
 }
 
 fn assert_checker_gives_answers(set: &Set) {
-    let python = std::env::var("TAMGA_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let has = Command::new(&python).args(["-c", "import blake3, cryptography"]).output();
-    if !has.is_ok_and(|output| output.status.success()) {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{python} lacks blake3 or cryptography");
-        return eprintln!("SKIPPED: no Python with blake3 and cryptography: see tests/checker/README.md");
-    }
+    let python = tamga_test_election::tools::checker_python();
     let folder = tempfile::tempdir().unwrap();
     set.write(folder.path()).unwrap();
     let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/checker");
@@ -147,11 +144,8 @@ fn the_manual_lists_every_error() {
 
 /// The verification page's scripts (`tests/browser/planted.mjs`) give the answers in the last column of that table.
 #[test]
+#[ignore = ".ci/run: needs Node.js"]
 fn the_page_of_a_node_finds_what_the_manual_says() {
-    if !Command::new("node").arg("--version").output().is_ok_and(|output| output.status.success()) {
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "node is not installed");
-        return eprintln!("SKIPPED: no node");
-    }
     let set = Set::from_seed("7");
     let folder = tempfile::tempdir().unwrap();
     let manual = manual();

@@ -7,12 +7,13 @@ use std::process::Command;
 use tamga_simulate::bugs::{ALL, Bug, SEEDS_IN_TESTS};
 
 #[test]
+#[ignore = ".ci/release: runs many simulations"]
 fn every_planted_bug_is_found_within_its_seeds() {
     find(ALL.iter().filter(|bug| bug.seeds <= SEEDS_IN_TESTS));
 }
 
 #[test]
-#[ignore = "many minutes: bugs that few simulations meet, two of them not found yet"]
+#[ignore = "manual: takes many minutes, and two of these bugs are not found yet"]
 fn rare_planted_bugs_are_found_too() {
     find(ALL.iter().filter(|bug| bug.seeds > SEEDS_IN_TESTS));
 }
@@ -40,6 +41,7 @@ fn find<'a>(bugs: impl Iterator<Item = &'a Bug>) {
 
 /// Each scenario passes without the bug, as `every_scenario_that_once_failed_holds` shows.
 #[test]
+#[ignore = ".ci/release: runs many simulations"]
 fn the_scenarios_of_half_dead_nodes_fail_without_their_fixes() {
     for (scenario, bug, invariant) in [
         ("leader-disk-hangs", "stalled-leader-stays", "verdict-in-time"),

@@ -4,9 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// The number of seeds in each test run, unless [`SEEDS_VARIABLE`] overrides it. Thousands are run before a release.
-const SEEDS: u64 = 12;
-/// The environment variable with which CI sets the number of seeds.
+/// The environment variable that changes the number of seeds in the long run.
 const SEEDS_VARIABLE: &str = "TAMGA_SIMULATE_SEEDS";
 
 fn simulate(arguments: &[&str]) -> Output {
@@ -28,7 +26,16 @@ fn first_difference(one: &Path, two: &Path) -> Option<String> {
 
 #[test]
 fn every_seed_holds_all_invariants_and_recovers() {
-    let seeds = std::env::var(SEEDS_VARIABLE).map_or(SEEDS, |text| text.parse().expect("a number of seeds"));
+    assert_seeds_pass(12);
+}
+
+#[test]
+#[ignore = ".ci/release: runs many simulations"]
+fn many_seeds_hold_all_invariants_and_recover() {
+    assert_seeds_pass(std::env::var(SEEDS_VARIABLE).map_or(150, |text| text.parse().expect("a number of seeds")));
+}
+
+fn assert_seeds_pass(seeds: u64) {
     let output = simulate(&["--seeds", &seeds.to_string(), "--jobs", "2"]);
     assert!(output.status.success(), "{}", text(&output));
     let lines = text(&output).lines().filter(|line| line.starts_with("seed ") && line.contains(" ok trace ")).count();
@@ -54,6 +61,7 @@ fn the_same_seed_gives_the_same_trace_in_two_processes() {
 }
 
 #[test]
+#[ignore = ".ci/run: slow"]
 fn every_scenario_that_once_failed_holds() {
     let scenarios = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
     for entry in std::fs::read_dir(scenarios).unwrap() {

@@ -28,6 +28,8 @@ pub mod counted;
 pub mod disk_index;
 pub mod founding;
 pub mod remote;
+#[doc(hidden)]
+pub mod tools;
 pub mod version_2;
 pub mod version_4;
 

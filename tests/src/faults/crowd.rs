@@ -29,9 +29,10 @@ const AT_ONCE: usize = 8;
 const RECORDS_MAX: usize = 4;
 /// Refusal codes that only mean that the node has not caught up yet.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
-/// The timeouts after which a device gives up. The record's outcome is then unknown.
+/// The timeouts after which a device gives up. The record's outcome is then unknown. A longer deadline would only
+/// keep the clients waiting for a node that the test has cut off.
 const PATIENCE: DeviceOptions = DeviceOptions {
-    deadline: Duration::from_secs(5),
+    deadline: Duration::from_secs(2),
     attempt: Duration::from_secs(2),
     wait: Duration::from_millis(1_500),
     backoff_min: Duration::from_millis(50),

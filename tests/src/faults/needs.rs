@@ -1,21 +1,8 @@
-//! Checks that the machine has what a test needs. If it does not, the test prints SKIPPED. With
-//! `TAMGA_TESTS_NOTHING_SKIPPED=1`, which CI sets, the test fails instead.
+//! Checks that the machine has what a fault test needs, so that a failure names the missing tool or permission.
 
 use super::namespace::Namespace;
 use super::small_disk::SmallDisk;
 use std::process::{Command, Stdio};
-
-/// The name of an environment variable. If it is set to 1, tests must not be skipped.
-pub const NOTHING_SKIPPED: &str = "TAMGA_TESTS_NOTHING_SKIPPED";
-
-/// Reports that a test is skipped, and why.
-///
-/// # Panics
-/// If skipping is forbidden.
-pub fn skipped(story: &str, why: &str) {
-    assert!(!std::env::var(NOTHING_SKIPPED).is_ok_and(|set| set == "1"), "{story} may not be skipped: {why}");
-    eprintln!("SKIPPED {story}: {why}");
-}
 
 /// Checks that we may create network namespaces and interfaces. Must be called within a tokio runtime.
 ///

@@ -1,27 +1,36 @@
-//! Checks of the repository's text: relative links in Markdown resolve, and Rust comments fit in 120 columns.
+//! Checks of the repository's text: relative links in Markdown resolve, Rust comments fit in 120 columns, and each
+//! ignored test says who runs it.
 
 use super::repository;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::Command;
-use tamga_tests::faults::needs::skipped;
 
 const COMMENT_WIDTH_MAX: usize = 120;
 
 /// These programs are frozen, because they show that code written against older releases still compiles.
 const FROZEN_FOLDER: &str = "tests/tests/promises/";
 
-/// Returns the path and text of each tracked file that matches `pattern`. Outside a git checkout, `test` is skipped.
-fn read_tracked(pattern: &str, test: &str) -> Vec<(String, String)> {
-    let listing = Command::new("git").args(["ls-files", "-z", "--", pattern]).current_dir(repository()).output();
-    let Some(listing) = listing.ok().filter(|output| output.status.success() && !output.stdout.is_empty()) else {
-        skipped(test, "git cannot list the tracked files");
-        return Vec::new();
-    };
-    let paths = String::from_utf8(listing.stdout).unwrap();
-    // Git still lists a deleted file until the deletion is staged.
-    let existing = paths.split_terminator('\0').filter(|path| repository().join(path).exists());
-    existing.map(|path| (path.to_owned(), std::fs::read_to_string(repository().join(path)).unwrap())).collect()
+/// Folders of build output and installed packages. Hidden folders are left out too.
+const GENERATED_FOLDERS: [&str; 3] = ["target", "node_modules", "demo-data"];
+
+/// Returns the path and text of each of the repository's files whose name ends in `suffix`.
+fn read_sources(suffix: &str) -> Vec<(String, String)> {
+    let mut sources = Vec::new();
+    let mut folders = vec![String::new()];
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(repository().join(&folder)).unwrap().map(Result::unwrap) {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if !entry.file_type().unwrap().is_dir() {
+                if name.ends_with(suffix) {
+                    sources.push((format!("{folder}{name}"), std::fs::read_to_string(entry.path()).unwrap()));
+                }
+            } else if !name.starts_with('.') && !GENERATED_FOLDERS.contains(&name.as_str()) {
+                folders.push(format!("{folder}{name}/"));
+            }
+        }
+    }
+    assert!(sources.len() > 10, "only {} files end in {suffix}", sources.len());
+    sources
 }
 
 /// Returns the numbered lines of a Markdown page that are outside fenced code blocks.
@@ -108,7 +117,7 @@ fn is_wide_comment(line: &str) -> bool {
 
 #[test]
 fn every_relative_link_and_anchor_resolves() {
-    let pages = read_tracked("*.md", "every_relative_link_and_anchor_resolves");
+    let pages = read_sources(".md");
     let broken: Vec<String> = pages.iter().flat_map(|(page, text)| broken_links(page, text)).collect();
     assert!(broken.is_empty(), "these links are broken:\n{}", broken.join("\n"));
 }
@@ -133,7 +142,7 @@ fn a_broken_link_is_named_with_its_page_and_line() {
 #[test]
 fn no_comment_is_wider_than_120_characters() {
     let mut wide = Vec::new();
-    for (path, text) in read_tracked("*.rs", "no_comment_is_wider_than_120_characters") {
+    for (path, text) in read_sources(".rs") {
         if !path.starts_with(FROZEN_FOLDER) {
             let lines = (1..).zip(text.lines()).filter(|(_, line)| is_wide_comment(line));
             wide.extend(lines.map(|(number, _)| format!("{path}:{number}")));
@@ -150,4 +159,38 @@ fn comment_width_counts_characters_and_exempts_tables_and_urls() {
     assert!(!is_wide_comment(&format!("{longest} |")));
     assert!(!is_wide_comment(&format!("{longest} https://example.org")));
     assert!(!is_wide_comment(&format!("let text = \"{longest}\";")));
+}
+
+/// `.ci/tests` selects tests by these prefixes, so a test with any other reason would silently never run.
+#[test]
+fn every_ignored_test_names_its_level_and_reason() {
+    let prefixes =
+        [".ci/run: ", ".ci/release: ", ".ci/upgrade: ", "manual: "].map(|level| format!("#[ignore = \"{level}"));
+    let sources = read_sources(".rs");
+    let mut ignored = 0;
+    for (path, text) in &sources {
+        let lines: Vec<&str> = text.lines().map(str::trim_start).collect();
+        for pair in lines.windows(2).filter(|pair| pair[0].starts_with("#[ignore")) {
+            assert!(prefixes.iter().any(|prefix| pair[0].starts_with(prefix)), "{path}: {}", pair[0]);
+            let signature = pair[1].trim_start_matches("async ");
+            assert!(signature.starts_with("fn "), "{path}: `#[ignore]` must be the last attribute of {}", pair[1]);
+            ignored += 1;
+        }
+    }
+    assert!(ignored > 0);
+}
+
+/// Cargo enables features for the selected packages only, so `--package` would compile most libraries again.
+#[test]
+fn every_documented_test_command_reuses_the_workspace_build() {
+    let command = ["cargo", "test "].join(" ");
+    let aliases = std::fs::read_to_string(repository().join(".cargo/config.toml")).unwrap();
+    let aliases = (".cargo/config.toml".to_owned(), aliases.replace("\"test ", &command));
+    for (path, text) in [read_sources(".md"), read_sources(".rs"), vec![aliases]].concat() {
+        for arguments in text.split(&command).skip(1) {
+            // Measurements need a release build anyway.
+            let is_shared = arguments.starts_with("--workspace") || arguments.starts_with("--release");
+            assert!(is_shared, "{path}: {command}{}", arguments.lines().next().unwrap_or_default());
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! Checks that every user-facing text in the sources is translated, and that the PO files contain nothing else.
 //!
-//! `TAMGA_WORDS=write cargo test -p tamga-words` updates the PO files: it adds new texts with an empty translation,
-//! removes unused ones, and records the source files and error codes of each.
+//! `TAMGA_WORDS=write cargo test --workspace --test complete` updates the PO files: it adds new texts with an empty
+//! translation, removes unused ones, and records the source files and error codes of each.
 
 mod extract;
 mod lexer;
@@ -63,7 +63,7 @@ fn every_sentence_is_translated_and_none_is_left_over() -> TestResult {
     }
     assert!(
         update || problems.is_empty(),
-        "{}\n{} problems; TAMGA_WORDS=write cargo test -p tamga-words updates the files",
+        "{}\n{} problems; TAMGA_WORDS=write cargo test --workspace --test complete updates the files",
         problems.join("\n"),
         problems.len()
     );

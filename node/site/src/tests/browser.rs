@@ -3,7 +3,7 @@
 //! The mirrors that it checks stay in `target/browser/site/`, with screenshots of their pages if `TAMGA_GALLERY=1`. The
 //! presidential home page is always saved as `target/browser/results-site.png`, which the README shows.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
@@ -17,6 +17,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
+use tamga_test_election::tools;
 use tamga_test_election::version_4::{Plan4, members};
 use tamga_test_election::{World, bodies, device_key, id, member_key, registry_key, sign_genesis, tag, unit, voter};
 
@@ -215,19 +216,11 @@ fn audit_ballots(world: &mut World) {
     }
 }
 
-fn find_program(name: &str) -> Option<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH")?).map(|folder| folder.join(name)).find(|file| file.is_file())
-}
-
 #[test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
 fn pages_are_accessible_and_add_up_in_a_browser() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let has_driver = root.join("tests/browser/node_modules/playwright-core").is_dir();
-    let (Some(chromium), Some(node), true) = (find_program("chromium"), find_program("node"), has_driver) else {
-        let needs = "this test needs chromium, node, and `npm ci` in tests/browser";
-        assert!(std::env::var_os("TAMGA_TESTS_NOTHING_SKIPPED").is_none(), "{needs}");
-        return eprintln!("SKIPPED: {needs}");
-    };
+    let chromium = tools::chromium();
     let out = root.join("target/browser");
     let mirrors = out.join("site/mirrors");
     let _ = std::fs::remove_dir_all(&mirrors);
@@ -235,7 +228,7 @@ fn pages_are_accessible_and_add_up_in_a_browser() {
     write_mirror(&mirrors.join("parliament-counting"), parliamentary_evening().site());
     write_mirror(&mirrors.join("parliament"), counted_parliament().site());
     let ran =
-        Command::new(node).arg(root.join("tests/browser/site.mjs")).args([chromium, mirrors, out]).output().unwrap();
+        Command::new("node").arg(root.join("tests/browser/site.mjs")).args([chromium, mirrors, out]).output().unwrap();
     let printed = String::from_utf8_lossy(&ran.stdout);
     assert!(ran.status.success(), "{printed}{}", String::from_utf8_lossy(&ran.stderr));
     println!("{printed}");
