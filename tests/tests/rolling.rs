@@ -4,8 +4,7 @@
 //! A station here is a well-behaved client: it knows all nodes and sends the same bytes again until somebody answers,
 //! within the deadline that devices have by default. Odd stations use a stream, even ones single calls.
 //!
-//! To rehearse an upgrade between two real builds, name the older one: `TAMGA_NODE_BEFORE=/path/to/tamga-node`.
-//! It may be a build of 0c3142f or of 79e1e5b.
+//! `.ci/upgrade` builds the nodes of earlier commits, and runs the upgrade from each.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -212,6 +211,10 @@ async fn wait_for_new_index_file(rehearsal: &Rehearsal, id: u32) {
 struct Upgrade<'a> {
     before: &'a Path,
     after: &'a Path,
+    /// The version that the newer program reports.
+    version: &'a str,
+    /// Whether `version` is set in the configuration, because both programs are the same.
+    is_rehearsed: bool,
     /// The nodes that run the newer program.
     upgraded: BTreeSet<u32>,
 }
@@ -225,7 +228,8 @@ impl Upgrade<'_> {
         }
         let node = rehearsal.node_mut(id);
         node.upgrade(if new { self.after } else { self.before });
-        node.configure(|config| config.tuning.announced_software = new.then(|| "99.0.0".to_owned())).unwrap();
+        let announced = (new && self.is_rehearsed).then(|| self.version.to_owned());
+        node.configure(|config| config.tuning.announced_software = announced).unwrap();
         // Save often, so that the older program finds an on-disk index of the newer one. 0c3142f has no such index.
         node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
         restarted(rehearsal, stations, id).await;
@@ -235,7 +239,7 @@ impl Upgrade<'_> {
         let expected: Vec<bool> = rehearsal.ids().map(|id| self.upgraded.contains(&id)).collect();
         until("versions as they are", async || {
             let found = software(rehearsal, id).await;
-            let new: Vec<bool> = found.iter().map(|version| version.as_deref() == Some("99.0.0")).collect();
+            let new: Vec<bool> = found.iter().map(|version| version.as_deref() == Some(self.version)).collect();
             if new == expected { Ok(()) } else { Err(format!("{found:?}")) }
         })
         .await;
@@ -262,28 +266,67 @@ impl Upgrade<'_> {
             }
         }
     }
+
+    /// Upgrades a cluster under load. Leadership passes from the older program to the newer one and back. On the way
+    /// one upgrade is rolled back, so the older program continues with what the newer one has written.
+    async fn run(mut self, rules: u32) {
+        let mut rehearsal = Rehearsal::open_with(Plan { rules, ..Plan::with_nodes(3) }, self.before).await;
+        rehearsal.keep_addresses();
+        let stations = Stations::begin(&rehearsal);
+        let mut directions = BTreeSet::new();
+        while directions.len() < 2 {
+            directions.insert(self.hand_over_to_other_program(&mut rehearsal, &stations).await);
+        }
+        for id in rehearsal.ids() {
+            if !self.upgraded.contains(&id) {
+                self.switch(&mut rehearsal, &stations, id).await;
+            }
+        }
+        let acknowledged = stations.end().await;
+        nothing_is_lost(&rehearsal, &acknowledged).await;
+    }
+}
+
+/// Returns the version and commit that a program prints.
+async fn read_version(binary: &Path) -> String {
+    let printed = program::run(binary.to_owned(), &["--version"]).await.ended_with(0).out;
+    printed.split_whitespace().nth(1).unwrap().to_owned()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rolling_upgrade_fails_no_request_and_every_node_sees_who_runs_what() {
+#[ignore = ".ci/upgrade: needs the node of an earlier commit"]
+async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
+    let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
     let after = program::tamga_node();
-    let before = std::env::var_os("TAMGA_NODE_BEFORE").map_or_else(|| after.clone(), PathBuf::from);
-    // 0c3142f only knows version 1 of the rules.
-    let mut rehearsal = Rehearsal::open_with(Plan { rules: 1, ..Plan::with_nodes(3) }, &before).await;
-    rehearsal.keep_addresses();
-    let stations = Stations::begin(&rehearsal);
-    let mut upgrade = Upgrade { before: &before, after: &after, upgraded: BTreeSet::new() };
-    // Leadership passes from the older program to the newer one and back. On the way one upgrade is rolled back, so
-    // the older program continues with what the newer one has written.
-    let mut directions = BTreeSet::new();
-    while directions.len() < 2 {
-        directions.insert(upgrade.hand_over_to_other_program(&mut rehearsal, &stations).await);
+    let version = read_version(&after).await;
+    assert_ne!(read_version(&before).await, version, "the older program is the current one");
+    for rules in [1, 3] {
+        let upgraded = BTreeSet::new();
+        Upgrade { before: &before, after: &after, version: &version, is_rehearsed: false, upgraded }.run(rules).await;
     }
-    for id in rehearsal.ids() {
-        if !upgrade.upgraded.contains(&id) {
-            upgrade.switch(&mut rehearsal, &stations, id).await;
-        }
-    }
-    let acknowledged = stations.end().await;
-    nothing_is_lost(&rehearsal, &acknowledged).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: slow"]
+async fn an_upgrade_can_be_rehearsed_by_announcing_another_version() {
+    let node = program::tamga_node();
+    let upgraded = BTreeSet::new();
+    Upgrade { before: &node, after: &node, version: "99.0.0", is_rehearsed: true, upgraded }.run(1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_programs_the_status_and_the_doctor_report_the_same_commit() {
+    let version = read_version(&program::tamga_node()).await;
+    let commit = version.strip_prefix(concat!(env!("CARGO_PKG_VERSION"), "+"));
+    assert_eq!(commit.map(str::len), Some(7), "{version}");
+    assert_eq!(read_version(&program::tamga()).await, version);
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
+    until("every node's version", async || {
+        let found = software(&rehearsal, 1).await;
+        if found == vec![Some(version.clone()); 3] { Ok(()) } else { Err(format!("{found:?}")) }
+    })
+    .await;
+    let config = rehearsal.node(1).data.with_file_name("node.toml");
+    let report = program::run(program::tamga_node(), &["doctor", "--config", config.to_str().unwrap()]).await;
+    assert!(report.out.contains(&version), "{report:?}");
 }
