@@ -154,6 +154,7 @@ fn one_cosignature_replaced_by_another_of_the_same_key_is_named() {
 
 /// Alters every file in a copy, whatever its name. A new kind of file is covered too, and must be added to the list.
 #[test]
+#[ignore = ".ci/run: slow"]
 fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
     let copy = governed();
     let kinds: BTreeSet<&str> = copy.files.keys().map(|name| kind_of(name)).collect();
