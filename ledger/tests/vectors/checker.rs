@@ -36,19 +36,20 @@ fn an_independent_checker_agrees_with_every_vector_and_shape() {
 
 /// Covers the limits of rules version 2, in a ledger that is too large to commit.
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_agrees_about_large_limits() {
     agrees_about(&Day::at_the_limits());
 }
 
 /// Covers the per-author limits: rules version 3 refuses records that version 2 accepts.
 #[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn an_independent_checker_agrees_about_room_for_all() {
     for rules in [2, 3] {
         agrees_about(&Day::crowded(rules));
     }
 }
 
-#[ignore = ".ci/run: needs the Python checker's packages"]
 fn agrees_about(day: &Day) {
     let vectors = day.vectors();
     let python = checker_python();

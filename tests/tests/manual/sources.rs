@@ -170,10 +170,14 @@ fn every_ignored_test_names_its_level_and_reason() {
     let mut ignored = 0;
     for (path, text) in &sources {
         let lines: Vec<&str> = text.lines().map(str::trim_start).collect();
-        for pair in lines.windows(2).filter(|pair| pair[0].starts_with("#[ignore")) {
-            assert!(prefixes.iter().any(|prefix| pair[0].starts_with(prefix)), "{path}: {}", pair[0]);
-            let signature = pair[1].trim_start_matches("async ");
-            assert!(signature.starts_with("fn "), "{path}: `#[ignore]` must be the last attribute of {}", pair[1]);
+        for &[before, attribute, after] in lines.windows(3).filter_map(|three| three.first_chunk()) {
+            if !attribute.starts_with("#[ignore") {
+                continue;
+            }
+            assert!(prefixes.iter().any(|prefix| attribute.starts_with(prefix)), "{path}: {attribute}");
+            let is_test = before.starts_with("#[test]") || before.starts_with("#[tokio::test");
+            let is_last = after.trim_start_matches("async ").starts_with("fn ");
+            assert!(is_test && is_last, "{path}: `#[ignore]` must be between `#[test]` and the function: {after}");
             ignored += 1;
         }
     }
