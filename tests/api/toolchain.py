@@ -45,7 +45,7 @@ class Libraries:
         manifest = MANIFEST
         for member in tomllib.loads((source / "Cargo.toml").read_text())["workspace"]["members"]:
             crate = tomllib.loads((source / member / "Cargo.toml").read_text())
-            if Path(member).parts[0] in TEST_FOLDERS or crate.get("lib", {}).get("proc-macro"):
+            if TEST_FOLDERS.intersection(Path(member).parts) or crate.get("lib", {}).get("proc-macro"):
                 continue
             name = crate["package"]["name"]
             features = [feature for feature in crate.get("features", {}) if feature not in TEST_FEATURES]
