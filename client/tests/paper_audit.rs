@@ -138,12 +138,18 @@ impl Election {
         desk.tamga(&line.split_whitespace().collect::<Vec<_>>())
     }
 
+    /// Checks the decision, and returns the audit's status as JSON.
+    #[track_caller]
+    fn check_status(&self, decision: Decision) -> Value {
+        let expected = status(&self.world.state).unwrap();
+        assert_eq!(expected.decision, decision, "{expected:#?}");
+        serde_json::to_value(expected).unwrap()
+    }
+
     /// Checks the decision, and that `tamga audit` derives the same status from a copy.
     #[track_caller]
     fn assert_audit_agrees(&self, decision: Decision) {
-        let expected = status(&self.world.state).unwrap();
-        assert_eq!(expected.decision, decision, "{expected:#?}");
-        let expected = serde_json::to_value(expected).unwrap();
+        let expected = self.check_status(decision);
         let desk = self.write_copy();
         let ran = self.tamga(&desk, "audit", "--json");
         assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap()["paper_audit"], expected, "{ran:?}");
@@ -152,9 +158,7 @@ impl Election {
     /// Checks that the Python checker derives the same status from a copy.
     #[track_caller]
     fn assert_python_agrees(&self, decision: Decision) {
-        let expected = status(&self.world.state).unwrap();
-        assert_eq!(expected.decision, decision, "{expected:#?}");
-        let expected = serde_json::to_value(expected).unwrap();
+        let expected = self.check_status(decision);
         let desk = self.write_copy();
         let mut python = Command::new(tamga_test_election::tools::checker_python());
         python.args(["-B", "-m", "tamga_check", "paper-audit"]).arg(desk.path("copy"));
