@@ -268,6 +268,7 @@ impl State {
         }
         let context = Context { record: authentic.record(), id: *authentic.id(), time_ms };
         let (mut flags, effect) = rules::decide(self, authentic.content(), &context)?;
+        rules::check_shared(self, authentic.content(), context.record)?;
         flags.extend(self.step_back_flag(time_ms));
         Ok((flags, effect))
     }

@@ -65,6 +65,8 @@ pub mod evidence;
 pub mod forms;
 pub mod hidden;
 pub mod inquiry;
+#[doc(hidden)]
+pub mod irregularities;
 pub mod judge;
 mod key_ring;
 pub mod kinds;

@@ -26,12 +26,12 @@ mod succession;
 
 #[doc(hidden)]
 pub use crate::compat::tally::*;
-pub(crate) use certain::certainly_succeeds;
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
     Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result, certain_results,
     certain_results_under, territory_results,
 };
+pub(crate) use certain::{certainly_succeeds, majority_line, results_without_doubts};
 pub use difference::{Difference, differences};
 pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
@@ -222,7 +222,7 @@ pub fn results_digest(state: &State, time_ms: u64) -> Digest {
         (result.constituency, machine, result.counts, result.bound.missing, result.bound.excess)
     };
     let constituencies = state.definition().constituencies().iter();
-    let rows: Vec<_> = constituencies.zip(certain_results_under(state, &legal)).map(row).collect();
+    let rows: Vec<_> = constituencies.zip(results_without_doubts(state, &legal)).map(row).collect();
     Digest(blake3::derive_key("tamga 2026 tally v2", &codec::encode(&rows)))
 }
 
@@ -237,7 +237,7 @@ pub fn tally(state: &State) -> Tally {
 #[must_use]
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let legal = state.legal_at(time_ms);
-    let certain = if state.has_rules_4() { certain_results_under(state, &legal) } else { Vec::new() };
+    let certain = if state.has_rules_4() { results_without_doubts(state, &legal) } else { Vec::new() };
     tally_from_certain(state, legal, &certain)
 }
 

@@ -32,6 +32,9 @@ pub(crate) enum Observation<'a> {
     /// The ballots are missing, their seals are broken, or the board's count does not match the hidden cell's
     /// commitment.
     Unverifiable,
+    /// The board reports more ballots, or a higher line, than the batch can have. Either the board or the unit is
+    /// wrong, so the count is taken at its worst and can never offset an error elsewhere.
+    Impossible { counts: &'a [u64], line: u64 },
 }
 
 impl<'a> Observation<'a> {
@@ -44,6 +47,18 @@ impl<'a> Observation<'a> {
             Self::Unverifiable
         } else {
             Self::Counted { counts: &[], line: count.line }
+        }
+    }
+
+    /// Marks a count that exceeds what `batch` can hold.
+    pub(crate) fn within(self, batch: &Batch<'_>) -> Self {
+        match self {
+            Self::Counted { counts, line }
+                if counts.iter().sum::<u64>() > batch.ballots_max || line > batch.line_max =>
+            {
+                Self::Impossible { counts, line }
+            }
+            other => other,
         }
     }
 }
@@ -93,6 +108,10 @@ impl<'a> Batch<'a> {
     pub(crate) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
         match observation {
             Observation::Unverifiable => self.overstatement_max(inequality),
+            Observation::Impossible { counts, line } => {
+                let as_reported = self.overstatement(inequality, Observation::Counted { counts, line });
+                as_reported.max(self.overstatement_max(inequality))
+            }
             Observation::Counted { counts, line } => {
                 let votes = self.counts.map_or(0, |reported| inequality.weigh(reported) - inequality.weigh(counts));
                 votes + inequality.line * (i128::from(self.line) - i128::from(line))

@@ -1,6 +1,6 @@
 //! Derives the sample, the discrepancies and the risk from the audit records in a ledger's state.
 
-use crate::assertion::{Assertion, Inequality};
+use crate::assertion::{Assertion, Contest, Inequality};
 use crate::batch::{Batch, Observation};
 use crate::draw::tickets;
 use crate::population::Population;
@@ -10,6 +10,7 @@ use crate::{MILLION, ONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tamga_ledger::definition::{Base, Definition};
+use tamga_ledger::irregularities::Guard;
 use tamga_ledger::kinds::BallotCondition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{FrozenContest, Legal, PaperAudit, RecordedAuditCount, State};
@@ -38,7 +39,7 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
     let counts = state.paper_audits().iter().flat_map(|audit| audit.counts.values());
     let boards: Boards = counts.map(|count| (count.leaf, count.board.as_slice().into())).collect();
     let audit_constituency = |result: &CertainResult| {
-        let current = state.paper_audit_of(result);
+        let current = state.paper_audit_under(result, &legal);
         let latest = || state.paper_audits().iter().rfind(|audit| audit.frozen.contest(result.constituency).is_some());
         let audit = current.or_else(latest).filter(|_| result.outcome != Outcome::Annulled)?;
         let contest = audit.frozen.contest(result.constituency)?;
@@ -90,30 +91,60 @@ struct Evaluation<'a> {
     legal: &'a Legal,
     has_line: bool,
     population: Population<'a>,
+    /// The assertions that imply the outcome under the acts now in force. They differ from the population's if a
+    /// candidate has been struck, withdrawn or reinstated since the plan.
+    assertions: Vec<Assertion>,
     /// For each batch that can be sampled, the audit board's count, or `None` if the batch has not been counted.
     observations: Vec<Option<Observation<'a>>>,
     /// The total capacity, in ballots, of the units whose annulment was lifted after the paper audit was planned.
     restored_ballots: i128,
+    /// The most ballots that were not counted when the audit was planned, and that have been annulled since.
+    uncounted_annulled: i128,
 }
 
 impl<'a> Evaluation<'a> {
     fn new(state: &State, legal: &'a Legal, audit: &'a PaperAudit, contest: &'a FrozenContest) -> Self {
         let number = contest.constituency;
         let population = Population::from_frozen(state.definition(), &audit.frozen, contest);
-        let observe =
-            |batch: &Batch<'_>| audit.counts.get(&batch.unit).map(|count| Observation::new(count, batch, number));
+        let limits_counts = state.enforces(Guard::ImpossibleCounts);
+        let observe = |batch: &Batch<'_>| {
+            let observation = Observation::new(audit.counts.get(&batch.unit)?, batch, number);
+            Some(if limits_counts { observation.within(batch) } else { observation })
+        };
         let observations = population.batches.iter().map(observe).collect();
+        let current = if state.enforces(Guard::CurrentAssertions) { contest.under(legal) } else { contest.clone() };
+        let assertions = Contest::new(state.definition(), &current).map(|now| now.assertions()).unwrap_or_default();
+
         let restored = audit.frozen.annulled.iter().filter(|unit| !legal.is_annulled(**unit));
-        let restored_ballots = restored.map(|unit| i128::from(state.capacity(*unit, number).unwrap_or(0))).sum();
+        let restored_ballots = restored.map(|unit| i128::from(state.ballots_max(*unit, number))).sum();
+        let uncounted = |unit: &UnitId| match audit.frozen.units.get(unit) {
+            Some(frozen) => {
+                let left_out = frozen.cells.iter().filter(|cell| cell.constituency == number && !cell.is_in_total);
+                left_out.map(|cell| u64::from(cell.ballots)).sum()
+            }
+            None => state.ballots_max(*unit, number),
+        };
+        let annulled = legal.annulled_units.keys().filter(|unit| audit.frozen.annulled.binary_search(unit).is_err());
+        let uncounted_annulled = annulled.map(|unit| i128::from(uncounted(unit))).sum();
         let has_line = majority_line(state.definition()).is_some();
-        Self { audit, contest, legal, has_line, population, observations, restored_ballots }
+        Self {
+            audit,
+            contest,
+            legal,
+            has_line,
+            population,
+            assertions,
+            observations,
+            restored_ballots,
+            uncounted_annulled,
+        }
     }
 
     fn finish(self, boards: &Boards) -> ConstituencyAudit {
         let Self { audit, contest, population, .. } = &self;
         let limit_ppm = audit.plan.risk_limit_ppm;
         let annulled: Vec<_> = population.batches.iter().filter(|batch| self.legal.is_annulled(batch.unit)).collect();
-        let margins: Vec<i128> = population.assertions.iter().map(|one| self.current_margin(one, &annulled)).collect();
+        let margins: Vec<i128> = self.assertions.iter().map(|one| self.current_margin(one, &annulled)).collect();
         let initial_draws = clean_draws(population.total_weight(), limit_ppm);
         let sample = audit.seed.as_ref().map(|seed| {
             let tickets = tickets(&audit.id, contest.constituency, &seed.dice, population.total_weight());
@@ -128,7 +159,7 @@ impl<'a> Evaluation<'a> {
             claim: assertion.claim,
             margin: saturate(*margin),
         };
-        let mut assertions: Vec<_> = population.assertions.iter().zip(&margins).map(describe).collect();
+        let mut assertions: Vec<_> = self.assertions.iter().zip(&margins).map(describe).collect();
         assertions.sort_by_key(|assertion| assertion.margin);
         ConstituencyAudit {
             constituency: contest.constituency,
@@ -159,19 +190,26 @@ impl<'a> Evaluation<'a> {
             |batch: &Batch<'_>| batch.reported(inequality) - inequality.annulled.min(0) * i128::from(batch.line_max);
         let loss_per_ballot = inequality.loss_max() - inequality.line.min(0) + inequality.annulled.max(0);
         assertion.margin - annulled.iter().copied().map(removed).sum::<i128>() - loss_per_ballot * self.restored_ballots
+            + inequality.annulled.min(0) * self.uncounted_annulled
     }
 
     /// Returns the smallest total counting error that would reduce one of the current `margins` to zero. The result
     /// uses the same scale as the weights with which the paper audit samples batches.
+    ///
+    /// The weights were fixed before the dice, so the sample says nothing about an assertion that the plan did not
+    /// have. The threshold is then 0, and only counting enough batches can confirm the outcome.
     fn threshold(&self, margins: &[i128]) -> u128 {
         let share = |(assertion, margin): (&Assertion, &i128)| {
+            if !self.population.assertions.contains(assertion) {
+                return 0;
+            }
             margin.max(&0).unsigned_abs().saturating_mul(ONE) / assertion.margin.max(1).unsigned_abs()
         };
-        self.population.assertions.iter().zip(margins).map(share).fold(ONE, u128::min)
+        self.assertions.iter().zip(margins).map(share).fold(ONE, u128::min)
     }
 
     fn decide(&self, sample: &Sample, margins: &[i128], initial_draws: Option<u32>) -> (Decision, u32) {
-        let mut assertions = self.population.assertions.iter().zip(margins);
+        let mut assertions = self.assertions.iter().zip(margins);
         if assertions.all(|(assertion, margin)| self.worst_overstatement(&assertion.inequality) < *margin) {
             return (Decision::Confirmed, 0);
         }
@@ -239,11 +277,11 @@ impl<'a> Evaluation<'a> {
 
     fn compare(&self, index: usize, count: &RecordedAuditCount, boards: &Boards) -> UnitCount {
         let batch = &self.population.batches[index];
-        let observation = Observation::new(count, batch, self.contest.constituency);
+        let observation = self.observations[index].unwrap_or(Observation::Unverifiable);
         let difference = |found: u64, reported: u64| saturate(i128::from(found) - i128::from(reported));
         let mut differences = Vec::new();
         let mut line_difference = 0;
-        if let Observation::Counted { counts, line } = observation {
+        if let Observation::Counted { counts, line } | Observation::Impossible { counts, line } = observation {
             if let Some(reported) = batch.counts.filter(|reported| *reported != counts) {
                 differences.extend(counts.iter().zip(reported).map(|(found, reported)| difference(*found, *reported)));
             }

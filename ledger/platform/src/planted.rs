@@ -13,11 +13,24 @@ pub fn choose(name: Option<&str>) {
     *CHOSEN.write().unwrap_or_else(std::sync::PoisonError::into_inner) = name.map(str::to_owned);
 }
 
+#[cfg(feature = "planted-bugs")]
+thread_local! {
+    static CHOSEN_FOR_THREAD: std::cell::RefCell<Vec<&'static str>> = const { std::cell::RefCell::new(Vec::new()) };
+}
+
+/// Enables exactly these planted bugs for the current thread, in addition to the one chosen for the process.
+#[cfg(feature = "planted-bugs")]
+#[doc(hidden)]
+pub fn choose_for_thread(names: Vec<&'static str>) {
+    CHOSEN_FOR_THREAD.set(names);
+}
+
 /// Returns whether the deliberately planted bug `name` is enabled.
 #[cfg(feature = "planted-bugs")]
 #[must_use]
 pub fn is(name: &str) -> bool {
-    CHOSEN.read().unwrap_or_else(std::sync::PoisonError::into_inner).as_deref() == Some(name)
+    CHOSEN_FOR_THREAD.with_borrow(|names| names.contains(&name))
+        || CHOSEN.read().unwrap_or_else(std::sync::PoisonError::into_inner).as_deref() == Some(name)
 }
 
 /// Returns whether the deliberately planted bug `name` is enabled. Always `false` without the `planted-bugs` feature.

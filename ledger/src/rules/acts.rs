@@ -7,6 +7,7 @@
 use super::definition::Constituency;
 use super::denial::{Denial, require};
 use super::protocols::CELL_BALLOTS_MAX;
+use super::room::acts_max;
 use super::{Content, Context, Decision, accept};
 use crate::codec::CodecError;
 use crate::ids::{Digest, RecordId};
@@ -154,6 +155,15 @@ pub enum ActEffect {
         #[n(1)]
         ballots: u32,
     },
+    /// Confirms that a hand protocol agrees with the unit's ballots and its signed voter list, although the ledger
+    /// cannot corroborate it. Scope: the unit. Two organisations must sign it. Requires rules version 5.
+    #[n(12)]
+    #[cbor(array)]
+    Confirm {
+        /// The record id of the unit's hand protocol in force. A later protocol is not confirmed.
+        #[n(0)]
+        protocol: RecordId,
+    },
 }
 
 impl ActEffect {
@@ -172,7 +182,16 @@ impl ActEffect {
             Self::Elect { .. } => "elect",
             Self::Succeed { .. } => "succeed",
             Self::RaiseCapacity { .. } => "raise-capacity",
+            Self::Confirm { .. } => "confirm",
         }
+    }
+
+    /// Returns whether the act vouches for a unit's ballots. Such an act needs two organisations, and takes effect at
+    /// once.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn vouches_for_ballots(&self) -> bool {
+        matches!(self, Self::RaiseCapacity { .. } | Self::Confirm { .. })
     }
 
     /// Returns the act that this one cancels or suspends, if any.
@@ -311,7 +330,8 @@ impl State {
         self.acts.iter().find(|act| act.id == *id)
     }
 
-    /// Returns the combined effect at `time_ms` of the acts recorded so far.
+    /// Returns the combined effect at `time_ms` of the acts recorded so far. An archived ledger is evaluated at the
+    /// time of its Archive seal instead.
     #[must_use]
     pub fn legal_at(&self, time_ms: u64) -> Legal {
         self.combine_acts(&self.acts, time_ms)
@@ -326,7 +346,7 @@ impl State {
 
     fn combine_acts(&self, acts: &[RecordedAct], time_ms: u64) -> Legal {
         let mut legal = Legal::default();
-        for act in in_force(acts, time_ms) {
+        for act in in_force(acts, self.legal_time_ms(time_ms)) {
             legal.in_force.push(act.leaf);
             legal.appealable |= act.act.final_act == 0;
             self.add_effect(&mut legal, act);
@@ -401,17 +421,20 @@ pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     if matches!(act.effect, ActEffect::RaiseCapacity { .. }) && rules < 4 {
         return Err(CodecError::Shape("effect 11 needs version 4 of the rules".to_owned()));
     }
+    if matches!(act.effect, ActEffect::Confirm { .. }) && rules < 5 {
+        return Err(CodecError::Shape("effect 12 needs version 5 of the rules".to_owned()));
+    }
     Ok(Content::LegalAct(act))
 }
 
 pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
-    if matches!(act.effect, ActEffect::RaiseCapacity { .. }) {
+    if act.effect.vouches_for_ballots() {
         state.check_two_organisations(record)?;
     } else if state.check_commission(record).is_err() {
         // A quorum of organisations can record a court decision that the commission fails to record.
         state.check_quorum(record)?;
     }
-    if state.acts.len() >= ACTS_MAX {
+    if state.acts.len() >= acts_max() {
         return Err(Refusal::TooManyActs.into());
     }
     let issuer = Issuer::from_number(act.issuer).ok_or(Denial::field("issuer"))?;
@@ -438,15 +461,15 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
     })
 }
 
-/// Returns the unit whose capacity is changed by a new legal act. The act may raise the capacity itself, or may cancel,
-/// suspend or restore an earlier act that raised it.
+/// Returns the unit whose capacity or confirmation is changed by a new legal act. The act may vouch for the unit's
+/// ballots itself, or may cancel, suspend or restore an earlier act that did.
 fn unit_whose_capacity_changes(state: &State, effect: &ActEffect, scope: Scope) -> Option<UnitId> {
     // An act can only refer to earlier acts, so one pass from newest to oldest follows the whole chain.
     let origin = state.acts.iter().rev().fold((effect, scope), |current, earlier| {
         if current.0.about() == Some(&earlier.id) { (&earlier.act.effect, earlier.scope) } else { current }
     });
     match origin {
-        (ActEffect::RaiseCapacity { .. }, Scope::Unit(unit)) => Some(unit),
+        (effect, Scope::Unit(unit)) if effect.vouches_for_ballots() => Some(unit),
         _ => None,
     }
 }
@@ -491,6 +514,10 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), D
         (ActEffect::RaiseCapacity { constituency, ballots }, _) if matches!(scope, Scope::Unit(_)) => {
             require(state.definition.constituency(*constituency).is_some(), "constituency")?;
             require((1..=CELL_BALLOTS_MAX).contains(ballots), "ballots")
+        }
+        (ActEffect::Confirm { protocol }, _) => {
+            let Scope::Unit(unit) = scope else { return Err(Refusal::ScopeInvalid.into()) };
+            require(state.hand_protocol(unit).is_some_and(|in_force| in_force.id == *protocol), "protocol")
         }
         _ => Err(Refusal::ScopeInvalid.into()),
     }

@@ -4,11 +4,15 @@
 //! A unit's *capacity* for a constituency is the most ballots that it can plausibly hold: the voters of that
 //! constituency whom it admitted, plus an allowance. A protocol above capacity is blocked. That is what makes the
 //! capacity a bound on the ballots of a unit whose protocol is missing.
+//!
+//! Version 5 separates the two. The capacity no longer grows when a unit falls silent, and the bound no longer shrinks
+//! when it reports. A protocol that the ledger cannot corroborate is blocked until two organisations confirm it.
 
 use super::acts::{ActEffect, in_force};
 use super::admissions::PublishedVoters;
 use super::ballots::Basis;
 use super::protocols::ProtocolInForce;
+use super::versions::Guard;
 use crate::record::{Scope, UnitId};
 use crate::state::{State, UnitState};
 use crate::verdict::{Flag, FlagCode};
@@ -30,6 +34,16 @@ pub enum BlockReason {
         /// The most ballots that the unit may count for the constituency whose capacity is exceeded.
         capacity: u64,
     },
+    /// The unit admitted more voters than its ceiling (since rules version 5).
+    AboveCeiling {
+        /// The number of voters whom the unit admitted.
+        voters: u64,
+        /// The ceiling in the definition.
+        ceiling: u64,
+    },
+    /// The signers are only a majority of the seats with keys that organisations gave the station (since rules version
+    /// 5).
+    ImposedKeys,
 }
 
 /// The counts of ballots and admitted voters that should agree, for one unit and one constituency.
@@ -83,8 +97,16 @@ impl Capacities<'_> {
 
     pub(crate) fn get(&self, constituency: u32) -> u64 {
         let allowance = if constituency == self.shown { self.shown_allowance } else { self.other_allowance };
-        let raised = self.raised.and_then(|raised| raised.get(&constituency).copied());
-        (self.admitted(constituency) + allowance).max(u64::from(raised.unwrap_or(0)))
+        (self.admitted(constituency) + allowance).max(self.raised(constituency))
+    }
+
+    /// Returns how many ballots for `constituency` the admissions, or an act of two organisations, account for.
+    pub(crate) fn corroborated(&self, constituency: u32) -> u64 {
+        self.admitted(constituency).max(self.raised(constituency))
+    }
+
+    fn raised(&self, constituency: u32) -> u64 {
+        self.raised.and_then(|raised| raised.get(&constituency).copied()).map_or(0, u64::from)
     }
 }
 
@@ -112,10 +134,63 @@ impl State {
     #[must_use]
     pub fn block_reason(&self, unit: UnitId) -> Option<BlockReason> {
         self.hand_protocol(unit).filter(|protocol| protocol.blocked)?;
-        if self.details(unit).is_none_or(|details| details.breaks_hard_relation) {
+        if self.details(unit).is_none() { Some(BlockReason::HardRelation) } else { self.find_block_reason(unit) }
+    }
+
+    fn find_block_reason(&self, unit: UnitId) -> Option<BlockReason> {
+        let protocol = self.hand_protocol(unit)?;
+        let details = self.details(unit);
+        if details.is_some_and(|details| details.breaks_hard_relation) {
             return Some(BlockReason::HardRelation);
         }
-        self.reconcile(unit).iter().find_map(Reconciliation::excess)
+        if self.is_confirmed(unit) {
+            return None;
+        }
+        if details.is_some_and(|details| details.by_imposed_keys == Some(protocol.id)) {
+            return Some(BlockReason::ImposedKeys);
+        }
+        // The Voting seal rechecks every unit, and admissions may arrive until then.
+        let ceiling = self.exceeded_ceiling(unit).filter(|_| self.has_final_admissions());
+        let voters = self.units.get(&unit).map_or(0, UnitState::identified);
+        let above_ceiling = ceiling.map(|ceiling| BlockReason::AboveCeiling { voters, ceiling });
+        self.reconcile(unit).iter().find_map(Reconciliation::excess).or(above_ceiling)
+    }
+
+    /// Returns whether an act in force confirms the unit's hand protocol. Always false before rules version 5.
+    #[must_use]
+    pub fn is_confirmed(&self, unit: UnitId) -> bool {
+        let confirmed = self.details(unit).and_then(|details| details.confirmed.as_ref());
+        confirmed.is_some_and(|ids| self.hand_protocol(unit).is_some_and(|protocol| ids.contains(&protocol.id)))
+    }
+
+    /// Returns the unit's ceiling on voters, if it has admitted more than that.
+    pub(crate) fn exceeded_ceiling(&self, unit: UnitId) -> Option<u64> {
+        let ceiling = u64::from(self.definition.limits_of(self.election.as_ref()?, unit.station).voters_max);
+        let is_exceeded = ceiling > 0 && self.units.get(&unit)?.identified() > ceiling;
+        (is_exceeded && self.enforces(Guard::VoterCeiling)).then_some(ceiling)
+    }
+
+    /// Returns how many voters a unit may have served beyond those whom it admitted: everyone else on its station's
+    /// roll. The figure relies on no report and no other unit, because either may be mistaken or forged.
+    pub(crate) fn unrecorded_voters_max(&self, id: UnitId) -> u64 {
+        if self.is_unused(id) && self.hand_protocol(id).is_none() {
+            return 0;
+        }
+        let roll = self.rolls.get(&id.station).map_or(0, |roll| u64::from(roll.total));
+        let (local, conflicts) = self.units.get(&id).map_or((0, 0), |unit| (unit.identified_local, unit.conflicts));
+        roll.saturating_sub(local.into()) + u64::from(conflicts)
+    }
+
+    /// Returns an upper bound on a unit's ballots for `constituency`, whatever protocol it files later. Returns 0 before
+    /// the Voting seal, and before version 4 of the rules.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ballots_max(&self, unit: UnitId, constituency: u32) -> u64 {
+        let Some(capacities) = self.capacities(unit) else { return 0 };
+        let on_paper = if constituency == capacities.shown { self.unrecorded_voters_max(unit) } else { 0 };
+        let counted = self.hand_protocol(unit).filter(|protocol| !protocol.blocked);
+        let stated = counted.map_or(0, |protocol| self.ballots_in(protocol, unit, constituency));
+        capacities.get(constituency).max(capacities.admitted(constituency) + on_paper).max(stated)
     }
 
     /// Returns the unit's counts of ballots and admitted voters for each constituency, in the order of the definition.
@@ -188,8 +263,7 @@ impl State {
     /// Recomputes the `blocked` field of the unit's hand protocol. Call this whenever the protocol or a capacity
     /// changes.
     pub(super) fn update_blocked(&mut self, unit: UnitId) {
-        let breaks_hard_relation = self.details(unit).is_some_and(|details| details.breaks_hard_relation);
-        let blocked = breaks_hard_relation || self.reconcile(unit).iter().any(|row| row.excess().is_some());
+        let blocked = self.find_block_reason(unit).is_some();
         let protocol = self.units.get_mut(&unit).and_then(|unit| unit.protocols[Basis::Hand as usize].as_mut());
         if let Some(protocol) = protocol {
             protocol.blocked = blocked;
@@ -202,18 +276,22 @@ impl State {
         units.into_iter().for_each(|unit| self.update_blocked(unit));
     }
 
-    /// Recomputes the capacities that legal acts grant to a unit. Call this after recording an act that changes one of
-    /// those capacities.
+    /// Recomputes the capacities and confirmations that legal acts grant to a unit. Call this after recording an act
+    /// that changes one of them.
     pub(super) fn apply_capacity_acts(&mut self, unit: UnitId) {
         let mut raised = BTreeMap::new();
+        let mut confirmed: Option<Vec<_>> = None;
         // These acts take effect as soon as they are recorded, so the time does not matter.
         for act in in_force(&self.acts, u64::MAX).into_iter().filter(|act| act.scope == Scope::Unit(unit)) {
             if let ActEffect::RaiseCapacity { constituency, ballots } = act.act.effect {
                 let highest = raised.entry(constituency).or_insert(ballots);
                 *highest = ballots.max(*highest);
+            } else if let ActEffect::Confirm { protocol } = act.act.effect {
+                confirmed.get_or_insert_default().push(protocol);
             }
         }
         self.details_mut(unit).raised_capacity = raised;
+        self.details_mut(unit).confirmed = confirmed;
         self.update_blocked(unit);
     }
 
@@ -234,8 +312,11 @@ impl State {
     fn offline_allowance(&self, unit: UnitId) -> u64 {
         let offline = self.election.as_ref().map_or(0, |election| u64::from(election.offline_identifications_max));
         let closed_by_members = self.units.get(&unit).is_some_and(|unit| unit.closing.is_some());
+        if closed_by_members || self.enforces(Guard::SurplusBallots) {
+            return offline;
+        }
         // A unit that fell silent may have served its whole roll on paper.
-        if closed_by_members { offline } else { offline.max(self.voters_not_seen_at(unit.station)) }
+        offline.max(self.voters_not_seen_at(unit.station))
     }
 
     /// Returns how many voters on a station's roll were not admitted by any of that station's units. The count includes

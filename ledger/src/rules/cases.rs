@@ -1,8 +1,8 @@
 //! Cases (complaints, incidents and disputed identifications), from filing to decision.
 
-use super::acts::ACTS_MAX;
 use super::denial::require;
 use super::keys::HolderClass;
+use super::room::acts_max;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
 use crate::record::{Record, Scope};
@@ -194,7 +194,7 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ti
     }
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let own = state.cases.values().filter(|case| case.opened_by == author).count();
-    let left = ACTS_MAX.saturating_sub(state.cases.len());
+    let left = acts_max().saturating_sub(state.cases.len());
     if left == 0 || !state.has_quota(&author, own, left, CASES_OF_A_STATION_KEY_MAX) {
         return Err(Refusal::TooManyActs.into());
     }

@@ -7,6 +7,8 @@ use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::keys::unit_of;
 use super::protocols::{LineValue, ProtocolInForce, discloses};
+use super::room::countersigns_max;
+use super::versions::Guard;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
 use crate::record::Scope;
@@ -83,7 +85,7 @@ pub struct RecordedCountersign {
     #[n(3)]
     pub finding: CountersignFinding,
     /// Whether the figures that the countersigner reported from a paper copy were compared with a protocol in the
-    /// ledger.
+    /// ledger. This is false if the copy has counts that the protocol hides, unless a difference was found.
     #[n(4)]
     pub compared: bool,
     /// The number of figures on the author's paper copy that differed from the protocol in the ledger.
@@ -114,7 +116,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     let default = UnitState::default();
     let unit = state.units.get(&id).unwrap_or(&default);
     let own = unit.countersigned.iter().filter(|one| one.by == author).count();
-    let left = COUNTERSIGNS_MAX.saturating_sub(unit.countersigned.len());
+    let left = countersigns_max().saturating_sub(unit.countersigned.len());
     if left == 0 || !state.has_quota(&author, own, left, COUNTERSIGNS_OF_A_STATION_KEY_MAX) {
         return Err(Refusal::TooManyActs.into());
     }
@@ -127,7 +129,14 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
         flags.push(Flag::new(FlagCode::CopyOfOtherVersion));
     }
     let compared = named.or_else(|| unit.protocol(Basis::Hand)).filter(|_| finding == CountersignFinding::Copy);
-    let differing = compared.map_or(0, |protocol| differing(copy, protocol));
+    let is_lasting = state.enforces(Guard::LastingCopies);
+    let is_of_hand = named.is_none_or(|protocol| protocol.basis.side() == Basis::Hand);
+    let meets_hidden_counts = !copy.counts.is_empty() && compared.is_some_and(|protocol| protocol.counts.is_empty());
+    // Under version 5, a hand protocol hides only a cell that is smaller than any copy's.
+    let differs_in_size = meets_hidden_counts && is_of_hand && is_lasting;
+    let differing = compared.map_or(0, |protocol| differing(copy, protocol)) + u64::from(differs_in_size);
+    let is_compared = differing > 0 || !(meets_hidden_counts && state.enforces(Guard::HiddenLabels));
+    let kept = (is_lasting && is_of_hand && !copy.counts.is_empty()).then(|| digest_counts(&copy.counts));
     if differing > 0 {
         flags.push(Flag::with(FlagCode::CopyDiffers, differing));
     }
@@ -136,13 +145,21 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
         protocol: named.or(compared).map(|protocol| protocol.leaf),
         class,
         finding,
-        compared: compared.is_some(),
+        compared: compared.is_some() && is_compared,
         differing,
         by: author,
     };
     accept(flags, move |state, leaf| {
         state.unit_entry(id).countersigned.push(RecordedCountersign { leaf, ..countersigned });
+        if let Some(counts) = kept {
+            state.details_mut(id).copies.get_or_insert_default().push((leaf, counts));
+        }
     })
+}
+
+/// Hashes a copy's counts, so that the state can compare them with later protocols without keeping them.
+pub(crate) fn digest_counts(counts: &[u64]) -> Digest {
+    Digest(blake3::derive_key("tamga 2026 copy counts v1", &crate::codec::encode(&counts)))
 }
 
 /// Checks that a countersignature with the figures from a paper copy of a protocol does not reveal counts that the

@@ -1,12 +1,13 @@
 //! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
 //! validated once and assembled into a [`Definition`] for judging.
 //!
-//! The submodules have the parts that rules version 4 adds (docs/reference/RULES.md §5).
+//! The submodules have the parts that rules versions 4 and 5 add (docs/reference/RULES.md §5).
 
 mod carried;
 mod choices;
 mod extra_parts;
 mod law;
+mod limits;
 mod territories;
 
 pub use carried::{CarriedKey, CarriedKeys};
@@ -16,8 +17,10 @@ pub use choices::{
     VisitorCounts, Visitors, WinningRule,
 };
 pub use extra_parts::{
-    CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, TERRITORIES_PART_KIND,
+    CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, STATION_LIMITS_PART_KIND,
+    TERRITORIES_PART_KIND,
 };
+pub use limits::{SEATS_MAX, StationLimits};
 pub use territories::{TERRITORIES_MAX, Territory};
 
 use super::denial::{Denial, require};
@@ -38,14 +41,14 @@ use std::sync::Arc;
 pub struct DefinitionPart {
     /// The kind of content in this part: 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule
     /// (since rules version 2). Since version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried
-    /// keys.
+    /// keys. Since version 5: 10 station limits.
     #[n(0)]
     pub part_kind: u8,
     /// The zero-based position of this part among all parts of the definition.
     #[n(1)]
     pub number: u32,
     /// Canonical bytes of `Vec<Constituency>`, `Vec<Station>`, `Vec<Form>`, `SeatRule`, `MajorityRule`,
-    /// `LegalChoices`, `Vec<Territory>`, `Vec<UnitId>` or `CarriedKeys`.
+    /// `LegalChoices`, `Vec<Territory>`, `Vec<UnitId>`, `CarriedKeys` or `Vec<StationLimits>`.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub content: Vec<u8>,
@@ -258,6 +261,8 @@ pub struct Definition {
     without_scanner: Option<Vec<UnitId>>,
     #[n(8)]
     carried_keys: Option<Box<CarriedKeys>>,
+    #[n(9)]
+    station_limits: Option<Vec<StationLimits>>,
 }
 
 /// An error in a definition part.
@@ -505,6 +510,7 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ..
     }
     require(part.part_kind != MAJORITY_PART_KIND || election.rules_version != 1, "part_kind")?;
     require(part.part_kind < CHOICES_PART_KIND || state.has_rules_4(), "part_kind")?;
+    require(part.part_kind != STATION_LIMITS_PART_KIND || state.has_rules_5(), "part_kind")?;
     let mut definition = (*state.definition).clone();
     definition.add(part).map_err(|_| Denial::field("content"))?;
     if state.parts + 1 == election.parts.len() {

@@ -7,6 +7,7 @@ mod carry_over;
 mod grants;
 mod replacements;
 mod revocations;
+mod seats;
 
 pub(super) use grants::decide;
 pub(crate) use grants::may_have;
@@ -15,6 +16,7 @@ pub(super) use replacements::decide_replacement;
 pub use replacements::{KeyReplacement, MEMBER_REPLACEMENTS_MAX, ReplacementKey};
 pub use revocations::CarriedRevocation;
 pub(super) use revocations::{decide_carried_revocation, decide_revocation};
+pub(super) use seats::Majority;
 
 use minicbor::{Decode, Encode};
 
@@ -26,6 +28,8 @@ use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::Refusal;
 
+use super::seals::Stage;
+use super::versions::Guard;
 use super::{Level, Special, row};
 
 /// A record that registers keys.
@@ -317,7 +321,11 @@ impl State {
 
     fn check_stage(&self, kind: Kind) -> Result<(), Refusal> {
         let row = row(kind);
-        let until = if self.has_rules_2() { row.until[1] } else { row.until[0] };
+        let until = if row.has(Special::Recounts) && self.enforces(Guard::LateRecounts) {
+            Some(Stage::Archive)
+        } else {
+            row.until[usize::from(self.has_rules_2())]
+        };
         if until.is_some_and(|stage| self.seals.contains_key(&stage)) {
             return Err(Refusal::StageClosed);
         }

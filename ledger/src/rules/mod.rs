@@ -10,10 +10,8 @@
 //!
 //! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
 //!
-//! The genesis record permanently fixes the version of the rules for a ledger. Wherever a later version differs, the
-//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/reference/RULES.md §16,
-//! §17). A comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it
-//! too.
+//! The behaviour of a released rules version never changes, and `versions` lists the differences between them. A
+//! comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it too.
 
 /// Declares a type to be the body of a record kind.
 macro_rules! body {
@@ -25,6 +23,7 @@ macro_rules! body {
 }
 
 pub(crate) mod acts;
+mod admission;
 pub(crate) mod admissions;
 pub(crate) mod ballots;
 pub(crate) mod capacity;
@@ -48,18 +47,21 @@ pub(crate) mod protocols;
 pub(crate) mod refusals;
 pub mod remote;
 pub(crate) mod rolls;
+pub(crate) mod room;
+mod scanner_gap;
 pub(crate) mod seals;
 mod secrecy;
 mod signers;
 pub(crate) mod statements;
 pub mod summary;
 pub(crate) mod unit_setup;
+pub(crate) mod versions;
 
 use crate::codec::CodecError;
 use crate::ids::RecordId;
 use crate::record::{Body, Kind, Record};
 use crate::state::State;
-use crate::verdict::Flag;
+use crate::verdict::{Flag, Refusal};
 use acts::LegalAct;
 use admissions::AdmissionTable;
 use ballots::{BallotBatch, TotalOpening};
@@ -83,6 +85,7 @@ use summary::{SummaryTable, TerritorialTable};
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 use unit_setup::UnitSetup;
+use versions::Guard;
 
 /// The inputs that the rules need to judge a record, apart from the state and the record's body.
 pub(crate) struct Context<'a> {
@@ -138,8 +141,10 @@ enum Special {
     Background,
     /// If the record's scope is a constituency, the record also applies to every station in it.
     ReachesStations,
+    /// Since rules version 5, the kind's own rules decide whether it is accepted between the Results and Archive seals.
+    Recounts,
 }
-use Special::{Background, Corrects, Early, ReachesStations};
+use Special::{Background, Corrects, Early, ReachesStations, Recounts};
 
 /// The properties shared by all records of a kind, regardless of their bodies.
 #[derive(Debug, Clone, Copy)]
@@ -276,7 +281,7 @@ kinds! {
     11 TotalOpening 1: TotalOpening(body: TotalOpening) => ballots::decide_opening;
         TOTALS, [COMMISSION, MEMBER], RESULTS, [];
     12 Protocol 1: Protocol(body: Protocol) => protocols::decide;
-        UNIT, [COMMISSION, SECOND, MEMBER], RESULTS, [Corrects];
+        UNIT, [COMMISSION, SECOND, MEMBER], RESULTS, [Corrects, Recounts];
     13 Countersign 1: Countersign(body: Countersign) => countersigns::decide;
         UNIT, [ORGANISATION, MEMBER, OBSERVER], ARCHIVE, [];
     15 SummaryTable 1: SummaryTable(body: SummaryTable) => summary::decide;
@@ -329,6 +334,17 @@ impl KindProperties {
     fn has(&self, special: Special) -> bool {
         self.special.contains(&special)
     }
+}
+
+/// Applies the checks of rules version 5 that several kinds share, after the record has passed those of its own kind.
+pub(crate) fn check_shared(state: &State, content: &Content, record: &Record) -> Result<(), Refusal> {
+    if state.takes_reserved_room(content, record) && state.enforces(Guard::ReservedRoom) {
+        return Err(Refusal::TooManyActs);
+    }
+    if state.exposes_unscanned_ballots(content, record) && state.enforces(Guard::ScannerGap) {
+        return Err(Refusal::SmallCell);
+    }
+    Ok(())
 }
 
 /// Returns whether a court bundle may include records of this kind as context, even if they are not about the bundle's

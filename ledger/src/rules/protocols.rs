@@ -8,7 +8,9 @@ use super::acts::{ActEffect, Issuer, Legal, RecordedAct, in_force};
 use super::ballots::{Basis, Cell, CellSum};
 use super::definition::Form;
 use super::denial::{Denial, require};
-use super::keys::unit_of;
+use super::keys::{Majority, unit_of};
+use super::seals::Stage;
+use super::versions::Guard;
 use super::{Context, Decision, accept};
 use crate::commitment::Commitment;
 use crate::forms;
@@ -208,6 +210,13 @@ impl State {
         legal.recounts.get(&unit).is_some_and(|ordered| newest.is_none_or(|leaf| leaf < *ordered))
     }
 
+    /// Returns the number of ballots in the unit's own cell, if its hand protocol hides their counts although they are
+    /// enough to be shown. Rules version 5 rejects such a protocol.
+    pub(crate) fn needlessly_hidden_ballots(&self, unit: UnitId) -> Option<u64> {
+        let (ballots, _) = self.hand_protocol(unit)?.cells.get(&self.definition.shown_constituency(unit.station))?;
+        Some(u64::from(*ballots)).filter(|ballots| *ballots > 0 && self.may_show(*ballots))
+    }
+
     /// Checks that a form's line values are in range and that its vote counts may be published.
     ///
     /// `counts` may be empty. Otherwise it needs one value for each ballot position of constituency `home`, and must
@@ -231,8 +240,9 @@ impl State {
 
 pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
     let stated = ProtocolBasis::from_number(body.basis).ok_or(Denial::field("basis"))?;
-    check_signers(state, record, stated)?;
+    let majority = check_signers(state, record, stated)?;
     let unit_id = unit_of(record)?;
+    check_late_recount(state, stated, unit_id, time_ms)?;
     let form = check_body(state, body, stated, unit_id, time_ms)?;
     let basis = stated.side();
     let default = UnitState::default();
@@ -277,18 +287,32 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     } else if ballot_count(body) != unit.papers() {
         flags.push(Flag::with(FlagCode::PapersDiffer, unit.papers()));
     }
-    accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
+    accept(flags, move |state, leaf| {
+        if majority == Majority::Imposed {
+            state.details_mut(unit_id).by_imposed_keys = Some(id);
+        }
+        put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol });
+    })
+}
+
+/// Checks that a protocol after the Results seal is the hand protocol that a recount order awaits. Before rules version
+/// 5, no such protocol gets this far.
+fn check_late_recount(state: &State, stated: ProtocolBasis, unit: UnitId, time_ms: u64) -> Result<(), Refusal> {
+    let is_awaited = || stated.side() == Basis::Hand && state.awaits_recount(unit, &state.legal_at(time_ms));
+    if state.seal(Stage::Results).is_none() || is_awaited() { Ok(()) } else { Err(Refusal::StageClosed) }
 }
 
 /// Checks who signed a protocol. Normally a quorum of the unit's members must sign. Before rules version 4, the
 /// commission may sign a transcribed protocol instead. Since version 4, a transcribed protocol must be signed by two
-/// organisations.
-fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
+/// organisations. Since version 5, the members who sign a hand protocol must hold a majority of the seats.
+fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<Majority, Refusal> {
     match stated {
-        ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
-        ProtocolBasis::Transcribed if state.check_commission(record).is_ok() => Ok(()),
-        _ => state.check_member_quorum(record),
+        ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record)?,
+        ProtocolBasis::Transcribed if state.check_commission(record).is_ok() => {}
+        ProtocolBasis::Machine => state.check_member_quorum(record)?,
+        _ => return state.check_member_majority(record),
     }
+    Ok(Majority::Appointed)
 }
 
 /// Checks that a protocol's body is well-formed and that its figures may be published. Returns the form on which the
@@ -442,7 +466,12 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     let own_shown = !body.counts.is_empty();
     let due = state.definition.constituencies().iter().map(|constituency| constituency.number);
     let due = due.filter(|number| basis == Basis::Hand && !(own_shown && *number == home));
-    if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
+    // Otherwise a station could file false counts that no observer's copy can be compared with.
+    let must_be_shown =
+        |cell: &Cell| cell.constituency == home && cell.papers > 0 && state.may_show(cell.papers.into());
+    let hides_too_much = body.cells.iter().any(must_be_shown) && state.enforces(Guard::ShownOwnCell);
+    let is_valid = body.cells.iter().map(|cell| cell.constituency).eq(due) && !hides_too_much;
+    if is_valid { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
 /// Checks that a new protocol may replace the protocol `in_force`, and returns the leaf index of the replaced protocol,

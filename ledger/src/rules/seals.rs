@@ -3,6 +3,7 @@
 use super::cases::open_cases;
 use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
+use super::versions::Guard;
 use super::{Context, Decision, accept};
 use crate::codec::CodecError;
 use crate::ids::{Digest, Maybe};
@@ -112,6 +113,18 @@ impl VotingSeal {
     }
 }
 
+/// What the last two stage seals fixed. A state that version 0.2 saved has neither field.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct Sealed {
+    /// The digest of the tally in the Results seal.
+    #[n(0)]
+    pub(crate) results: Option<Digest>,
+    /// The ledger time of the Archive seal, in milliseconds.
+    #[n(1)]
+    archived_ms: Option<u64>,
+}
+
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,
 /// because more duplicates suggest a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
@@ -178,8 +191,14 @@ fn decide_stage(
     if stage == Stage::Results {
         flags.extend(state.late_result_flag(time_ms));
     }
+    let tally = seal.tally.0;
     accept(flags, move |state, leaf| {
         state.seals.insert(stage, leaf);
+        match stage {
+            Stage::Results => state.sealed.get_or_insert_default().results = tally,
+            Stage::Archive => state.sealed.get_or_insert_default().archived_ms = Some(time_ms),
+            Stage::Roll | Stage::Voting => {}
+        }
         if fixes_capacities {
             state.update_all_blocked();
         }
@@ -216,6 +235,23 @@ fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
 }
 
 impl State {
+    /// Returns the time at which acts are evaluated when the ledger's time is `time_ms`. It stops at the Archive seal,
+    /// because statements keep moving the ledger's time when nobody can cancel an act any more. No record that is
+    /// accepted after that seal depends on an act.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn legal_time_ms(&self, time_ms: u64) -> u64 {
+        let archived_ms = self.sealed.as_ref().and_then(|sealed| sealed.archived_ms);
+        archived_ms.filter(|_| self.enforces(Guard::ArchiveTime)).unwrap_or(time_ms)
+    }
+
+    /// Returns whether this saved state must be rebuilt, because its result may depend on when it was archived.
+    pub(crate) fn lacks_archive_time(&self) -> bool {
+        self.seals.contains_key(&Stage::Archive)
+            && self.sealed.as_ref().is_none_or(|sealed| sealed.archived_ms.is_none())
+            && self.acts.iter().any(|act| act.act.effective_ms > act.recorded_ms)
+    }
+
     /// Returns whether voting has ended in every unit and all ballot batches are accounted for.
     pub(super) fn has_voting_ended(&self, time_ms: u64) -> bool {
         let legal = self.legal_at(time_ms);

@@ -7,6 +7,7 @@
 
 use super::Content;
 use super::protocols::{LineValue, moves_own_ballots};
+use super::seals::Stage;
 use super::summary::{SummaryTable, check_table};
 use crate::entry::Stub;
 use crate::record::{Kind, Scope};
@@ -80,6 +81,8 @@ impl State {
                 (!is_possible).then(|| format!("the rules give \"{}\" first", Verdict::Refused(first)))
             }
             Ok(()) => match stated {
+                // Whether a recount was awaited depends on the scope.
+                Refusal::StageClosed if kind == Kind::Protocol && self.seal(Stage::Results).is_some() => None,
                 Refusal::KeyNotValidNow
                 | Refusal::KeyRevoked
                 | Refusal::SequenceUsed

@@ -1,7 +1,7 @@
 //! Units that count without a ballot scanner, and mobile boxes that were not used (since rules version 4).
 
 use super::denial::Denial;
-use super::keys::unit_of;
+use super::keys::{Majority, unit_of};
 use super::{Context, Decision, accept};
 use crate::record::UnitId;
 use crate::state::State;
@@ -90,7 +90,10 @@ pub(super) fn decide(state: &State, body: &UnitSetup, &Context { record, .. }: &
             })
         }
         Setup::Unused => {
-            state.check_member_quorum(record)?;
+            // The declaration removes the box from the bound, and nothing could confirm it later.
+            if state.check_member_majority(record)? == Majority::Imposed {
+                return Err(Refusal::QuorumMissing.into());
+            }
             if !unit.is_mobile() {
                 return Err(Refusal::ScopeInvalid.into());
             }

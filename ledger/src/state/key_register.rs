@@ -38,6 +38,11 @@ impl KeyRegister {
         self.entries.get_mut(id)
     }
 
+    /// Iterates over the keys whose scope is `station` or one of its units, including revoked keys.
+    pub(crate) fn of_station(&self, station: u32) -> impl Iterator<Item = (&KeyId, &KeyEntry)> {
+        self.by_station.get(&Some(station)).into_iter().flatten().filter_map(|id| self.entries.get_key_value(id))
+    }
+
     /// Iterates over the unrevoked keys whose scope covers `unit`, in ascending order of id.
     pub(crate) fn covering(&self, unit: UnitId) -> impl Iterator<Item = (&KeyId, &KeyEntry)> {
         let ids_of = |station| self.by_station.get(&station).into_iter().flatten();

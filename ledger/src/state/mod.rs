@@ -163,6 +163,9 @@ pub struct State {
     /// The keys that KeyReplacement records have replaced (rules version 4).
     #[n(32)]
     pub(crate) replacements: Option<crate::rules::keys::Replacements>,
+    /// What the Results and Archive seals fixed. No verdict depends on it.
+    #[n(33)]
+    pub(crate) sealed: Option<crate::rules::seals::Sealed>,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most
@@ -472,28 +475,6 @@ impl State {
 }
 
 impl State {
-    /// Returns the version of the rules for this ledger, which the genesis record fixes permanently. Returns 1 if the
-    /// genesis record has not been applied yet.
-    #[must_use]
-    pub fn rules(&self) -> u32 {
-        self.election.as_ref().map_or(1, |election| election.rules_version)
-    }
-
-    /// Returns whether this ledger uses rules version 2 or later.
-    pub(crate) fn has_rules_2(&self) -> bool {
-        self.rules() >= 2
-    }
-
-    /// Returns whether this ledger uses rules version 3 or later.
-    pub(crate) fn has_rules_3(&self) -> bool {
-        self.rules() >= 3
-    }
-
-    /// Returns whether this ledger uses rules version 4 or later.
-    pub(crate) fn has_rules_4(&self) -> bool {
-        self.rules() >= 4
-    }
-
     /// Returns the ledger time that the next leaf gets if its batch of records is dated `batch_ms`. The function is
     /// idempotent: passing its result back in returns the same time.
     #[must_use]

@@ -1,7 +1,7 @@
 //! The facts about each unit that only version 4 of the rules keeps.
 
 use super::State;
-use crate::ids::RecordId;
+use crate::ids::{Digest, RecordId};
 use crate::record::UnitId;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -53,6 +53,15 @@ pub(crate) struct UnitRegisterEntry {
     /// The ids of announced protocols, each with the leaf of its notice.
     #[n(10)]
     pub(crate) notices: Vec<(RecordId, u64)>,
+    /// The hand protocols that acts in force confirm (rules version 5).
+    #[n(11)]
+    pub(crate) confirmed: Option<Vec<RecordId>>,
+    /// The latest hand protocol whose majority depended on imposed keys (rules version 5).
+    #[n(12)]
+    pub(crate) by_imposed_keys: Option<RecordId>,
+    /// The leaf of each copy of the hand protocol, with the digest of its counts (rules version 5).
+    #[n(13)]
+    pub(crate) copies: Option<Vec<(u64, Digest)>>,
 }
 
 impl State {

@@ -129,6 +129,12 @@ impl UnitState {
         self.identified().saturating_sub(self.voided.len() as u64)
     }
 
+    /// Returns the number of ballots that the unit handed out according to the ledger. A voter who was identified
+    /// offline after an earlier admission received one too.
+    pub(crate) fn served(&self) -> u64 {
+        self.with_ballot() + u64::from(self.conflicts)
+    }
+
     /// Returns whether the entry at `leaf` is one of the unit's [`admissions`](Self::admissions).
     #[must_use]
     pub fn has_admitted(&self, leaf: u32) -> bool {

@@ -3,6 +3,7 @@
 use super::{ConstituencyResult, MajorityContest, Seats, SecondRound, own_counts, seats_with_lots, units_of};
 use crate::kinds::Basis;
 use crate::record::UnitId;
+use crate::rules::versions::Guard;
 use crate::state::{Legal, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -59,6 +60,8 @@ pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
         let withheld = match hand_protocol {
             _ if home == 0 => Some(UnitWithheld::NoOwnConstituency),
             Some(protocol) if protocol.blocked => Some(UnitWithheld::RelationBroken),
+            // The counts are still owed, whatever the protocol says.
+            _ if state.needlessly_hidden_ballots(id).is_some() && state.enforces(Guard::HiddenLabels) => None,
             _ if empty(&machine) || empty(&hand) => Some(UnitWithheld::TooFewPapers),
             _ => None,
         };

@@ -37,6 +37,11 @@ pub fn reason(slug: &str, language: Language) -> &str {
         "annulled-in-total" => language.say("Annulled after the total was opened"),
         "replaced-in-total" => language.say("Corrected after the total was opened"),
         "annulled-without-protocol" => language.say("Annulled without a usable protocol"),
+        "protocol-unconfirmed" => language.say("The hand protocol needs a confirmation"),
+        "surplus-ballots" => language.say("More ballots than admitted voters"),
+        "line-unconfirmed" => language.say("The number of voters in the protocol differs from the ledger's"),
+        "counts-hidden" => language.say("The protocol hides counts that it should show"),
+        "unusual-signers" => language.say("The protocol was not signed by the members who were first registered"),
         other => other,
     }
 }
@@ -48,6 +53,7 @@ pub fn effect(slug: &str, language: Language) -> &str {
         "missing" => language.say("ballots that may be missing"),
         "excess" => language.say("ballots that may be wrongly counted"),
         "cancelled" => language.say("ballots that may have been cancelled"),
+        "base" => language.say("voters who may or may not count towards the majority"),
         other => other,
     }
 }
@@ -62,6 +68,9 @@ pub fn remedy(slug: &str, language: Language) -> &str {
         "cell-proof" => language.say("The unit files a new proof of its hidden counts."),
         "release" => language.say("The holders open the total."),
         "act" => language.say("No count can resolve this. The commission or a court decides by an act."),
+        "confirmation" => {
+            language.say("The unit corrects its protocol, or two organisations check the paper and confirm it.")
+        }
         other => other,
     }
 }

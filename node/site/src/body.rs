@@ -375,6 +375,7 @@ fn legal_act(act: &LegalAct) -> Value {
         ActEffect::RaiseCapacity { constituency, ballots } => {
             json!({ "constituency": constituency, "ballots": ballots })
         }
+        ActEffect::Confirm { protocol } => json!({ "protocol": protocol }),
     };
     json!({
         "number": act.number,

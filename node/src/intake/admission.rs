@@ -462,13 +462,15 @@ impl Intake {
         }
     }
 
-    /// Refuses a record whose vote counts must not become public, so that it never reaches any node's Raft log.
+    /// Refuses a record whose vote counts must not become public, so that it never reaches any node's Raft log. Also
+    /// refuses the few records that the rules accept but that would harm the election.
     fn check_counts(&self, authentic: &Authentic) -> AdmissionResult {
-        if !authentic.content().can_show_counts() {
+        if matches!(authentic.content(), Content::Identification(..)) {
             return AdmissionResult::Authentic;
         }
         let now_ms = self.time.now_ms();
-        match self.ledger.state.read().exposes_counts(now_ms, authentic) {
+        let state = self.ledger.state.read();
+        match state.exposes_counts(now_ms, authentic).or_else(|| state.admission_refusal(now_ms, authentic)) {
             Some(refusal) => AdmissionResult::TurnedAway { author: authentic.record().author_key(), refusal },
             None if is_nationwide_total(authentic) => AdmissionResult::Total,
             None => AdmissionResult::Authentic,

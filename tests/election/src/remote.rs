@@ -147,11 +147,17 @@ impl World {
 
     /// Builds a holder's share complaint against a unit's newest cell proof, even if the share is valid.
     pub fn complaint(&self, holder: u8, unit: UnitId) -> ShareComplaint {
-        let newest = self.state.cell_proofs(unit).last().unwrap();
-        let (body, ciphertext) = self.proof_at(newest.leaf, holder);
+        self.complaint_about(holder, unit, self.state.cell_proofs(unit).last().unwrap().leaf)
+    }
+
+    /// Like [`complaint`](Self::complaint), against the cell proof at this leaf.
+    #[doc(hidden)]
+    pub fn complaint_about(&self, holder: u8, unit: UnitId, leaf: u64) -> ShareComplaint {
+        let proof = self.state.cell_proof(unit, leaf).unwrap();
+        let (body, ciphertext) = self.proof_at(leaf, holder);
         let holders = self.state.holder_set().unwrap();
-        let evidence = forge::complain(&holder_secret(holder), &holders, unit, newest.id, &body.proof, &ciphertext);
-        ShareComplaint { proof: newest.id, evidence: evidence.unwrap() }
+        let evidence = forge::complain(&holder_secret(holder), &holders, unit, proof.id, &body.proof, &ciphertext);
+        ShareComplaint { proof: proof.id, evidence: evidence.unwrap() }
     }
 
     /// Builds the `Release` body that approves the newest pending release proposal of each given constituency.

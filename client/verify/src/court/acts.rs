@@ -87,5 +87,6 @@ fn describe_effect(
                 false => format!("{text} ({})", place_in_words(Scope::Constituency(*constituency), language)),
             }
         }
+        ActEffect::Confirm { protocol } => say!(language, "confirms protocol {protocol}", protocol),
     }
 }

@@ -1,7 +1,8 @@
-//! Encodes and decodes the definition parts of rules version 4, and holds the list of units without a scanner.
+//! Encodes and decodes the definition parts of kinds 6 to 10, and holds the list of units without a scanner.
 
 use super::carried::CarriedKeys;
 use super::choices::LegalChoices;
+use super::limits::StationLimits;
 use super::territories::Territory;
 use super::{Definition, DefinitionPart};
 use crate::codec;
@@ -17,13 +18,15 @@ pub const TERRITORIES_PART_KIND: u8 = 7;
 pub const NO_SCANNER_PART_KIND: u8 = 8;
 /// The kind number of a definition part that lists keys carried over from a first round.
 pub const CARRIED_KEYS_PART_KIND: u8 = 9;
+/// The kind number of a definition part that lists stations' limits. It requires rules version 5.
+pub const STATION_LIMITS_PART_KIND: u8 = 10;
 
 /// The maximum size of the list items in one definition part, in bytes. This leaves 2 KiB for the record's header and
 /// the part's other fields.
 const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX - 2_048;
 
-/// The definition parts that rules version 4 adds (kinds 6 to 9): legal choices, territories, units without a scanner,
-/// and carried keys.
+/// The definition parts that rules versions 4 and 5 add (kinds 6 to 10): legal choices, territories, units without a
+/// scanner, carried keys and station limits.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExtraParts {
@@ -35,6 +38,8 @@ pub struct ExtraParts {
     pub without_scanner: Vec<UnitId>,
     /// The first round's keys that are carried over to this election.
     pub carried_keys: Option<CarriedKeys>,
+    /// The stations' limits, in ascending order of station.
+    pub station_limits: Vec<StationLimits>,
 }
 
 impl ExtraParts {
@@ -48,6 +53,8 @@ impl ExtraParts {
         contents.extend(split(&self.without_scanner).iter().map(|list| (NO_SCANNER_PART_KIND, codec::encode(list))));
         let carried = self.carried_keys.iter().flat_map(split_carried_keys);
         contents.extend(carried.map(|part| (CARRIED_KEYS_PART_KIND, codec::encode(&part))));
+        let limits = split(&self.station_limits);
+        contents.extend(limits.iter().map(|list| (STATION_LIMITS_PART_KIND, codec::encode(list))));
         let part = |((part_kind, content), number)| DefinitionPart { part_kind, number, content };
         contents.into_iter().zip(first_number..).map(part).collect()
     }
@@ -91,14 +98,14 @@ impl CarriedKeys {
 }
 
 impl Definition {
-    /// Adds a definition part of kind 6 to 9, the kinds that rules version 4 adds. The definition is unchanged on
-    /// error.
+    /// Adds a definition part of kind 6 to 10. The definition is unchanged on error.
     pub(super) fn add_extra_part(&mut self, part: &DefinitionPart) -> Result<(), String> {
         match part.part_kind {
             CHOICES_PART_KIND => self.add_choices(decode(part)?),
             TERRITORIES_PART_KIND => self.add_territories(decode(part)?),
             NO_SCANNER_PART_KIND => self.add_units_without_scanner(decode(part)?),
             CARRIED_KEYS_PART_KIND => self.add_carried_keys(decode(part)?),
+            STATION_LIMITS_PART_KIND => self.add_station_limits(decode(part)?),
             other => Err(format!("part kind {other} does not exist")),
         }
     }
@@ -142,7 +149,7 @@ impl Definition {
         self.units_without_scanner().binary_search(&unit).is_err()
     }
 
-    /// Returns the legal choices, territories, units without a scanner, and carried keys.
+    /// Returns the contents of the parts of kinds 6 to 10.
     #[must_use]
     pub fn extra_parts(&self) -> ExtraParts {
         ExtraParts {
@@ -150,6 +157,7 @@ impl Definition {
             territories: self.territories().to_vec(),
             without_scanner: self.units_without_scanner().to_vec(),
             carried_keys: self.carried_keys().cloned(),
+            station_limits: self.station_limits().to_vec(),
         }
     }
 }

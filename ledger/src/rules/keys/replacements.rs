@@ -1,7 +1,7 @@
 //! The rules for replacing the key of a station's member, device or scanner (since rules version 4).
 
 use super::grants::{check_signers, check_unregistered, late_members_flag};
-use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRevocation, SequenceWindow};
+use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRevocation, Majority, SequenceWindow};
 use crate::ids::{KeyId, PublicKey, Signature};
 use crate::record::{Record, Scope};
 use crate::rules::denial::{Denial, require};
@@ -11,7 +11,7 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tamga_proof::governance::RotationReason;
 
 /// The maximum number of keys that a station's own members may replace. The limit is needed because every node stores
@@ -75,6 +75,9 @@ pub(crate) struct Replacements {
     /// The number of keys that each station's own members have replaced.
     #[n(1)]
     by_members: BTreeMap<u32, usize>,
+    /// The new keys that no majority of appointed members chose (rules version 5).
+    #[n(2)]
+    imposed: Option<BTreeSet<KeyId>>,
 }
 
 impl State {
@@ -82,6 +85,12 @@ impl State {
     #[must_use]
     pub fn replacement_of(&self, old: &KeyId) -> Option<KeyId> {
         self.replacements.as_ref()?.successors.get(old).copied()
+    }
+
+    /// Returns whether `key` replaced another without a majority of the station's appointed members. Always false
+    /// before rules version 5.
+    pub(crate) fn is_imposed(&self, key: &KeyId) -> bool {
+        self.replacements.as_ref().and_then(|all| all.imposed.as_ref()).is_some_and(|imposed| imposed.contains(key))
     }
 }
 
@@ -93,8 +102,9 @@ pub(in crate::rules) fn decide_replacement(
     let station = record.scope.station().ok_or(Refusal::ScopeInvalid)?;
     let is_member = |id| state.keys.get(id).is_some_and(|key| key.class == HolderClass::Member);
     let is_by_members = record.signers.iter().any(is_member);
+    let mut majority = Majority::Imposed;
     if is_by_members {
-        check_members(state, record, station, body)?;
+        majority = check_members(state, record, station, body)?;
     } else if state.check_quorum(record).is_err() || state.check_two_organisations(record).is_err() {
         check_signers(state, record, [record.scope], true)?;
     }
@@ -114,13 +124,16 @@ pub(in crate::rules) fn decide_replacement(
             state.revoke(&old, leaf);
             state.insert_keys(vec![(new, entry)], leaf);
             state.replacements.get_or_insert_default().successors.insert(old, new);
+            if majority == Majority::Imposed && state.has_rules_5() {
+                state.replacements.get_or_insert_default().imposed.get_or_insert_default().insert(new);
+            }
         }
     })
 }
 
 /// Checks a key replacement record that was signed by the station's own members.
-fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplacement) -> Result<(), Refusal> {
-    state.check_member_quorum(record)?;
+fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplacement) -> Result<Majority, Refusal> {
+    let majority = state.check_member_majority(record)?;
     // A key that may be stolen must not help to choose its successor. And a scanner's count is a check on the members,
     // so they must not be able to give themselves its key.
     let is_forbidden =
@@ -129,7 +142,7 @@ fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplace
         return Err(Refusal::KeyNotAuthorised);
     }
     let earlier = state.replacements.as_ref().and_then(|all| all.by_members.get(&station)).copied().unwrap_or(0);
-    if earlier + body.keys.len() <= MEMBER_REPLACEMENTS_MAX { Ok(()) } else { Err(Refusal::TooManyActs) }
+    if earlier + body.keys.len() <= MEMBER_REPLACEMENTS_MAX { Ok(majority) } else { Err(Refusal::TooManyActs) }
 }
 
 /// Validates one key replacement in a record whose scope is `scope`, and returns the state's entry for the new key.

@@ -11,10 +11,11 @@ pub(super) use counts::decide_count;
 pub use counts::{AuditCount, BallotCondition, RecordedAuditCount};
 
 use super::denial::require;
+use super::versions::Guard;
 use super::{Context, Decision, accept};
 use crate::ids::RecordId;
 use crate::record::UnitId;
-use crate::state::State;
+use crate::state::{Legal, State};
 use crate::state_cache::compact;
 use crate::tally::{CertainResult, FrozenContest, FrozenResults};
 use crate::verdict::Refusal;
@@ -122,7 +123,17 @@ impl State {
     /// `None` if there is none, for example because a correction has changed the winners.
     #[must_use]
     pub fn paper_audit_of(&self, result: &CertainResult) -> Option<&PaperAudit> {
-        self.latest_audit(|contest| contest.has_outcome_of(result))
+        self.paper_audit_under(result, &self.legal())
+    }
+
+    /// Like [`paper_audit_of`](Self::paper_audit_of), for a caller that has the acts in force. It prefers a plan in
+    /// which the same candidates were in the running.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
+        let is_current = |contest: &FrozenContest| contest.has_same_runners(&contest.under(legal));
+        self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest))
+            .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result)))
     }
 
     fn latest_audit(&self, is_wanted: impl Fn(&FrozenContest) -> bool) -> Option<&PaperAudit> {
@@ -153,7 +164,13 @@ pub(super) fn decide_plan(state: &State, plan: &AuditPlan, &Context { record, id
     // Each outcome gets one roll, even if that roll is never recorded. Otherwise plans could be repeated until a sample
     // misses the false protocols.
     let is_rolled = |audit: &PaperAudit| audit.seed.is_some() || audit.plan.roll_ms <= now_ms;
-    let earlier = |contest: &FrozenContest| state.latest_audit(|other| other.has_same_outcome(contest));
+    // Since version 5, an outcome among other candidates is a different outcome, because it needs other assertions.
+    let ignores_runners = !state.enforces(Guard::NewAuditPlan);
+    let earlier = |contest: &FrozenContest| {
+        state.latest_audit(|other| {
+            other.has_same_outcome(contest) && (ignores_runners || other.has_same_runners(contest))
+        })
+    };
     if frozen.contests.iter().filter_map(earlier).any(is_rolled) {
         return Err(Refusal::AuditExists.into());
     }

@@ -9,6 +9,7 @@ use crate::codec;
 use crate::ids::{Digest, ElectionId};
 use crate::record::UnitId;
 use crate::rules::acts::Legal;
+use crate::rules::versions::Guard;
 use crate::state::State;
 use crate::verdict::Refusal;
 use itertools::{EitherOrBoth, Itertools as _};
@@ -20,7 +21,7 @@ pub const RELEASES_MAX: usize = 2;
 
 /// The minimum number of stations that a group of hidden cells must span. In a constituency's second release, the added
 /// cells and the removed cells must each meet this minimum. The minimum also applies to the whole of a first release
-/// from which annulments have removed a station.
+/// from which annulments have removed a station, and since rules version 5 to the whole of every release.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -303,7 +304,25 @@ impl State {
 
     fn check_set_size(&self, set: &ReleaseSet) -> Result<(), Refusal> {
         let ballots = self.unknown_cells(set.constituency, &set.cells).map(|cell| u64::from(cell.ballots)).sum();
-        if ballots > 0 && self.may_show(ballots) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+        let is_narrow = self.enforces(Guard::ThreeStations) && !self.is_large_group(set.constituency, &set.cells);
+        if ballots > 0 && self.may_show(ballots) && !is_narrow { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+    }
+
+    /// Returns whether annulments have reduced `set` to fewer than three stations. Unlike the rule of version 4, this
+    /// also counts annulled units that admitted voters but never filed a cell. Holders refuse such a release.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_narrowed_by_annulments(&self, set: &ReleaseSet, legal: &Legal) -> bool {
+        let constituency = set.constituency;
+        let mut stations: BTreeSet<u32> =
+            self.unknown_cells(constituency, &set.cells).map(|cell| cell.unit.station).collect();
+        let covered = stations.len();
+        let has_hidden_voters = |unit: &&UnitId| {
+            let voters = self.admitted_voters(**unit, constituency).unwrap_or(0);
+            voters > 0 && !(self.definition.shown_constituency(unit.station) == constituency && self.may_show(voters))
+        };
+        stations.extend(legal.annulled_units.keys().filter(has_hidden_voters).map(|unit| unit.station));
+        covered < stations.len().min(CHANGED_STATIONS_MIN) && self.enforces(Guard::NarrowedRelease)
     }
 
     /// Returns whether `cells` cover enough stations and ballots to be added or removed between two releases. A minimum

@@ -4,7 +4,7 @@
 use super::contest::{Interval, MajorityBase};
 use super::units::{TallyUnit, TallyUnits};
 use crate::definition::{Base, Definition};
-use crate::state::{State, UnitState};
+use crate::state::{ProtocolInForce, State, UnitState};
 use crate::tally::{Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +80,9 @@ pub(super) struct Participation {
     /// The number of voters who took part, computed by summing one protocol line over all units. The election's
     /// definition names that line. This is zero if the definition measures turnout another way.
     pub(super) turnout_line: u64,
+    /// How far the lines that are in doubt may fall short of their protocols' ballots. Displayed shares include this,
+    /// so that a mistyped line does not make them add up to more than the whole.
+    line_shortfall: u64,
 }
 
 impl Participation {
@@ -96,7 +99,11 @@ impl Participation {
                 false => identified_for(unit, constituency),
             };
             sums.ballots += unit.counted().map_or(0, |protocol| unit.ballots(protocol, constituency));
-            sums.share_line.add(read_line(units, unit, share_base(definition)));
+            let line = read_line(units, unit, share_base(definition));
+            sums.share_line.add(line);
+            let is_in_doubt = |_: &&ProtocolInForce| line.min < line.max;
+            let ballots = unit.counted().filter(is_in_doubt).map_or(0, |protocol| unit.ballots(protocol, constituency));
+            sums.line_shortfall += ballots.saturating_sub(line.min);
             sums.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
         }
         sums
@@ -106,7 +113,7 @@ impl Participation {
     pub(super) fn base(&self, definition: &Definition, counts: &[u64], struck: &[u32]) -> ShareBase {
         let (kind, value) = match share_base(definition) {
             Base::ValidBallots => (BaseKind::ValidBallots, valid_votes(counts, struck)),
-            Base::Line(_) => (BaseKind::ProtocolLine, self.share_line.min),
+            Base::Line(_) => (BaseKind::ProtocolLine, self.share_line.min + self.line_shortfall),
             Base::Roll => (BaseKind::Roll, self.roll),
             // The definition allows identified voters only as the base of turnout.
             Base::AllBallots | Base::IdentifiedVoters => (BaseKind::AllBallots, counts.iter().sum()),
@@ -154,18 +161,33 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
 /// Returns one unit's value for the protocol line that `base` names, or zero if `base` is not a protocol line.
 ///
 /// The value is capped at the unit's capacity. If the protocol is missing, the value can be anything from zero to the
-/// capacity. The cap stops a station from forcing a second round by inflating the line.
+/// capacity. The cap limits how far a station can force a second round by inflating the line.
+///
+/// Since rules version 5, an unconfirmed value is a range that also covers the ledger's own figures: the voters who
+/// received a ballot, and the ballots in the protocol. No outcome is named that depends on which of them is right.
 pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Base) -> Interval {
     let Base::Line(code) = base else { return Interval::default() };
     // A line can be a base only in an election with one constituency.
-    let capacity = units.state.capacity(unit.id, 1);
-    match unit.protocol {
-        _ if unit.is_annulled => Interval::default(),
-        Err(_) => Interval::up_to(capacity.unwrap_or(0)),
-        Ok(protocol) => {
-            let value = protocol.lines.iter().find(|line| line.code == *code).map_or(0, |line| line.value);
-            Interval::exactly(capacity.map_or(value, |capacity| value.min(capacity)))
-        }
+    let most = unit.capacities.is_some().then(|| units.ballots_max(unit, 1));
+    let protocol = match unit.protocol {
+        _ if unit.is_annulled => return Interval::default(),
+        Err(_) => return Interval::up_to(most.unwrap_or(0)),
+        Ok(protocol) => protocol,
+    };
+    let stated = protocol.lines.iter().find(|line| line.code == *code).map_or(0, |line| line.value);
+    let capped = most.filter(|_| !unit.is_confirmed).map_or(stated, |most| stated.min(most));
+    if !units.checks.line || unit.is_confirmed || majority_line(units.state.definition()) != Some(code) {
+        return Interval::exactly(capped);
+    }
+    let voters = unit.recorded.map_or(0, UnitState::served);
+    Interval { min: capped.min(voters), max: capped.max(voters).max(unit.ballots(protocol, 1)) }
+}
+
+/// Returns the code of the form line against which a majority is measured, if there is one.
+pub(crate) fn majority_line(definition: &Definition) -> Option<&str> {
+    match &definition.choices().majority_base {
+        Base::Line(code) if definition.needs_majority() => Some(code),
+        _ => None,
     }
 }
 

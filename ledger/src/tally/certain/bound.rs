@@ -1,5 +1,6 @@
 //! Adds up a constituency's counts, and bounds the ballots that they lack or wrongly include.
 
+use super::bases::{majority_line, read_line, share_base};
 use super::contest::Interval;
 use super::total::TotalInForce;
 use super::units::{TallyUnit, TallyUnits, hidden_ballots};
@@ -89,6 +90,19 @@ pub enum Reason {
     ReplacedInTotal,
     /// The unit is annulled and has no usable protocol, so the number of cancelled votes is unknown.
     AnnulledWithoutProtocol,
+    /// The unit's hand protocol only counts once two organisations confirm it (since rules version 5).
+    /// [`State::block_reason`](crate::state::State::block_reason) says why.
+    ProtocolUnconfirmed,
+    /// The unit's hand protocol has more ballots than the unit admitted voters.
+    SurplusBallots,
+    /// The form line that is the base of the majority differs from the ledger's own figures.
+    LineUnconfirmed,
+    /// The unit hides counts that are large enough to be shown, so no copy can be compared with them. This is only ever
+    /// a doubt ([`CertainResult::doubts`](super::CertainResult::doubts)).
+    CountsHidden,
+    /// The unit's hand protocol was signed with keys that were added or replaced, or by the commission alone. This is
+    /// only ever a doubt.
+    UnusualSigners,
 }
 
 impl Reason {
@@ -105,6 +119,11 @@ impl Reason {
             Self::AnnulledInTotal => "annulled-in-total",
             Self::ReplacedInTotal => "replaced-in-total",
             Self::AnnulledWithoutProtocol => "annulled-without-protocol",
+            Self::ProtocolUnconfirmed => "protocol-unconfirmed",
+            Self::SurplusBallots => "surplus-ballots",
+            Self::LineUnconfirmed => "line-unconfirmed",
+            Self::CountsHidden => "counts-hidden",
+            Self::UnusualSigners => "unusual-signers",
         }
     }
 }
@@ -121,6 +140,8 @@ pub enum Effect {
     /// The ballots may end up counting as cancelled votes, like those of an annulled unit. This effect is reported only
     /// for elections that fail when too many votes are cancelled.
     Cancelled,
+    /// The counts are not affected, but the base of the majority is uncertain by this number of voters.
+    Base,
 }
 
 impl Effect {
@@ -131,6 +152,7 @@ impl Effect {
             Self::Missing => "missing",
             Self::Excess => "excess",
             Self::Cancelled => "cancelled",
+            Self::Base => "base",
         }
     }
 }
@@ -155,6 +177,9 @@ pub enum Remedy {
     /// The uncertainty can only be resolved by a legal act, because publishing the counts would reveal individual
     /// votes.
     Act,
+    /// The uncertainty can be resolved by a corrected protocol, or by an act in which two organisations confirm the
+    /// protocol in force.
+    Confirmation,
 }
 
 impl Remedy {
@@ -168,6 +193,7 @@ impl Remedy {
             Self::CellProof => "cell-proof",
             Self::Release => "release",
             Self::Act => "act",
+            Self::Confirmation => "confirmation",
         }
     }
 }
@@ -226,7 +252,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
                 self.add_cancelled(unit);
             }
             Err(reason) => {
-                self.push(reason, Effect::Missing, unit, self.units.capacity(unit, self.constituency));
+                self.push(reason, Effect::Missing, unit, self.units.ballots_max(unit, self.constituency));
                 self.push(reason, Effect::Excess, unit, in_total.ballots);
             }
             Ok(_) if in_total.is_current => {}
@@ -238,16 +264,36 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
                 }
             }
         }
+        if let Some(protocol) = unit.counted() {
+            let shown: u64 = if unit.shown == self.constituency { protocol.counts.iter().sum() } else { 0 };
+            self.add_uncorroborated(unit, shown + if in_total.is_current { in_total.ballots } else { 0 });
+        }
+    }
+
+    /// Adds what the ledger cannot corroborate in a protocol, of which `counted` ballots are in the counts.
+    fn add_uncorroborated(&mut self, unit: &TallyUnit<'_>, counted: u64) {
+        self.push(Reason::SurplusBallots, Effect::Excess, unit, self.units.surplus(unit, self.constituency, counted));
+        let definition = self.units.state.definition();
+        if self.units.checks.line && majority_line(definition).is_some() {
+            let line = read_line(self.units, unit, share_base(definition));
+            self.push(Reason::LineUnconfirmed, Effect::Base, unit, line.max - line.min);
+        }
     }
 
     fn add_cancelled(&mut self, unit: &TallyUnit<'_>) {
+        let is_limited = self.units.state.definition().choices().cancelled_limit().is_some();
         if let Ok(protocol) = unit.protocol {
-            self.annulled.add(Interval::exactly(unit.ballots(protocol, self.constituency)));
+            let ballots = unit.ballots(protocol, self.constituency);
+            let surplus = self.units.surplus(unit, self.constituency, ballots);
+            self.annulled.add(Interval { min: ballots - surplus, max: ballots });
+            if is_limited {
+                self.push(Reason::SurplusBallots, Effect::Cancelled, unit, surplus);
+            }
             return;
         }
-        let capacity = self.units.capacity(unit, self.constituency);
+        let capacity = self.units.ballots_max(unit, self.constituency);
         self.annulled.add(Interval::up_to(capacity));
-        if self.units.state.definition().choices().cancelled_limit().is_some() {
+        if is_limited {
             self.push(Reason::AnnulledWithoutProtocol, Effect::Cancelled, unit, capacity);
         }
     }
@@ -266,9 +312,9 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
             match effect {
                 Effect::Missing => bound.missing = bound.missing.saturating_add(ballots),
                 Effect::Excess => bound.excess = bound.excess.saturating_add(ballots),
-                Effect::Cancelled => {}
+                Effect::Cancelled | Effect::Base => {}
             }
-            let remedy = remedy_for(reason, self.total);
+            let remedy = remedy_for(reason, self.total, self.units.state.has_rules_5());
             bound.causes.push(Cause { reason, effect, remedy, ballots, unit_count: units.len() as u64, units });
         }
         bound.causes.sort_by_key(|cause| Reverse(cause.ballots));
@@ -276,10 +322,18 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
     }
 }
 
-fn remedy_for(reason: Reason, total: &TotalInForce<'_>) -> Remedy {
+fn remedy_for(reason: Reason, total: &TotalInForce<'_>, can_confirm: bool) -> Remedy {
     match reason {
         Reason::ProtocolMissing | Reason::AnnulledWithoutProtocol => Remedy::Protocol,
-        Reason::ProtocolBlocked => Remedy::Correction,
+        Reason::ProtocolUnconfirmed | Reason::SurplusBallots | Reason::LineUnconfirmed if can_confirm => {
+            Remedy::Confirmation
+        }
+        Reason::ProtocolBlocked
+        | Reason::ProtocolUnconfirmed
+        | Reason::SurplusBallots
+        | Reason::LineUnconfirmed
+        | Reason::CountsHidden
+        | Reason::UnusualSigners => Remedy::Correction,
         Reason::RecountAwaited => Remedy::Recount,
         Reason::CellUnproven => Remedy::CellProof,
         Reason::NotReleased => Remedy::Release,

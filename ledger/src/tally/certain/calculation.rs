@@ -58,6 +58,7 @@ impl<'a> Calculation<'a> {
             contenders,
             base,
             cancelled,
+            doubts: Vec::new(),
         }
     }
 

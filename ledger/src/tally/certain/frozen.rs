@@ -5,6 +5,7 @@
 
 use super::bases::{read_line, share_base};
 use super::calculation::Calculation;
+use super::contest::Interval;
 use super::total::TotalInForce;
 use super::units::{TallyUnit, TallyUnits};
 use super::{BaseKind, CertainResult, Outcome};
@@ -76,7 +77,7 @@ pub struct FrozenContest {
     /// The maximum number of ballots that may be wrongly included in `counts`.
     #[n(8)]
     pub excess: u64,
-    /// The figure against which a majority is measured ([`CertainResult::base`]).
+    /// The lowest value of the figure against which a majority is measured ([`CertainResult::base`]).
     #[n(9)]
     pub base: u64,
     /// The highest value that `base` could reach once the missing protocols arrive. It can differ from `base` only if
@@ -100,6 +101,19 @@ impl FrozenContest {
             && self.outcome == result.outcome
             && self.elected == sorted_positions(&result.elected)
             && self.advancing == sorted_positions(&result.advancing)
+    }
+
+    /// Returns this contest with the candidates whom `legal` disqualifies or excludes. The figures stay frozen.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn under(&self, legal: &Legal) -> Self {
+        let disqualified = legal.struck(self.constituency).collect();
+        Self { disqualified, without_seat: LegalStatus::without_seat(legal, self.constituency), ..self.clone() }
+    }
+
+    /// Returns whether `other` disqualifies and excludes the same candidates.
+    pub(crate) fn has_same_runners(&self, other: &Self) -> bool {
+        self.disqualified == other.disqualified && self.without_seat == other.without_seat
     }
 
     /// Returns whether `other` is for this constituency and has the same outcome.
@@ -186,8 +200,9 @@ impl State {
 fn freeze_contest(units: &TallyUnits<'_>, constituency: &Constituency) -> Option<FrozenContest> {
     let calculation = Calculation::new(units, constituency);
     let annulled = calculation.count.annulled;
-    let line_max = calculation.participation.share_line.max;
+    let line = calculation.participation.share_line;
     let result = calculation.finish();
+    let base = if result.base.kind == BaseKind::ProtocolLine { line } else { Interval::exactly(result.base.value) };
     if !result.is_decided() || matches!(result.outcome, Outcome::Annulled | Outcome::NoVote) {
         return None;
     }
@@ -200,8 +215,8 @@ fn freeze_contest(units: &TallyUnits<'_>, constituency: &Constituency) -> Option
         without_seat: LegalStatus::without_seat(units.legal, constituency.number),
         missing: result.bound.missing,
         excess: result.bound.excess,
-        base: result.base.value,
-        base_max: if result.base.kind == BaseKind::ProtocolLine { line_max } else { result.base.value },
+        base: base.min,
+        base_max: base.max,
         annulled_min: annulled.min,
         annulled_max: annulled.max,
         counts: result.counts,

@@ -1,6 +1,6 @@
 //! The certain result: what follows from the counts, however the ballots that cannot be counted were marked.
 //!
-//! Under rules version 4 this is the result. Under earlier versions it is advisory, because they enforce neither the
+//! Since rules version 4 this is the result. Under earlier versions it is advisory, because they enforce neither the
 //! validity of hidden counts nor a unit's capacity. `docs/reference/certain-results.md` is the specification.
 //!
 //! | file | contents |
@@ -11,6 +11,7 @@
 //! | `bases` | [`ShareBase`], [`Turnout`]: the figures that percentages are based on |
 //! | `contest` | the outcome, as a pure function of the counts and the bound |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
+//! | `doubts` | why a result of an earlier rules version would not be certain under version 5 |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
 //! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
 //! | `territories` | [`territory_results`]: sums of the shown counts by territory |
@@ -19,12 +20,14 @@ mod bases;
 mod bound;
 mod calculation;
 mod contest;
+mod doubts;
 mod frozen;
 mod territories;
 mod total;
 mod units;
 mod what_if;
 
+pub(crate) use bases::majority_line;
 pub use bases::{BaseKind, ShareBase, Turnout};
 pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
 pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
@@ -146,6 +149,10 @@ pub struct CertainResult {
     /// The number of votes known to be cancelled. It includes the ballots of annulled units. If the definition says so,
     /// it also includes votes for disqualified candidates.
     pub cancelled: u64,
+    /// Why the outcome is doubtful, although this ledger's rules name it. Rules versions 1 to 4 trust figures that the
+    /// ledger cannot corroborate, and these could change the outcome. Empty if they could not, and under version 5.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub doubts: Vec<Cause>,
 }
 
 impl CertainResult {
@@ -159,7 +166,7 @@ impl CertainResult {
     /// Truncates the list of units under each cause of uncertainty, keeping the `max` units that have the most ballots.
     /// The totals and [`Cause::unit_count`] do not change.
     pub fn truncate_units(&mut self, max: usize) {
-        for cause in &mut self.bound.causes {
+        for cause in self.bound.causes.iter_mut().chain(&mut self.doubts) {
             cause.units.truncate(max);
             cause.units.shrink_to_fit();
         }
@@ -224,6 +231,13 @@ pub fn certain_results(state: &State) -> Vec<CertainResult> {
 /// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
 #[must_use]
 pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
+    let mut results = results_without_doubts(state, legal);
+    doubts::add_doubts(state, legal, &mut results);
+    results
+}
+
+/// Like [`certain_results_under`], for callers that only need the figures and the outcome.
+pub(crate) fn results_without_doubts(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let units = TallyUnits::new(state, legal);
     state
         .definition()
@@ -236,5 +250,7 @@ pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult>
 /// Computes one constituency's certain result under the acts in `legal`.
 #[must_use]
 pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    Calculation::new(&TallyUnits::new(state, legal), constituency).finish()
+    let mut result = Calculation::new(&TallyUnits::new(state, legal), constituency).finish();
+    doubts::add_doubts(state, legal, std::slice::from_mut(&mut result));
+    result
 }

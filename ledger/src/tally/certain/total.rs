@@ -4,9 +4,11 @@ use super::units::{TallyUnit, TallyUnits, hidden_ballots};
 use super::{Reason, Remedy};
 use crate::kinds::Basis;
 use crate::record::UnitId;
-use crate::remote::{CellStatus, ReleaseSet};
+use crate::remote::{CHANGED_STATIONS_MIN, CellStatus, ReleaseSet};
+use crate::rules::versions::Guard;
 use crate::state::RemoteOpening;
 use crate::verdict::Refusal;
+use itertools::Itertools as _;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
@@ -104,10 +106,15 @@ impl<'a> TotalInForce<'a> {
     fn may_reach_the_minimum(&self) -> bool {
         let ballots = |unit: &TallyUnit<'_>| match unit.protocol {
             Ok(protocol) => hidden_ballots(protocol, self.constituency),
-            Err(_) => self.units.capacity(unit, self.constituency),
+            Err(_) => self.units.ballots_max(unit, self.constituency),
         };
-        let units = self.units.all.iter().filter(|unit| !unit.is_annulled);
-        self.units.state.may_show(units.map(ballots).fold(0, u64::saturating_add))
+        let state = self.units.state;
+        let units = || self.units.all.iter().filter(|unit| !unit.is_annulled);
+        let has_secret_cell =
+            |unit: &&TallyUnit<'_>| ballots(unit) > 0 && !state.is_cell_known(unit.id, self.constituency);
+        let mut stations = units().filter(has_secret_cell).map(|unit| unit.id.station).dedup();
+        state.may_show(units().map(ballots).fold(0, u64::saturating_add))
+            && (!state.enforces(Guard::ThreeStations) || stations.nth(CHANGED_STATIONS_MIN - 1).is_some())
     }
 }
 

@@ -179,6 +179,7 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
         ActEffect::RaiseCapacity { constituency, ballots } => {
             format!("{ballots} ({})", names::place(definition, Scope::Constituency(*constituency), language))
         }
+        ActEffect::Confirm { protocol } => protocol.to_string(),
     })
 }
 

@@ -63,6 +63,9 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
             ballots,
             constituency
         ),
+        ActEffect::Confirm { protocol } => {
+            say!(language, "confirms that protocol {protocol} of {place} agrees with the paper", protocol, place)
+        }
     };
     let issuer = Issuer::from_number(act.issuer);
     let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));

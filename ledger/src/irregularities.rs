@@ -1,0 +1,164 @@
+//! Irregularities that no verdict flags, computed from the state under every rules version.
+//!
+//! Tamga's own reports and pages share this module. It is not part of the API.
+
+use crate::ids::KeyId;
+use crate::kinds::{Basis, HolderClass, Stage};
+use crate::record::UnitId;
+use crate::rules::countersigns::digest_counts;
+use crate::state::{KeyEntry, State};
+use crate::tally::{majority_line, results_digest};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+pub use crate::rules::room::SMALL_LISTS;
+pub use crate::rules::versions::Guard;
+
+/// Something unusual about one unit's figures.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(tag = "note", rename_all = "kebab-case")]
+pub enum UnitNote {
+    /// The hand protocol hides the counts of its own constituency, although it has enough `ballots` to show them.
+    CountsHidden {
+        /// The number of ballots in the hidden cell.
+        ballots: u64,
+    },
+    /// The line that is the base of the majority is above the unit's voters, or below its ballots.
+    LineImplausible {
+        /// The figure on the line.
+        line: u64,
+        /// The number of voters who received a ballot, according to the ledger.
+        voters: u64,
+        /// The number of ballots in the protocol.
+        ballots: u64,
+    },
+    /// The unit admitted more voters than its ceiling.
+    AboveCeiling {
+        /// The number of voters whom the unit admitted.
+        voters: u64,
+        /// The ceiling in the definition.
+        ceiling: u64,
+    },
+    /// The counts on a copy differ from a hand protocol that was filed after it (since rules version 5).
+    EarlierCopyDiffers {
+        /// The leaf index of the copy.
+        leaf: u64,
+    },
+}
+
+/// Returns the notes about all units, in ascending order of unit.
+#[must_use]
+pub fn unit_notes(state: &State) -> Vec<(UnitId, UnitNote)> {
+    let notes = |unit: &UnitId| notes_of(state, *unit).into_iter().zip(std::iter::repeat(*unit));
+    state.units().keys().flat_map(notes).map(|(note, unit)| (unit, note)).collect()
+}
+
+/// Returns the notes about one unit.
+#[must_use]
+pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
+    let Some(unit) = state.unit(id) else { return Vec::new() };
+    let mut notes = Vec::new();
+    notes.extend(
+        state.exceeded_ceiling(id).map(|ceiling| UnitNote::AboveCeiling { voters: unit.identified(), ceiling }),
+    );
+    notes.extend(state.needlessly_hidden_ballots(id).map(|ballots| UnitNote::CountsHidden { ballots }));
+    let Some(protocol) = unit.protocol(Basis::Hand) else { return notes };
+
+    let stated =
+        majority_line(state.definition()).and_then(|code| protocol.lines.iter().find(|line| line.code == code));
+    if let Some(line) = stated.map(|line| line.value) {
+        let voters = unit.served();
+        let ballots = state.hand_ballots(id, 1).unwrap_or(0);
+        notes.extend((line > voters || line < ballots).then_some(UnitNote::LineImplausible { line, voters, ballots }));
+    }
+    // A copy that came after the protocol was compared with it, and has a flag of its own.
+    let copies = state.details(id).into_iter().flat_map(|details| details.copies.iter().flatten());
+    let differing = copies.filter(|(leaf, counts)| *leaf < protocol.leaf && *counts != digest_counts(&protocol.counts));
+    notes.extend(differing.map(|(leaf, _)| UnitNote::EarlierCopyDiffers { leaf: *leaf }));
+    notes
+}
+
+/// Why a station's key is reported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeyIrregularity {
+    /// The key is beyond the station's seats or machines. Before rules version 5 the definition has no seats, so this
+    /// covers every member's key that was added after the station's first registration.
+    Surplus,
+    /// The key replaced another. Under rules version 5, the appointed members chose it.
+    Replacement,
+    /// The key replaced another, without a majority of the appointed members (since rules version 5).
+    Imposed,
+}
+
+/// A station's key that is not one of those first registered for its seats and machines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct KeyNote {
+    /// The station that the key signs for.
+    pub station: u32,
+    /// The key's id.
+    pub key: KeyId,
+    /// Whether the key belongs to a member, a device or a scanner.
+    pub class: HolderClass,
+    /// The leaf index of the record that registered the key.
+    pub leaf: u64,
+    /// Why the key is reported.
+    pub irregularity: KeyIrregularity,
+}
+
+/// Returns the surplus keys and replacements of all stations, in ascending order of station.
+#[must_use]
+pub fn key_notes(state: &State) -> Vec<KeyNote> {
+    state.definition().stations().keys().flat_map(|station| key_notes_of(state, *station)).collect()
+}
+
+/// Returns one station's surplus keys and replacements, oldest first. Revoked keys are included.
+#[must_use]
+pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
+    if !state.enforces(Guard::KeyReport) {
+        return Vec::new();
+    }
+    let mut found = BTreeMap::new();
+    for unit in state.units_of(crate::record::Scope::Station(station)) {
+        for class in [HolderClass::Member, HolderClass::Device, HolderClass::Scanner] {
+            let originals = state.original_keys(unit, class);
+            let expected = expected_keys(state, unit, class, &originals);
+            found.extend(originals.iter().skip(expected).map(|(id, _)| (*id, KeyIrregularity::Surplus)));
+        }
+    }
+    for successor in state.keys.of_station(station).filter_map(|(id, _)| state.replacement_of(id)) {
+        let is_imposed = state.is_imposed(&successor);
+        found.insert(successor, if is_imposed { KeyIrregularity::Imposed } else { KeyIrregularity::Replacement });
+    }
+    let note = |(key, irregularity)| {
+        state.key(&key).map(|entry| KeyNote { station, key, class: entry.class, leaf: entry.leaf, irregularity })
+    };
+    let mut notes: Vec<KeyNote> = found.into_iter().filter_map(note).collect();
+    notes.sort_by_key(|note| note.leaf);
+    notes
+}
+
+/// Returns how many keys of `class` a unit should have. `originals` are the keys that it has, oldest first.
+pub(crate) fn expected_keys(
+    state: &State,
+    unit: UnitId,
+    class: HolderClass,
+    originals: &[(KeyId, &KeyEntry)],
+) -> usize {
+    let Some(election) = state.election() else { return 0 };
+    let limits = state.definition().limits_of(election, unit.station);
+    match class {
+        HolderClass::Member if state.has_rules_5() => limits.seats as usize,
+        HolderClass::Member => originals.chunk_by(|a, b| a.1.leaf == b.1.leaf).next().map_or(0, <[_]>::len),
+        HolderClass::Device => limits.desks as usize,
+        _ => usize::from(state.has_scanner(unit)),
+    }
+}
+
+/// Returns whether the counts or the bound now differ from those that the Results seal covers. A recount, a release or
+/// an act can lawfully change them until the Archive seal.
+#[must_use]
+pub fn has_changed_since_results_seal(state: &State) -> bool {
+    let sealed = state.seal(Stage::Results).and(state.sealed.as_ref()).and_then(|sealed| sealed.results);
+    sealed.is_some_and(|digest| digest != results_digest(state, state.time_ms()))
+}

@@ -1,0 +1,51 @@
+//! Records that the rules would accept, but that nodes turn away (docs/reference/RULES.md §19).
+//!
+//! The verdicts of a released version never change, so this is how a later finding can protect an older ledger. A
+//! dishonest node can skip these checks.
+
+use super::Content;
+use super::acts::RecordedAct;
+use super::seals::Stage;
+use super::versions::Guard;
+use crate::state::State;
+use crate::submission::{Authentic, parse_unsigned};
+use crate::verdict::Refusal;
+use std::collections::BTreeSet;
+
+impl State {
+    /// Returns why a node keeps this record out of the ledger although the rules would accept it now.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
+        let content = authentic.content();
+        let record = authentic.record();
+        let is_older = self.enforces(Guard::Admission) && !self.has_rules_5();
+        let refusal = match content {
+            // A quorum could cancel the acts, and must be able to end an election whose list of acts is full.
+            Content::Seal(seal) if seal.stage == Stage::Archive as u8 && self.enforces(Guard::PendingActs) => {
+                let is_early = !self.pending_acts(self.sequenced_ms(time_ms)).is_empty();
+                (is_early && self.check_quorum(record).is_err()).then_some(Refusal::SealPremature)?
+            }
+            _ if is_older && self.takes_reserved_room(content, record) => Refusal::TooManyActs,
+            _ if is_older && self.exposes_unscanned_ballots(content, record) => Refusal::SmallCell,
+            _ => return None,
+        };
+        self.review(time_ms, authentic)?.is_accepted().then_some(refusal)
+    }
+
+    /// Like [`admission_refusal`](Self::admission_refusal), for a record that is not signed yet.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn draft_admission_refusal(&self, time_ms: u64, record: &[u8]) -> Option<Refusal> {
+        self.admission_refusal(time_ms, &parse_unsigned(record, &self.election_id(), self).ok()?)
+    }
+
+    /// Returns the acts that take effect after `time_ms`, except those that an act in force has set aside.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn pending_acts(&self, time_ms: u64) -> Vec<&RecordedAct> {
+        let in_force = super::acts::in_force(&self.acts, time_ms);
+        let set_aside: BTreeSet<_> = in_force.iter().filter_map(|act| act.act.effect.about()).collect();
+        self.acts.iter().filter(|act| act.act.effective_ms > time_ms && !set_aside.contains(&act.id)).collect()
+    }
+}

@@ -1,0 +1,59 @@
+//! Finds the outcomes of rules versions 1 to 4 that rest on figures which the ledger cannot corroborate.
+//!
+//! Verdicts read those outcomes, so they cannot change. Instead, the result is computed again as version 5 would, and
+//! every output shows a warning if that names fewer winners.
+
+use super::calculation::Calculation;
+use super::contest::Conclusion;
+use super::units::TallyUnits;
+use super::{Cause, CertainResult, Reason};
+use crate::irregularities::expected_keys;
+use crate::kinds::{HolderClass, ProtocolBasis};
+use crate::record::UnitId;
+use crate::rules::versions::Guard;
+use crate::state::{Legal, ProtocolInForce, State};
+
+/// Fills in [`CertainResult::doubts`].
+pub(super) fn add_doubts(state: &State, legal: &Legal, results: &mut [CertainResult]) {
+    if state.has_rules_5() || !state.enforces(Guard::Doubts) || !results.iter().any(names_anything) {
+        return;
+    }
+    let units = TallyUnits::with_doubts(state, legal);
+    for result in results.iter_mut().filter(|result| names_anything(result)) {
+        let Some(constituency) = state.definition().constituency(result.constituency) else { continue };
+        let calculation = Calculation::new(&units, constituency);
+        if !supports(&calculation.conclude(), result) {
+            let is_new = |cause: &Cause| !result.bound.causes.contains(cause);
+            result.doubts = calculation.count.bound.causes.into_iter().filter(is_new).collect();
+        }
+    }
+}
+
+/// Returns why version 5 would not count this protocol, apart from its size.
+pub(super) fn find_doubt(state: &State, unit: UnitId, protocol: &ProtocolInForce) -> Option<Reason> {
+    if state.needlessly_hidden_ballots(unit).is_some() {
+        return Some(Reason::CountsHidden);
+    }
+    let is_usual = if protocol.basis == ProtocolBasis::Transcribed && protocol.signers.len() == 1 {
+        // The commission alone can hide negative votes in a cell, even in one without ballots.
+        protocol.cells.is_empty()
+    } else {
+        let mut members = state.original_keys(unit, HolderClass::Member);
+        members.truncate(expected_keys(state, unit, HolderClass::Member, &members));
+        let is_first = |signer| members.iter().any(|(id, _)| id == signer);
+        protocol.basis == ProtocolBasis::Transcribed || protocol.signers.iter().all(is_first)
+    };
+    (!is_usual).then_some(Reason::UnusualSigners)
+}
+
+fn names_anything(result: &CertainResult) -> bool {
+    result.is_decided() || result.second_round || !result.elected.is_empty()
+}
+
+/// Returns whether the stricter `conclusion` names everything that `result` does.
+fn supports(conclusion: &Conclusion, result: &CertainResult) -> bool {
+    (conclusion.outcome == result.outcome || !result.is_decided())
+        && (conclusion.second_round || !result.second_round)
+        && result.elected.iter().all(|named| conclusion.elected.iter().any(|one| one.position == named.position))
+        && result.advancing.iter().all(|named| conclusion.advancing.iter().any(|one| one.position == named.position))
+}
