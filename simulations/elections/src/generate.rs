@@ -1,0 +1,324 @@
+//! Generates a story: an ordinary election day with gaps, into which mishaps, acts and misuse are mixed at random.
+//!
+//! Nothing here aims at a known fault. The only bias is that a story's extra moves mostly concern one unit, and that
+//! some are followed up, as a recount order is by a protocol.
+
+use crate::random::Random;
+use crate::scenario::{Party, ROLL, Scenario};
+use crate::story::{Counts, Decision, Edit, Misuse, Move, Route, Visit};
+use tamga_ledger::kinds::{HolderClass, Phase, Setup, Stage};
+use tamga_ledger::record::{Scope, UnitId};
+
+/// Returns the election and the story of a seed.
+pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
+    let mut random = Random::new(seed);
+    let scenario = Scenario::generate(&mut random);
+    let units = scenario.units();
+    let focus = match scenario.party {
+        Party::Station(station) | Party::Minority(station) => UnitId { station, unit: 1 },
+        Party::Board(unit) => unit,
+        _ => random.pick(&units),
+    };
+    let mut generator = Generator { random, scenario: &scenario, units, focus, moves: Vec::new() };
+    generator.add_day();
+    generator.add_evening();
+    generator.add_aftermath();
+    for _ in 0..generator.random.between(0, 6) {
+        generator.add_event();
+    }
+    if scenario.party != Party::Nobody {
+        (0..generator.random.between(1, 3)).for_each(|_| generator.add_misuse());
+    }
+    let moves = generator.moves;
+    (scenario, moves)
+}
+
+struct Generator<'a> {
+    random: Random,
+    scenario: &'a Scenario,
+    units: Vec<UnitId>,
+    /// The unit that most extra moves concern.
+    focus: UnitId,
+    moves: Vec<Move>,
+}
+
+impl Generator<'_> {
+    fn add_day(&mut self) {
+        let mut visits = Vec::new();
+        for unit in self.units.clone() {
+            if unit.is_mobile() && self.random.chance(35) {
+                self.add_usually(Move::DeclareUnused(unit));
+                continue;
+            }
+            self.add_usually(Move::Open(unit));
+            let tastes = [9, 9, 9, 2, 1].map(|most| self.random.between(1, most).pow(2));
+            let mut own = Vec::new();
+            if self.scenario.constituency_of(unit.station) != 0 {
+                for _ in 0..if unit.is_mobile() { 1 } else { 2 } {
+                    let voters = self.random.between(1, 6);
+                    own.push(self.visit(unit, unit.station, voters, &tastes));
+                }
+            }
+            for _ in 0..self.random.weighted(&[4, 5, 1]) {
+                let home = self.random.between(1, self.scenario.ordinary_stations.into()) as u32;
+                let voters = self.random.between(1, 4);
+                own.push(self.visit(unit, home, voters, &tastes));
+            }
+            visits.push(own);
+        }
+        self.interleave(visits);
+        self.moves.push(Move::WaitForEvening);
+    }
+
+    fn visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Move {
+        let mut ballots = [0; 5];
+        (0..voters).for_each(|_| ballots[self.random.weighted(tastes)] += 1);
+        let route = [Route::Online, Route::Offline, Route::Paper][self.random.weighted(&[80, 8, 12])];
+        let taken_away = u64::from(self.random.chance(10));
+        Move::Vote(Visit { unit, home, ballots, taken_away, route, is_scanned: self.random.chance(90) })
+    }
+
+    fn add_evening(&mut self) {
+        let mut counts = Vec::new();
+        for unit in self.units.clone() {
+            let signatures = self.random.chance(8).then(|| self.random.between(0, 20) as u32);
+            self.add_usually(Move::Close { unit, signatures });
+            let typos = if self.random.chance(15) { vec![self.typo()] } else { Vec::new() };
+            let mut steps = vec![Move::File { unit, typos }, Move::Prove(unit)];
+            for step in [Move::ShowScanner(unit), Move::Copy(unit)] {
+                if self.random.chance(40) {
+                    steps.insert(self.random.index(steps.len() + 1), step);
+                }
+            }
+            if self.random.chance(7) {
+                steps.truncate(self.random.index(2));
+            }
+            counts.push(steps);
+        }
+        let start = self.moves.len();
+        self.interleave(counts);
+        let seal = if self.random.chance(60) { start } else { self.later_than(start) };
+        self.moves.insert(seal, Move::EndVoting);
+    }
+
+    fn add_aftermath(&mut self) {
+        let release = self.release();
+        self.add_usually(release);
+        if self.random.chance(45) || matches!(self.scenario.party, Party::Board(_)) {
+            let constituency = self.constituency();
+            self.moves.extend([Move::PlanAudit(constituency), Move::CountAudit]);
+        }
+        if self.random.chance(40) {
+            self.moves.push(Move::Seal(Stage::Results));
+            if self.random.chance(50) {
+                self.moves.extend([Move::Seal(Stage::Archive), Move::WaitDays(40)]);
+            }
+        }
+    }
+
+    /// Inserts an honest mishap or a lawful act, perhaps with what usually follows it.
+    fn add_event(&mut self) {
+        let unit = self.unit();
+        let event = match self.random.weighted(&[30, 8, 4, 8, 4, 4, 3, 3, 3, 3, 4, 2]) {
+            0 => {
+                Move::Act { decision: self.decision(unit), delay_days: self.delay(), by_quorum: self.random.chance(50) }
+            }
+            1 => Move::File { unit, typos: if self.random.chance(60) { vec![self.typo()] } else { Vec::new() } },
+            2 => Move::Transcribe(unit),
+            3 => Move::Confirm(unit),
+            4 => Move::RaiseCapacity(unit),
+            5 => {
+                let keys = self.random.between(1, 3) as usize;
+                Move::LoseKeys { station: unit.station, keys, replaced_by_members: self.random.chance(50) }
+            }
+            6 => Move::ScannerFails(unit),
+            7 => Move::Copy(unit),
+            8 => self.release(),
+            9 => Move::WaitDays(self.random.between(1, 40)),
+            10 => Move::PlanAudit(self.constituency()),
+            _ => Move::ShowScanner(unit),
+        };
+        let follow_up = match &event {
+            Move::Act { decision: Decision::Recount(_), .. } => {
+                vec![Move::File { unit, typos: vec![] }, Move::Prove(unit)]
+            }
+            Move::Act { .. } => vec![Move::Act { decision: Decision::Cancel(0), delay_days: 0, by_quorum: true }],
+            Move::File { .. } | Move::Transcribe(_) => vec![Move::Prove(unit), self.release()],
+            Move::PlanAudit(_) => vec![Move::CountAudit],
+            _ => Vec::new(),
+        };
+        let follow_up = follow_up.into_iter().filter(|_| self.random.chance(55));
+        let moves = std::iter::once(event).chain(follow_up).collect();
+        self.scatter(moves);
+    }
+
+    /// Inserts a few dishonest records in order. Sometimes the same record is signed for most units, or many times.
+    fn add_misuse(&mut self) {
+        let unit = self.unit();
+        let mut records = Vec::new();
+        for _ in 0..self.random.between(1, 3) {
+            let times = if self.random.chance(15) { self.random.pick(&[9, 130]) } else { 1 };
+            records.push(Move::Misuse { record: self.misuse(unit), times });
+        }
+        if self.random.chance(20) {
+            let seed = self.random.between(0, u32::MAX.into());
+            let others: Vec<UnitId> = self.units.iter().copied().filter(|other| *other != unit).collect();
+            records.extend(others.into_iter().map(|other| {
+                self.random = Random::new(seed);
+                Move::Misuse { record: self.misuse(other), times: 1 }
+            }));
+            let place = self.random.index(self.moves.len() + 1);
+            self.moves.splice(place..place, records);
+        } else {
+            self.scatter(records);
+        }
+    }
+
+    fn misuse(&mut self, unit: UnitId) -> Misuse {
+        let station = unit.station;
+        let weights: &[u64] = match self.scenario.party {
+            Party::Commission => &[3, 1, 2, 1, 1, 8, 2, 8, 6, 2, 12, 1, 1, 3, 4, 1],
+            Party::Station(_) => &[6, 1, 3, 2, 1, 14, 4, 0, 1, 0, 0, 0, 0, 0, 1, 1],
+            Party::Minority(_) => &[0, 1, 3, 3, 0, 12, 2, 0, 5, 0, 0, 0, 0, 0, 1, 1],
+            Party::Observer => &[0, 0, 0, 0, 0, 1, 0, 1, 1, 1, 2, 1, 1, 1, 8, 2],
+            Party::Holder(_) => {
+                let is_false = self.random.chance(50);
+                let records = [Misuse::Propose, Misuse::Approve, Misuse::Sum { is_false }, Misuse::Complain(unit)];
+                return records[self.random.index(records.len())].clone();
+            }
+            Party::Board(_) | Party::Nobody => return Misuse::AuditCount(self.forgery()),
+        };
+        match self.random.weighted(weights) {
+            0 => {
+                let elsewhere = self.random.between(1, self.scenario.ordinary_stations.into()) as u32;
+                let home = if self.random.chance(50) { station } else { elsewhere };
+                let voters = self.random.between(1, ROLL.into()) as u32;
+                Misuse::Admit { unit, home, voters, is_online: self.random.chance(75) }
+            }
+            1 => Misuse::Void(unit),
+            2 => Misuse::Report(unit, self.random.pick(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close])),
+            3 => Misuse::Setup(unit, self.random.pick(&[Setup::NoScanner, Setup::ScannerFailed, Setup::Unused])),
+            4 => Misuse::Batch(unit, self.counts()),
+            5 => Misuse::File(unit, self.forgery()),
+            6 => Misuse::Prove { unit, victim: self.random.between(0, 3) as u8 },
+            7 => {
+                use HolderClass::{Device, Member, Observer, Scanner};
+                let class = self.random.pick(&[Member, Member, Device, Scanner, Observer, Observer]);
+                Misuse::Register { unit, class, keys: self.random.pick(&[1, 2, 4, 6]) }
+            }
+            8 => Misuse::Replace { station, keys: self.random.between(1, 3) as usize },
+            9 => Misuse::Revoke(station),
+            10 => Misuse::Act { decision: self.decision(unit), delay_days: self.delay() },
+            11 => Misuse::Vouch(unit),
+            12 => Misuse::CloseUnit(unit),
+            13 => Misuse::Seal(self.random.pick(&[Stage::Voting, Stage::Results, Stage::Archive])),
+            14 => Misuse::Copy(unit, self.counts()),
+            _ => Misuse::Case(unit),
+        }
+    }
+
+    fn decision(&mut self, unit: UnitId) -> Decision {
+        let place = if self.random.chance(50) { Scope::Unit(unit) } else { Scope::Station(unit.station) };
+        let constituency = self.constituency();
+        let candidate = self.random.between(1, 3) as u32;
+        match self.random.weighted(&[30, 1, 18, 16, 8, 4, 2, 10, 3]) {
+            0 => Decision::Annul(place),
+            1 => Decision::Annul(Scope::Constituency(constituency)),
+            2 => Decision::Recount(place),
+            3 => Decision::Strike { constituency, candidate },
+            4 => Decision::Withdraw { constituency, candidate },
+            5 => Decision::Lot { constituency, order: self.random.order() },
+            6 => Decision::Extend(unit.station),
+            7 => Decision::Cancel(self.random.index(3)),
+            _ => Decision::Suspend(self.random.index(3)),
+        }
+    }
+
+    /// Returns a typing error in a protocol.
+    fn typo(&mut self) -> Edit {
+        match self.random.weighted(&[4, 4, 2, 1]) {
+            0 => Edit::Line(self.random.pick(&[0, 1, 2, 5, 9, 14, 30, 90])),
+            1 => self.swap(),
+            2 => Edit::Set(self.random.index(5), self.random.pick(&[0, 1, 3, 7, 11, 40])),
+            _ => Edit::WrongSum,
+        }
+    }
+
+    /// Returns deliberate changes to a unit's figures.
+    fn forgery(&mut self) -> Vec<Edit> {
+        let edit = |generator: &mut Self| match generator.random.weighted(&[3, 6, 2, 2, 2]) {
+            0 => generator.typo(),
+            1 => Edit::Add {
+                constituency: generator.constituency(),
+                position: generator.random.index(4),
+                ballots: generator.random.pick(&[1, 2, 2, 5, 9, 13, 4_000_000_000]),
+            },
+            2 => generator.swap(),
+            3 => Edit::LineOfBallots,
+            _ => Edit::Hide,
+        };
+        (0..self.random.between(1, 3)).map(|_| edit(self)).collect()
+    }
+
+    fn swap(&mut self) -> Edit {
+        let first = self.random.index(3);
+        Edit::Swap(first, (first + 1 + self.random.index(2)) % 3)
+    }
+
+    fn counts(&mut self) -> Counts {
+        [6, 6, 6, 1, 1].map(|most| self.random.between(0, most))
+    }
+
+    fn release(&mut self) -> Move {
+        Move::Release { absent: self.random.between(0, 3) as u8, is_forced: self.random.chance(50) }
+    }
+
+    fn delay(&mut self) -> u64 {
+        if self.random.chance(20) { self.random.between(1, 30) } else { 0 }
+    }
+
+    fn constituency(&mut self) -> u32 {
+        self.random.between(1, self.scenario.constituencies().into()) as u32
+    }
+
+    fn unit(&mut self) -> UnitId {
+        let sibling = UnitId { unit: 2, ..self.focus };
+        match self.random.weighted(&[6, 2, 2]) {
+            1 if self.units.contains(&sibling) => sibling,
+            2 => self.random.pick(&self.units),
+            _ => self.focus,
+        }
+    }
+
+    /// Adds a step of the ordinary day, unless an outage or an oversight loses it.
+    fn add_usually(&mut self, step: Move) {
+        if self.random.chance(92) {
+            self.moves.push(step);
+        }
+    }
+
+    /// Appends the moves of several lists in a random order that keeps the order of each list.
+    fn interleave(&mut self, mut lists: Vec<Vec<Move>>) {
+        lists.retain(|list| !list.is_empty());
+        while !lists.is_empty() {
+            let chosen = self.random.index(lists.len());
+            self.moves.push(lists[chosen].remove(0));
+            lists.retain(|list| !list.is_empty());
+        }
+    }
+
+    /// Inserts moves in order, at random places. Most of what can go wrong happens late, so most start there.
+    fn scatter(&mut self, moves: Vec<Move>) {
+        let span = self.random.pick(&[6, 12, usize::MAX]);
+        let mut place = self.later_than(self.moves.len().saturating_sub(span));
+        for step in moves {
+            self.moves.insert(place, step);
+            place = if self.random.chance(35) { place + 1 } else { self.later_than(place + 1) };
+        }
+    }
+
+    /// Returns a place from `start` to the end of the story.
+    fn later_than(&mut self, start: usize) -> usize {
+        start + self.random.index(self.moves.len() - start + 1)
+    }
+}

@@ -1,0 +1,228 @@
+//! The ways in which the invariants can fail, and the checks that run after every move.
+
+use crate::oracle::{Lawful, Paper, find_outcomes};
+use crate::scenario::CELL_MIN;
+use crate::world::{Plan, World};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use tamga_ledger::irregularities::{UnitNote, key_notes, notes_of};
+use tamga_ledger::kinds::{Basis, Stage};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::{
+    CertainResult, ElectedCandidate, Outcome, UnitWithheld, certain_results, differences, unit_results,
+};
+use tamga_paper_audit::{Decision, status_from_certain};
+
+/// How an invariant failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Symptom {
+    /// The ledger names an outcome that is not the lawful one, without a warning.
+    WrongWinner,
+    /// A copy that differs from the protocol is reported as a match.
+    FalseMatch,
+    /// A difference from a copy or the scanner is not reported.
+    DifferenceUnreported,
+    /// A large cell is said to be too small to show.
+    FalseLabel,
+    /// A full count confirms a wrong outcome.
+    WrongOutcomeConfirmed,
+    /// The honest procedure does not reach the lawful outcome.
+    NoRemedy,
+    /// The outcome changes after the Archive seal.
+    ChangedAfterArchive,
+    /// The public figures isolate fewer ballots than the minimum.
+    FewBallotsExposed,
+    /// The public figures isolate one station's hidden cells.
+    HiddenCellExposed,
+    /// An ordered recount is rejected.
+    RecountRejected,
+    /// A lawful act finds no room.
+    ActRejected,
+    /// A lawful act can never take effect.
+    ActLost,
+    /// An honest copy finds no room.
+    CopyRejected,
+    /// An outcome cannot be audited.
+    PlanRejected,
+    /// A complaint against an honest station is upheld.
+    HonestStationAccused,
+    /// A surplus key or a replacement is not reported.
+    KeyUnreported,
+}
+
+impl Symptom {
+    /// Returns the number of the invariant in `docs/design/rules-v5.md`.
+    #[must_use]
+    pub const fn invariant(self) -> u8 {
+        match self {
+            Self::WrongWinner => 1,
+            Self::FalseMatch | Self::DifferenceUnreported | Self::FalseLabel => 2,
+            Self::WrongOutcomeConfirmed => 3,
+            Self::NoRemedy | Self::ChangedAfterArchive => 4,
+            Self::FewBallotsExposed | Self::HiddenCellExposed => 5,
+            Self::RecountRejected
+            | Self::ActRejected
+            | Self::ActLost
+            | Self::CopyRejected
+            | Self::PlanRejected
+            | Self::HonestStationAccused => 6,
+            Self::KeyUnreported => 7,
+        }
+    }
+}
+
+/// A failed invariant.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Violation {
+    /// How it failed.
+    pub symptom: Symptom,
+    /// What was seen, for a person to read.
+    pub detail: String,
+}
+
+fn positions(named: &[ElectedCandidate]) -> Vec<u32> {
+    named.iter().map(|one| one.position).sorted().collect()
+}
+
+/// Describes what a result claims, leaving out its figures.
+pub(crate) fn describe(result: &CertainResult) -> String {
+    let named = [positions(&result.elected), positions(&result.advancing)].concat();
+    format!("{} {named:?} in constituency {}", result.outcome.slug(), result.constituency)
+}
+
+/// Returns whether everything that `result` calls certain is true of `lawful`.
+fn agrees(result: &CertainResult, lawful: &Lawful) -> bool {
+    let elected = positions(&result.elected);
+    let advancing = positions(&result.advancing);
+    match (result.outcome, lawful) {
+        (Outcome::Annulled, _) => *lawful == Lawful::Annulled,
+        (Outcome::Elected, _) => *lawful == Lawful::Elected(elected),
+        (Outcome::SecondRound, _) => *lawful == Lawful::SecondRound(advancing),
+        _ if result.is_decided() => *lawful == Lawful::Failed,
+        (_, Lawful::Elected(all)) => !result.second_round && elected.iter().all(|one| all.contains(one)),
+        (_, Lawful::SecondRound(all)) => elected.is_empty() && advancing.iter().all(|one| all.contains(one)),
+        (_, Lawful::Annulled | Lawful::Failed) => elected.is_empty() && !result.second_round,
+    }
+}
+
+/// Returns the true paper of every unit for the constituency of `result`.
+pub(crate) fn true_papers(world: &World<'_>, result: &CertainResult) -> BTreeMap<UnitId, Paper> {
+    let cell = result.constituency as usize - 1;
+    world.units.iter().map(|(unit, truth)| (*unit, truth.figures().paper(cell))).collect()
+}
+
+/// Returns a lawful outcome of these papers that contradicts `result`, if there is one.
+pub(crate) fn find_contradiction(
+    world: &World<'_>,
+    result: &CertainResult,
+    papers: &BTreeMap<UnitId, Paper>,
+) -> Option<Lawful> {
+    let outcomes = find_outcomes(world.scenario, &world.law(), result.constituency, papers);
+    outcomes.into_iter().find(|lawful| !agrees(result, lawful))
+}
+
+/// Checks the invariants that must hold after every move.
+#[derive(Default)]
+pub(crate) struct Watch {
+    /// The ledger's size at the last check.
+    size: u64,
+    /// What the results claimed at the Archive seal.
+    archived: Option<Vec<String>>,
+}
+
+impl Watch {
+    pub(crate) fn check(&mut self, world: &mut World<'_>) {
+        if std::mem::replace(&mut self.size, world.state().size().get()) == self.size {
+            return;
+        }
+        let mut found: Vec<(Symptom, String)> = Vec::new();
+        found.extend(check_copies(world));
+        found.extend(check_scanners(world));
+        found.extend(check_keys(world));
+        let results = certain_results(world.state());
+        let claims: Vec<String> = results.iter().map(describe).collect();
+        if let Some(archived) = &self.archived {
+            let detail = || format!("the archive had {archived:?}, and now has {claims:?}");
+            found.extend((*archived != claims).then(|| (Symptom::ChangedAfterArchive, detail())));
+        } else {
+            found.extend(results.iter().filter_map(|result| check_winners(world, result)));
+            found.extend(check_audits(world, &results));
+            self.archived = world.is_sealed(Stage::Archive).then_some(claims);
+        }
+        found.into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
+    }
+}
+
+fn check_winners(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
+    let lawful = find_contradiction(world, result, &true_papers(world, result)).filter(|_| result.doubts.is_empty())?;
+    let cell = result.constituency as usize - 1;
+    let has_ceiling = world.state().rules() >= 5;
+    let excused = world.units.iter().map(|(unit, truth)| (*unit, truth.excused_paper(cell, has_ceiling))).collect();
+    find_contradiction(world, result, &excused)?;
+    Some((Symptom::WrongWinner, format!("the ledger says {}, and the paper says {lawful:?}", describe(result))))
+}
+
+fn check_copies(world: &World<'_>) -> Option<(Symptom, String)> {
+    world.copies.iter().find_map(|copy| {
+        let cell = world.scenario.shown_cell(copy.unit.station)?;
+        let stated = world.units[&copy.unit].filed?.figures.cells[cell];
+        let unit = world.state().unit(copy.unit).filter(|_| stated != copy.counts)?;
+        let recorded = unit.countersigned.iter().find(|recorded| recorded.leaf == copy.leaf)?;
+        let detail = format!("unit {}'s protocol has {stated:?}, and the copy has {:?}", copy.unit, copy.counts);
+        if recorded.protocol == Some(unit.protocol(Basis::Hand)?.leaf) {
+            return (recorded.compared && recorded.differing == 0).then_some((Symptom::FalseMatch, detail));
+        }
+        // Earlier versions say that the copy was not compared with this protocol.
+        let is_reported =
+            notes_of(world.state(), copy.unit).contains(&UnitNote::EarlierCopyDiffers { leaf: copy.leaf });
+        (world.state().rules() >= 5 && !is_reported).then_some((Symptom::DifferenceUnreported, detail))
+    })
+}
+
+fn check_scanners(world: &World<'_>) -> Option<(Symptom, String)> {
+    world.units.iter().find_map(|(unit, truth)| {
+        let cell = world.scenario.shown_cell(unit.station)?;
+        let filed = truth.filed?;
+        let stated = filed.figures.cells[cell];
+        if !filed.is_shown && stated.iter().sum::<u64>() >= CELL_MIN {
+            let rows = unit_results(world.state(), &world.state().legal());
+            let is_false = rows.iter().any(|row| row.unit == *unit && row.withheld == Some(UnitWithheld::TooFewPapers));
+            return is_false.then(|| (Symptom::FalseLabel, format!("unit {unit} hides {stated:?} as too few ballots")));
+        }
+        let differs = filed.is_shown && truth.has_shown_scanner && stated != truth.scanned(cell);
+        let is_missed = differs && differences(world.state()).0.iter().all(|difference| difference.unit != *unit);
+        is_missed.then(|| (Symptom::DifferenceUnreported, format!("unit {unit}'s protocol differs from its scanner")))
+    })
+}
+
+fn check_keys(world: &World<'_>) -> Option<(Symptom, String)> {
+    world.later_keys().first()?;
+    let notes = key_notes(world.state());
+    let missed = world.later_keys().iter().filter(|key| notes.iter().all(|note| note.key != **key)).count();
+    (missed > 0).then(|| (Symptom::KeyUnreported, format!("{missed} keys after the enrolment are not reported")))
+}
+
+/// Checks the audits in which every unit has been counted. A sample may confirm a wrong outcome within its risk limit,
+/// which the paper audit's own tests measure.
+fn check_audits(world: &World<'_>, results: &[CertainResult]) -> Option<(Symptom, String)> {
+    let is_fully_counted = |plan: &&Plan| {
+        world.state().paper_audit(&plan.id).is_some_and(|audit| audit.counts.len() == audit.frozen.units.len())
+    };
+    world.plans.iter().find(is_fully_counted)?;
+    let status = status_from_certain(world.state(), results)?;
+    status.constituencies.iter().filter(|audit| audit.decision == Decision::Confirmed).find_map(|audit| {
+        let plan = world.plans.iter().filter(is_fully_counted).find(|plan| plan.id == audit.plan)?;
+        let result = &results[plan.constituency as usize - 1];
+        let law = world.law();
+        let mut papers = true_papers(world, result);
+        let lawful = find_contradiction(world, result, &papers).filter(|_| !plan.has_omission && !plan.was_doubtful)?;
+        papers.extend(plan.annulled.iter().filter(|(unit, _)| law.annuls(**unit)));
+        find_contradiction(world, result, &papers)?;
+        papers.extend(plan.misstated);
+        find_contradiction(world, result, &papers)?;
+        let detail = format!("the audit confirms {}, and the paper says {lawful:?}", describe(result));
+        Some((Symptom::WrongOutcomeConfirmed, detail))
+    })
+}

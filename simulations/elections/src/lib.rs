@@ -1,0 +1,31 @@
+//! The election simulator. Each seed generates a small election with its true paper ballots, plays it on the real rules
+//! in memory, and checks the invariants of `docs/design/rules-v5.md`. This crate only tests, and is not part of the API.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `scenario` | the election, and its one dishonest party |
+//! | `story`, `generate` | the moves, and the random stories that are made of them |
+//! | `world` | turns moves into signed records, and keeps the paper |
+//! | `oracle` | the lawful outcome; shares no code with the tally |
+//! | `invariants`, `secrecy`, `remedy` | the checks |
+//! | `search` | runs seeds, shrinks failures, and counts what occurred |
+//! | `findings` | recognises the known faults of rules version 4 |
+#![cfg(feature = "planted-bugs")]
+#![doc(hidden)]
+#![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
+
+mod findings;
+mod generate;
+mod invariants;
+mod oracle;
+mod random;
+mod remedy;
+mod scenario;
+mod search;
+mod secrecy;
+mod story;
+mod world;
+
+pub use findings::{FINDINGS, Finding, rediscover};
+pub use invariants::{Symptom, Violation};
+pub use search::{Coverage, Failure, Rules, find_unguarded_failure, play_seed, shrink};

@@ -1,0 +1,120 @@
+//! The command line of the election simulator (`cargo simulate-elections`).
+
+use clap::Parser;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+use tamga_election_simulator::{Coverage, Rules, Symptom, find_unguarded_failure, play_seed, rediscover, shrink};
+use tamga_ledger::irregularities::Guard;
+
+/// Plays seeded elections on the real rules, and compares them with the true paper ballots.
+///
+/// Exits with 0 if every check passes, 1 if one fails, and 2 for wrong arguments.
+#[derive(Parser)]
+#[command(name = "simulate-elections")]
+struct Arguments {
+    /// How many seeds to play
+    #[arg(long, default_value_t = 300)]
+    seeds: u64,
+    /// The first seed. To replay a failure, give its seed and --seeds 1
+    #[arg(long, default_value_t = 1, conflicts_with_all = ["findings", "guards"])]
+    first: u64,
+    /// The rules version
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(4..=5))]
+    rules: u32,
+    /// Turn a guard off. May be repeated; "all" turns off every guard
+    #[arg(long, value_name = "GUARD", value_parser = parse_guards)]
+    without: Vec<Vec<Guard>>,
+    /// Look for the known faults of version 4, as it was released
+    #[arg(long, conflicts_with_all = ["rules", "without", "guards"])]
+    findings: bool,
+    /// Turn each guard off in turn, and look for a failure
+    #[arg(long, conflicts_with_all = ["rules", "without"])]
+    guards: bool,
+    /// Print the report as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+fn parse_guards(name: &str) -> Result<Vec<Guard>, String> {
+    let guards: Vec<Guard> = Guard::ALL.iter().copied().filter(|guard| [guard.name(), "all"].contains(&name)).collect();
+    let names: Vec<&str> = Guard::ALL.iter().map(|guard| guard.name()).collect();
+    if guards.is_empty() { Err(format!("the guards are {}", names.join(", "))) } else { Ok(guards) }
+}
+
+fn main() -> ExitCode {
+    let arguments = Arguments::parse();
+    let has_passed = if arguments.findings {
+        report_findings(&arguments)
+    } else if arguments.guards {
+        report_guards(&arguments)
+    } else {
+        report_seeds(&arguments)
+    };
+    if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Plays the seeds, and prints what occurred and the first story of each symptom.
+fn report_seeds(arguments: &Arguments) -> bool {
+    let mut rules = Rules::new(arguments.rules);
+    rules.without = arguments.without.concat();
+    let mut coverage = Coverage::default();
+    let mut failures: BTreeMap<Symptom, Vec<u64>> = BTreeMap::new();
+    for (seed, played) in (arguments.first..=u64::MAX).zip(1..=arguments.seeds) {
+        let (violations, occurred) = play_seed(&rules, seed);
+        coverage.merge(occurred);
+        for violation in violations {
+            eprintln!("seed {seed}: {:?}", violation.symptom);
+            failures.entry(violation.symptom).or_default().push(seed);
+        }
+        if played % 500 == 0 {
+            eprintln!("{played} of {} seeds played", arguments.seeds);
+        }
+    }
+    let tell = |symptom, seed| shrink(&rules, seed, symptom).map_or_else(String::new, |failure| failure.to_string());
+    let stories = failures.iter().map(|(symptom, seeds)| (symptom, seeds, tell(*symptom, seeds[0])));
+    if arguments.json {
+        let to_json =
+            |(symptom, seeds, story)| json!({ "symptom": format!("{symptom:?}"), "seeds": seeds, "story": story });
+        let stories: Vec<_> = stories.map(to_json).collect();
+        println!("{}", json!({ "seeds": arguments.seeds, "occurred": coverage.0, "failures": stories }));
+    } else {
+        for (heading, counts) in &coverage.0 {
+            println!("{heading}");
+            counts.iter().for_each(|(name, count)| println!("{count:>10}  {name}"));
+        }
+        stories.for_each(|(symptom, seeds, story)| println!("\n{symptom:?}, in {} seeds:\n{story}", seeds.len()));
+        println!("\n{} seeds played, {} kinds of failure", arguments.seeds, failures.len());
+    }
+    failures.is_empty()
+}
+
+fn report_findings(arguments: &Arguments) -> bool {
+    let missing = rediscover(arguments.seeds, |finding, failure| match arguments.json {
+        true => println!("{}", json!({ "finding": finding.name, "seed": failure.seed, "story": failure.to_string() })),
+        false => println!("{}\n{failure}\n", finding.name),
+    });
+    for finding in &missing {
+        match arguments.json {
+            true => println!("{}", json!({ "finding": finding.name, "seed": null })),
+            false => println!("{}\nNot found in {} seeds.\n", finding.name, arguments.seeds),
+        }
+    }
+    missing.is_empty()
+}
+
+fn report_guards(arguments: &Arguments) -> bool {
+    let mut has_passed = true;
+    for guard in Guard::ALL {
+        let found = find_unguarded_failure(*guard, arguments.seeds);
+        has_passed &= found.is_some();
+        match found {
+            _ if arguments.json => {
+                println!("{}", json!({ "guard": guard.name(), "seed": found.map(|(seed, _)| seed) }))
+            }
+            Some((seed, symptom)) => println!("without {}: seed {seed} shows {symptom:?}", guard.name()),
+            None => println!("without {}: no failure in {} seeds", guard.name(), arguments.seeds),
+        }
+    }
+    has_passed
+}

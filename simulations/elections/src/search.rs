@@ -1,0 +1,198 @@
+//! Runs seeds, shrinks their failures, and counts what occurred.
+
+use crate::generate::generate;
+use crate::invariants::{Symptom, Violation, Watch};
+use crate::remedy::apply_remedy;
+use crate::scenario::Scenario;
+use crate::story::{Misuse, Move};
+use crate::world::World;
+use std::collections::BTreeMap;
+use std::fmt;
+use tamga_ledger::irregularities::{Guard, SMALL_LISTS};
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::Kind;
+use tamga_ledger::tally::certain_results;
+use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_platform::planted;
+
+/// The rules that a story is played on.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Rules {
+    /// The rules version: 4 or 5.
+    pub version: u32,
+    /// The guards that are turned off.
+    pub without: Vec<Guard>,
+}
+
+impl Rules {
+    /// Returns a rules version with all the guards that apply to it.
+    #[must_use]
+    pub const fn new(version: u32) -> Self {
+        Self { version, without: Vec::new() }
+    }
+
+    /// Returns version 4 as it was released, without the measures that were added later.
+    #[must_use]
+    pub fn released_version_4() -> Self {
+        Self { version: 4, without: Guard::ALL.to_vec() }
+    }
+}
+
+/// How often each kind of record, rejection, flag and outcome occurred, by heading and name.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Coverage(pub BTreeMap<&'static str, BTreeMap<String, u64>>);
+
+impl Coverage {
+    pub(crate) fn count(&mut self, heading: &'static str, name: &str) {
+        *self.0.entry(heading).or_default().entry(name.to_owned()).or_default() += 1;
+    }
+
+    pub(crate) fn count_verdict(&mut self, kind: Kind, verdict: &Verdict) {
+        self.count(if verdict.is_accepted() { "accepted records" } else { "rejected records" }, &format!("{kind:?}"));
+        if let Verdict::Refused(refusal) = verdict {
+            self.count("rejections", refusal.slug());
+        }
+        for code in verdict.flags().iter().filter_map(|flag| FlagCode::from_number(flag.code)) {
+            self.count("flags", code.slug());
+        }
+    }
+
+    /// Adds the figures of another run.
+    pub fn merge(&mut self, other: Self) {
+        for (heading, counts) in other.0 {
+            let own = self.0.entry(heading).or_default();
+            counts.into_iter().for_each(|(name, count)| *own.entry(name).or_default() += count);
+        }
+    }
+}
+
+/// Plays a story, and returns its violations. The remedy takes much of the time, so it can be left out.
+pub(crate) fn play(
+    rules: &Rules,
+    scenario: &Scenario,
+    moves: &[Move],
+    with_remedy: bool,
+) -> (Vec<Violation>, Coverage) {
+    planted::choose_for_thread(rules.without.iter().map(|guard| guard.name()).chain([SMALL_LISTS]).collect());
+    let mut world = World::new(scenario, rules.version);
+    let mut watch = Watch::default();
+    for step in moves {
+        world.play(step);
+        watch.check(&mut world);
+    }
+    for result in certain_results(world.state()) {
+        world.coverage.count("outcomes before the remedy", result.outcome.slug());
+        result
+            .bound
+            .causes
+            .iter()
+            .for_each(|cause| world.coverage.count("open before the remedy", cause.reason.slug()));
+    }
+    if let Some(audit) = tamga_paper_audit::status(world.state()) {
+        world.coverage.count("paper audits", audit.decision.slug());
+    }
+    if with_remedy && !world.is_sealed(Stage::Archive) {
+        apply_remedy(&mut world, &mut watch);
+    }
+    for (symptom, detail) in world.public_sums.find_exposures() {
+        world.violate(symptom, detail);
+    }
+    planted::choose_for_thread(Vec::new());
+    (world.violations, world.coverage)
+}
+
+/// Plays the story of one seed, and returns its violations and what occurred in it.
+#[must_use]
+pub fn play_seed(rules: &Rules, seed: u64) -> (Vec<Violation>, Coverage) {
+    let (scenario, moves) = generate(seed);
+    play(rules, &scenario, &moves, true)
+}
+
+/// A failure, reduced to a story from which no move can be removed.
+#[derive(Debug, Clone)]
+pub struct Failure {
+    /// The seed whose story failed.
+    pub seed: u64,
+    /// What goes wrong in the short story.
+    pub violation: Violation,
+    pub(crate) scenario: Scenario,
+    pub(crate) moves: Vec<Move>,
+    /// Whether the failure only shows during the honest procedure that follows the story.
+    needs_remedy: bool,
+}
+
+/// Shrinks a seed's story for as long as it shows `symptom`. Returns `None` if it never did.
+#[must_use]
+pub fn shrink(rules: &Rules, seed: u64, symptom: Symptom) -> Option<Failure> {
+    let (scenario, mut moves) = generate(seed);
+    let find = |moves: &[Move], with_remedy| {
+        play(rules, &scenario, moves, with_remedy).0.into_iter().find(|violation| violation.symptom == symptom)
+    };
+    let needs_remedy = find(&moves, false).is_none();
+    let mut violation = find(&moves, needs_remedy)?;
+    for width in [8, 3, 1, 1] {
+        for start in (0..moves.len()).step_by(width).rev() {
+            let shorter = [&moves[..start], &moves[moves.len().min(start + width)..]].concat();
+            if let Some(same) = find(&shorter, needs_remedy) {
+                violation = same;
+                moves = shorter;
+            }
+        }
+    }
+    for index in 0..moves.len() {
+        for simpler in simplify(&moves[index]) {
+            let original = std::mem::replace(&mut moves[index], simpler);
+            match find(&moves, needs_remedy) {
+                Some(same) => violation = same,
+                None => moves[index] = original,
+            }
+        }
+    }
+    Some(Failure { seed, violation, scenario, moves, needs_remedy })
+}
+
+/// Returns plainer forms of a move.
+fn simplify(step: &Move) -> Vec<Move> {
+    match step {
+        Move::File { unit, typos } if !typos.is_empty() => vec![Move::File { unit: *unit, typos: Vec::new() }],
+        Move::Close { unit, signatures: Some(_) } => vec![Move::Close { unit: *unit, signatures: None }],
+        Move::Misuse { record, times } if *times > 1 => vec![Move::Misuse { record: record.clone(), times: 1 }],
+        Move::Misuse { record: Misuse::File(unit, edits), .. } if edits.len() > 1 => {
+            edits.iter().map(|edit| Move::Misuse { record: Misuse::File(*unit, vec![*edit]), times: 1 }).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "Seed {}. {}", self.seed, self.scenario)?;
+        for (step, number) in self.moves.iter().zip(1..) {
+            writeln!(f, "{number:>4}. {step}.")?;
+        }
+        if self.needs_remedy {
+            writeln!(f, "      The honest procedure follows.")?;
+        }
+        write!(f, "Invariant {} fails: {}.", self.violation.symptom.invariant(), self.violation.detail)
+    }
+}
+
+/// Returns the first seed, up to `seeds`, with a symptom that it only shows when `guard` is turned off.
+#[must_use]
+pub fn find_unguarded_failure(guard: Guard, seeds: u64) -> Option<(u64, Symptom)> {
+    // Version 5 does not need the measures that stand in for its rules.
+    let is_stand_in = matches!(guard, Guard::HiddenLabels | Guard::Doubts | Guard::Admission | Guard::NarrowedRelease);
+    let guarded = Rules::new(if is_stand_in { 4 } else { 5 });
+    let unguarded = Rules { without: vec![guard], ..guarded };
+    (1..=seeds).find_map(|seed| {
+        let (scenario, moves) = generate(seed);
+        let mut violations = play(&unguarded, &scenario, &moves, false).0;
+        if !violations.is_empty() {
+            let anyway = play(&guarded, &scenario, &moves, false).0;
+            violations.retain(|violation| anyway.iter().all(|other| other.symptom != violation.symptom));
+        }
+        violations.first().map(|violation| (seed, violation.symptom))
+    })
+}

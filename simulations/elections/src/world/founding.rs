@@ -1,0 +1,135 @@
+//! Founds a scenario's election honestly: the definition, the enrolment, the holders and the sealed roll.
+
+use super::{Keys, UnitTruth, World, organisations};
+use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, ROLL, Scenario};
+use ed25519_dalek::SigningKey;
+use tamga_ledger::definition::{
+    AgainstAllRule, Base, CancelledLimit, StationLimits, StruckVotes, TieRule, VisitorCounts, Visitors,
+};
+use tamga_ledger::kinds::{Body, Election, HolderClass, KeyGrant, KeyRegistration, Kind, Stage};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_test_election::remote::holder_key;
+use tamga_test_election::version_4::{Plan4, member_kinds};
+use tamga_test_election::{self as kit, bodies};
+
+impl<'a> World<'a> {
+    pub(crate) fn new(scenario: &'a Scenario, rules: u32) -> Self {
+        let mut world = Self {
+            scenario,
+            ledger: kit::World { state: State::empty(), time_ms: kit::NOON_MS, sequence: 1, leaves: Vec::new() },
+            keys: Keys::default(),
+            units: scenario.units().into_iter().map(|unit| (unit, UnitTruth::default())).collect(),
+            arrived: Default::default(),
+            acts: Vec::new(),
+            copies: Vec::new(),
+            plans: Vec::new(),
+            bad_shares: Default::default(),
+            public_sums: Default::default(),
+            violations: Vec::new(),
+            coverage: Default::default(),
+        };
+        let plan = define(scenario, rules);
+        let election = Election {
+            cell_papers_min: CELL_MIN as u32,
+            offline_identifications_max: ALLOWANCE,
+            member_quorum: MEMBER_QUORUM,
+            ..plan.election()
+        };
+        assert!(world.admit(&kit::sign_genesis(&election)).is_accepted());
+        plan.parts().iter().for_each(|part| world.record(Scope::Election, &organisations(&[1]), part));
+        world.enrol();
+        for station in 1..=scenario.ordinary_stations {
+            let roll = bodies::roll((0..ROLL).map(|number| kit::tag(kit::voter(station, number))));
+            world.record(Scope::Station(station), &[kit::registry_key()], &roll);
+        }
+        world.record(Scope::Election, &organisations(&[1, 2, 3]), &world.ledger.holders_body(2, 3));
+        for holder in 1..=3 {
+            world.record(Scope::Election, &[holder_key(holder)], &world.ledger.key_test(holder));
+        }
+        world.seal(&organisations(&[1]), Stage::Roll);
+        assert!(world.is_sealed(Stage::Roll));
+        world
+    }
+
+    fn record<B: Body>(&mut self, scope: Scope, keys: &[SigningKey], body: &B) {
+        let verdict = self.submit(scope, keys, body);
+        assert!(verdict.is_accepted(), "{:?}: {verdict}", B::KIND);
+    }
+
+    fn enrol(&mut self) {
+        let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
+        let mut grants = vec![self.ledger.grant(&kit::registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
+        for unit in self.scenario.units() {
+            let device = self.keys.create();
+            grants.push(self.grant(&device, HolderClass::Device, unit));
+            self.keys.devices.insert(unit, device);
+            if unit.is_mobile() {
+                continue;
+            }
+            let scanner = self.keys.create();
+            grants.push(self.grant(&scanner, HolderClass::Scanner, unit));
+            self.keys.scanners.insert(unit, scanner);
+            let members: Vec<SigningKey> = (0..self.scenario.seats(unit.station)).map(|_| self.keys.create()).collect();
+            grants.extend(members.iter().map(|key| self.grant(key, HolderClass::Member, unit)));
+            self.keys.members.insert(unit.station, members);
+        }
+        self.record(Scope::Election, &organisations(&[1, 2]), &KeyRegistration { grants });
+    }
+
+    /// Returns the usual grant for a key of `class` that works at `unit`.
+    pub(super) fn grant(&self, key: &SigningKey, class: HolderClass, unit: UnitId) -> KeyGrant {
+        let (scope, kinds) = match class {
+            HolderClass::Member => (Scope::Station(unit.station), member_kinds()),
+            HolderClass::Device => (Scope::Unit(unit), vec![Kind::Identification]),
+            HolderClass::Scanner => (Scope::Unit(unit), vec![Kind::BallotBatch]),
+            _ => (Scope::Election, vec![Kind::Countersign, Kind::Case]),
+        };
+        self.ledger.grant(key, class, scope, &kinds)
+    }
+}
+
+fn define(scenario: &Scenario, rules: u32) -> Plan4 {
+    let mut plan = Plan4 {
+        single_constituency: scenario.majority.is_some(),
+        majority: scenario.majority.is_some(),
+        mobile_boxes: scenario.mobile_boxes.clone(),
+        ..Plan4::new()
+    };
+    plan.founding.rules = rules;
+    let describe = |station| {
+        let constituency = scenario.constituency_of(station);
+        (station, u8::from(constituency == 0), constituency)
+    };
+    plan.founding.stations = scenario.stations().map(describe).collect();
+    plan.extra.without_scanner = scenario.units().into_iter().filter(|unit| unit.is_mobile()).collect();
+    if rules >= 5 {
+        let limits = |station| StationLimits::new(station, scenario.seats(station), 1, CEILING as u32);
+        plan.extra.station_limits = scenario.stations().map(limits).collect();
+    }
+
+    let choices = plan.choices();
+    choices.wrong_ballots_max = 1;
+    match scenario.majority {
+        Some(MajorityOf::Signatures) => choices.majority_base = Base::Line("1".to_owned()),
+        Some(MajorityOf::ValidBallots) => choices.majority_base = Base::ValidBallots,
+        Some(MajorityOf::AllBallots) | None => {}
+    }
+    if scenario.majority.is_some() {
+        choices.visitors = Visitors::Everybody;
+    }
+    if scenario.is_joined {
+        choices.visitor_counts = VisitorCounts::Joined;
+    }
+    if scenario.against_all_fails {
+        choices.against_all = AgainstAllRule::FailsIfAhead;
+    }
+    if scenario.limits_cancelled {
+        choices.cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
+    }
+    if let Some(order) = scenario.filing_order {
+        choices.ties = TieRule::EarlierRegistration;
+        choices.registration_order = vec![order.to_vec(); scenario.constituencies() as usize];
+    }
+    plan
+}

@@ -1,0 +1,223 @@
+//! The dishonest party's records. It signs each with the most suitable keys that it holds, and the rules decide.
+//!
+//! The commission has one honest cosigner. The cosigner compares figures with the paper, so it refuses a false
+//! transcription, capacity or confirmation. It signs keys and seals, because nothing tells it not to.
+
+use super::protocols::copy_of;
+use super::{Author, World, organisations};
+use crate::scenario::{Party, ROLL};
+use crate::story::Misuse;
+use ed25519_dalek::SigningKey;
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::irregularities::Guard;
+use tamga_ledger::kinds::{
+    ActEffect, BallotBatch, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration, KeyRevocation,
+    RotationReason, Setup, UnitSetup, VoidedBallot,
+};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_test_election::remote::{holder_key, proposal};
+use tamga_test_election::{self as kit, counted};
+
+impl World<'_> {
+    pub(super) fn misuse(&mut self, record: &Misuse, times: u32) {
+        // Only these records fill a limited list.
+        let times = match record {
+            Misuse::Act { .. } | Misuse::Copy(..) | Misuse::Case(_) => times,
+            Misuse::File(..) => times.min(9),
+            Misuse::Prove { .. } => times.min(3),
+            _ => 1,
+        };
+        for round in 0..times as usize {
+            match self.scenario.party {
+                Party::Holder(holder) => self.misuse_holder_key(holder, record),
+                _ => self.misuse_once(record, round),
+            }
+        }
+    }
+
+    fn misuse_once(&mut self, record: &Misuse, round: usize) {
+        match record {
+            Misuse::Admit { unit, home, voters, is_online } => self.admit_absent(*unit, *home, *voters, *is_online),
+            Misuse::Void(unit) => self.void_admission(*unit),
+            Misuse::Report(unit, phase) => {
+                self.report(*unit, &self.held_keys(HolderClass::Member, *unit), *phase, Counters::default());
+            }
+            Misuse::Setup(unit, setup) => self.declare_setup(*unit, *setup),
+            Misuse::Batch(unit, counts) => {
+                let mut cells = counted::cells(unit.station, 2, [*counts, [0; 5]]);
+                cells.truncate(self.scenario.constituencies() as usize);
+                let scanner: Vec<_> = self.held_keys(HolderClass::Scanner, *unit).into_iter().take(1).collect();
+                self.submit(Scope::Unit(*unit), &scanner, &BallotBatch { number: 1, cells, last: 0 });
+            }
+            Misuse::File(unit, edits) => {
+                let members = self.held_keys(HolderClass::Member, *unit);
+                if members.is_empty() {
+                    self.file(*unit, &self.own_organisation(), Author::Transcribers, edits);
+                } else {
+                    self.file(*unit, &members, self.forger(), edits);
+                }
+            }
+            Misuse::Prove { unit, victim } => {
+                // Only the author of a protocol, or someone at the station, knows its blinding factors.
+                let is_forged = self.units[unit].filed.is_some_and(|filed| filed.author == Author::Impostor);
+                if is_forged || self.scenario.has_insider(unit.station) {
+                    self.prove(*unit, &self.held_keys(HolderClass::Member, *unit), *victim);
+                }
+            }
+            Misuse::Register { unit, class, keys } => self.register_own_keys(*unit, *class, *keys),
+            Misuse::Replace { station, keys } => self.take_over_keys(*station, *keys),
+            Misuse::Revoke(station) => {
+                let mut keys: Vec<_> = self.members(*station).iter().map(kit::id).collect();
+                keys.sort_unstable();
+                let revocation = KeyRevocation { keys, reason: RotationReason::Lost as u8 };
+                self.submit(Scope::Election, &self.own_organisation(), &revocation);
+            }
+            Misuse::Act { decision, delay_days } => {
+                drop(self.decide(&self.own_organisation(), *decision, *delay_days, false))
+            }
+            Misuse::Vouch(unit) => {
+                self.vouch(&self.own_organisation(), *unit, ActEffect::RaiseCapacity { constituency: 1, ballots: 99 });
+                if let Some(filed) = self.units[unit].filed {
+                    self.vouch(&self.own_organisation(), *unit, ActEffect::Confirm { protocol: filed.id });
+                }
+            }
+            Misuse::CloseUnit(unit) => self.close_from_above(&self.own_organisation(), *unit),
+            Misuse::Seal(stage) => self.seal(&self.with_cosigner(), *stage),
+            Misuse::Copy(unit, counts) => {
+                drop(self.submit(Scope::Unit(*unit), &self.reporter(*unit, round), &copy_of(*counts)))
+            }
+            Misuse::Case(unit) => drop(self.submit(Scope::Unit(*unit), &self.reporter(*unit, round), &new_case())),
+            Misuse::AuditCount(edits) => {
+                if let Party::Board(unit) = self.scenario.party {
+                    self.misstate_count(unit, edits);
+                }
+            }
+            Misuse::Propose | Misuse::Approve | Misuse::Sum { .. } | Misuse::Complain(_) => {}
+        }
+    }
+
+    fn misuse_holder_key(&mut self, holder: u8, record: &Misuse) {
+        for constituency in 1..=self.scenario.constituencies() {
+            match record {
+                Misuse::Propose => {
+                    drop(self.submit(Scope::Election, &[holder_key(holder)], &proposal(&[constituency])))
+                }
+                Misuse::Approve => {
+                    let proposed: Vec<_> = self.state().proposals(constituency).iter().map(|one| one.digest).collect();
+                    proposed.into_iter().for_each(|digest| self.approve(holder, constituency, digest));
+                }
+                Misuse::Sum { is_false } => self.send_sum(holder, constituency, *is_false),
+                Misuse::Complain(unit) if constituency == 1 => {
+                    if let Some(leaf) = self.state().cell_proofs(*unit).last().map(|proof| proof.leaf) {
+                        self.complain(holder, *unit, leaf);
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Returns the valid keys of `class` for `unit` that the dishonest party holds.
+    fn held_keys(&self, class: HolderClass, unit: UnitId) -> Vec<SigningKey> {
+        let members = &self.keys.members[&unit.station];
+        let mut held: Vec<&SigningKey> = self.keys.forged.iter().collect();
+        if self.scenario.party == Party::Station(unit.station) {
+            held.extend(members.iter().chain(self.keys.devices.get(&unit)).chain(self.keys.scanners.get(&unit)));
+        } else if self.scenario.party == Party::Minority(unit.station) {
+            held.extend(&members[..2]);
+        }
+        let fits = |key: &&SigningKey| {
+            let entry = self.state().key(&kit::id(key)).filter(|entry| entry.revoked.is_none());
+            entry.is_some_and(|entry| entry.class == class && entry.scope.covers(&Scope::Unit(unit)))
+        };
+        held.into_iter().filter(fits).cloned().collect()
+    }
+
+    fn own_organisation(&self) -> Vec<SigningKey> {
+        match self.scenario.party {
+            Party::Commission => organisations(&[1]),
+            Party::Observer => organisations(&[3]),
+            _ => Vec::new(),
+        }
+    }
+
+    fn with_cosigner(&self) -> Vec<SigningKey> {
+        if self.scenario.party == Party::Commission { organisations(&[1, 2]) } else { self.own_organisation() }
+    }
+
+    /// Returns one key that can sign a copy or a case. The party takes its keys in turn.
+    fn reporter(&self, unit: UnitId, round: usize) -> Vec<SigningKey> {
+        let mut keys = self.own_organisation();
+        keys.extend(
+            [HolderClass::Observer, HolderClass::Member].into_iter().flat_map(|class| self.held_keys(class, unit)),
+        );
+        keys.into_iter().cycle().skip(round).take(1).collect()
+    }
+
+    /// Returns the author of the party's protocols. Version 4 cannot tell a member quorum from its station, so a ledger
+    /// that shows its doubts is not blamed for that.
+    fn forger(&self) -> Author {
+        match self.scenario.party {
+            Party::Station(_) => Author::Station,
+            Party::Minority(_) if self.state().rules() < 5 && self.state().enforces(Guard::Doubts) => Author::Station,
+            _ => Author::Impostor,
+        }
+    }
+
+    /// Admits voters from the end of a roll, who are the least likely to come.
+    fn admit_absent(&mut self, unit: UnitId, home: u32, voters: u32, is_online: bool) {
+        let Some(device) = self.held_keys(HolderClass::Device, unit).pop() else { return };
+        if self.scenario.constituency_of(home) != 0 {
+            (ROLL - voters..ROLL).for_each(|number| drop(self.identify(unit, &device, home, number, is_online)));
+        }
+    }
+
+    fn void_admission(&mut self, unit: UnitId) {
+        let Some(target) = self.units[&unit].identifications.last().copied() else { return };
+        let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted as u8 };
+        if self.submit(Scope::Unit(unit), &self.held_keys(HolderClass::Member, unit), &void).is_accepted() {
+            self.units.get_mut(&unit).unwrap().served_on_ledger -= 1;
+        }
+    }
+
+    fn declare_setup(&mut self, unit: UnitId, setup: Setup) {
+        let keys =
+            if setup == Setup::NoScanner { self.own_organisation() } else { self.held_keys(HolderClass::Member, unit) };
+        let verdict = self.submit(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 });
+        if verdict.is_accepted() && setup == Setup::Unused && self.forger() == Author::Station {
+            self.units.get_mut(&unit).unwrap().is_disowned = true;
+        }
+    }
+
+    fn register_own_keys(&mut self, unit: UnitId, class: HolderClass, count: usize) {
+        let keys: Vec<SigningKey> = (0..count).map(|_| self.keys.create()).collect();
+        let grants = keys.iter().map(|key| self.grant(key, class, unit)).collect();
+        if self.submit(Scope::Election, &self.with_cosigner(), &KeyRegistration { grants }).is_accepted() {
+            self.keys.later.extend(keys.iter().filter(|_| class != HolderClass::Observer).map(kit::id));
+            self.keys.forged.extend(keys);
+        }
+    }
+
+    fn take_over_keys(&mut self, station: u32, count: usize) {
+        let victims: Vec<SigningKey> = self.members(station).into_iter().take(count).collect();
+        let mut signers = self.with_cosigner();
+        if signers.is_empty() {
+            signers = self.held_keys(HolderClass::Member, UnitId { station, unit: 1 });
+            signers.retain(|key| !victims.contains(key));
+        }
+        let taken = self.replace_keys(station, &signers, &victims);
+        self.keys.forged.extend(taken);
+    }
+}
+
+fn new_case() -> Case {
+    Case {
+        category: 1,
+        state: CaseState::Filed as u8,
+        opened_by: Maybe(None),
+        deadline_ms: 0,
+        target: Maybe(None),
+        act: Maybe(None),
+        document: Digest([4; 32]),
+    }
+}

@@ -1,0 +1,232 @@
+//! Plays moves: signs their records with real keys, submits them as a node would, and keeps the true paper.
+
+mod auditing;
+mod founding;
+mod holders;
+mod misuse;
+mod officials;
+mod protocols;
+mod stations;
+mod truth;
+
+pub(crate) use auditing::Plan;
+pub(crate) use truth::{Author, UnitTruth};
+
+use crate::invariants::{Symptom, Violation};
+use crate::oracle::{Act, Law};
+use crate::scenario::{Party, Scenario};
+use crate::search::Coverage;
+use crate::secrecy::PublicSums;
+use crate::story::{Counts, Move};
+use ed25519_dalek::SigningKey;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::ids::{KeyId, Maybe, RecordId};
+use tamga_ledger::judge::IntegrationOutcome;
+use tamga_ledger::kinds::{Body, Stage, Statement};
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_ledger::submission::{Submission, authenticate, confidential_digest};
+use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election as kit;
+
+const DAY_MS: u64 = 86_400_000;
+
+/// An honest organisation's accepted copy of a protocol.
+pub(crate) struct HonestCopy {
+    pub(crate) unit: UnitId,
+    pub(crate) leaf: u64,
+    pub(crate) counts: Counts,
+}
+
+/// The ledger, together with everything that only the simulator knows.
+pub(crate) struct World<'a> {
+    pub(crate) scenario: &'a Scenario,
+    ledger: kit::World,
+    keys: Keys,
+    pub(crate) units: BTreeMap<UnitId, UnitTruth>,
+    /// How many voters of each roll have come so far.
+    arrived: BTreeMap<u32, u32>,
+    /// The accepted acts, each with its record id and whether an honest party signed it.
+    acts: Vec<(Act, RecordId, bool)>,
+    pub(crate) copies: Vec<HonestCopy>,
+    pub(crate) plans: Vec<Plan>,
+    /// The leaf of each cell proof that has a bad share, with the holder who received it.
+    bad_shares: BTreeMap<u64, u8>,
+    pub(crate) public_sums: PublicSums,
+    pub(crate) violations: Vec<Violation>,
+    pub(crate) coverage: Coverage,
+}
+
+/// The secret keys of the stations and of the dishonest party.
+#[derive(Default)]
+struct Keys {
+    created: u32,
+    /// The keys that each station's appointed members hold, by seat.
+    members: BTreeMap<u32, Vec<SigningKey>>,
+    devices: BTreeMap<UnitId, SigningKey>,
+    scanners: BTreeMap<UnitId, SigningKey>,
+    /// The keys that the dishonest party has registered for itself.
+    forged: Vec<SigningKey>,
+    /// Every station's key that was accepted after the enrolment.
+    later: BTreeSet<KeyId>,
+}
+
+impl Keys {
+    fn create(&mut self) -> SigningKey {
+        self.created += 1;
+        kit::key(20_000 + self.created)
+    }
+}
+
+impl World<'_> {
+    pub(crate) fn play(&mut self, step: &Move) {
+        match step {
+            Move::Open(unit) => self.open(*unit),
+            Move::DeclareUnused(unit) => self.declare_unused(*unit),
+            Move::Vote(visit) => self.serve(visit),
+            Move::ScannerFails(unit) => self.report_scanner_failure(*unit),
+            Move::Close { unit, signatures } => self.close(*unit, *signatures),
+            Move::ShowScanner(unit) => self.show_scanner(*unit),
+            Move::File { unit, typos } => drop(self.file_by_members(*unit, typos)),
+            Move::Prove(unit) => self.prove_honestly(*unit),
+            Move::Transcribe(unit) => self.transcribe(*unit),
+            Move::RaiseCapacity(unit) => self.raise_capacity(*unit),
+            Move::Confirm(unit) => self.confirm(*unit),
+            Move::LoseKeys { station, keys, replaced_by_members } => {
+                self.lose_keys(*station, *keys, *replaced_by_members)
+            }
+            Move::Copy(unit) => self.file_copy(*unit),
+            Move::Act { decision, delay_days, by_quorum } => self.decide_lawfully(*decision, *delay_days, *by_quorum),
+            Move::WaitForEvening => self.wait_until(kit::EMBARGO_MS),
+            Move::WaitDays(days) => self.wait_until(self.ledger.time_ms + days * DAY_MS),
+            Move::EndVoting => self.end_voting(),
+            Move::Release { absent, is_forced } => self.release(*absent, *is_forced),
+            Move::PlanAudit(constituency) => self.plan_audit(*constituency),
+            Move::CountAudit => self.count_audit(),
+            Move::Seal(stage) => self.seal(&self.two_organisations(), *stage),
+            Move::Misuse { record, times } => self.misuse(record, *times),
+        }
+    }
+
+    pub(crate) const fn state(&self) -> &State {
+        &self.ledger.state
+    }
+
+    pub(crate) fn is_sealed(&self, stage: Stage) -> bool {
+        self.state().seal(stage).is_some()
+    }
+
+    /// Returns the decisions in force at the time of the last entry.
+    pub(crate) fn law(&self) -> Law {
+        Law::new(&self.acts.iter().map(|(act, ..)| *act).collect::<Vec<_>>(), self.state().time_ms())
+    }
+
+    /// Returns the stations' keys that were accepted after the enrolment.
+    pub(crate) const fn later_keys(&self) -> &BTreeSet<KeyId> {
+        &self.keys.later
+    }
+
+    /// Notes a violation, unless the story has already shown this symptom.
+    pub(crate) fn violate(&mut self, symptom: Symptom, detail: String) {
+        if self.violations.iter().all(|violation| violation.symptom != symptom) {
+            self.violations.push(Violation { symptom, detail });
+        }
+    }
+
+    /// Lets time pass. The ledger's time only moves with an entry, so somebody makes a statement.
+    fn wait_until(&mut self, time_ms: u64) {
+        self.ledger.time_ms = self.ledger.time_ms.max(time_ms);
+        let statement = Statement { topic: 3, subject: Maybe(None), text: "time passes".to_owned() };
+        self.submit(Scope::Election, &organisations(&[2]), &statement);
+    }
+
+    /// Returns whether the polls have closed. From then on the paper no longer changes, and may be counted.
+    const fn is_evening(&self) -> bool {
+        self.ledger.time_ms >= kit::EMBARGO_MS
+    }
+
+    /// Returns the keys of a quorum of honest organisations.
+    fn quorum(&self) -> Vec<SigningKey> {
+        organisations(if self.scenario.party == Party::Commission { &[2, 3, 4] } else { &[1, 2, 4] })
+    }
+
+    /// Returns the keys of those who do the commission's work honestly.
+    fn commission(&self) -> Vec<SigningKey> {
+        if self.scenario.party == Party::Commission { self.quorum() } else { organisations(&[1]) }
+    }
+
+    fn two_organisations(&self) -> Vec<SigningKey> {
+        if self.scenario.party == Party::Commission { self.quorum() } else { organisations(&[1, 2]) }
+    }
+
+    /// Returns the valid keys of a station's members, without those of a dishonest minority.
+    fn members(&self, station: u32) -> Vec<SigningKey> {
+        let dishonest = if self.scenario.party == Party::Minority(station) { 2 } else { 0 };
+        self.keys.members[&station].iter().skip(dishonest).filter(|key| self.is_valid(key)).cloned().collect()
+    }
+
+    fn is_valid(&self, key: &SigningKey) -> bool {
+        self.state().key(&kit::id(key)).is_some_and(|entry| entry.revoked.is_none())
+    }
+
+    fn last_id(&self) -> RecordId {
+        self.ledger.leaves.last().unwrap().id
+    }
+
+    fn last_leaf(&self) -> u64 {
+        self.state().size().get() - 1
+    }
+
+    fn submit<B: Body>(&mut self, scope: Scope, keys: &[SigningKey], body: &B) -> Verdict {
+        self.submit_with(scope, keys, body, None, Vec::new())
+    }
+
+    /// Signs a record and submits it. A record that nobody can sign, or that a node turns away, counts as rejected.
+    fn submit_with<B: Body>(
+        &mut self,
+        scope: Scope,
+        keys: &[SigningKey],
+        body: &B,
+        supersedes: Option<RecordId>,
+        confidential: Vec<u8>,
+    ) -> Verdict {
+        if keys.is_empty() {
+            return Verdict::Refused(Refusal::KeyNotAuthorised);
+        }
+        let keys: Vec<&SigningKey> = keys.iter().collect();
+        let record = Record {
+            supersedes: Maybe(supersedes),
+            confidential: Maybe((!confidential.is_empty()).then(|| confidential_digest(&confidential))),
+            ..self.ledger.draft(scope, &keys, body)
+        };
+        self.admit(&Submission { signed: record.sign(&keys).unwrap(), confidential })
+    }
+
+    fn admit(&mut self, submission: &Submission) -> Verdict {
+        let kit::World { state, time_ms, leaves, .. } = &mut self.ledger;
+        // This rules version may not know the body.
+        let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), state) else {
+            return Verdict::Refused(Refusal::ContentInvalid);
+        };
+        let kind = authentic.content().kind();
+        let turned_away = state.exposes_counts(*time_ms, &authentic);
+        let verdict = match turned_away.or_else(|| state.admission_refusal(*time_ms, &authentic)) {
+            Some(refusal) => Verdict::Refused(refusal),
+            None => {
+                state.advance_time(*time_ms);
+                let IntegrationOutcome::Leaf(leaf) = state.integrate(*time_ms, authentic) else {
+                    unreachable!("every record has a new sequence number")
+                };
+                leaves.push(*leaf);
+                leaves.last().unwrap().verdict.clone()
+            }
+        };
+        self.coverage.count_verdict(kind, &verdict);
+        verdict
+    }
+}
+
+/// Returns the record keys of these organisations. The first organisation is the commission.
+fn organisations(numbers: &[u32]) -> Vec<SigningKey> {
+    numbers.iter().copied().map(kit::record_key).collect()
+}

@@ -1,0 +1,182 @@
+//! An honest station's day: opening, serving voters, closing and replacing lost keys.
+
+use super::truth::size;
+use super::{Author, World};
+use crate::scenario::ROLL;
+use crate::secrecy::Pile;
+use crate::story::{Route, Visit};
+use ed25519_dalek::SigningKey;
+use tamga_ledger::ids::Nonce;
+use tamga_ledger::kinds::{
+    AttestedVoter, BallotBatch, Basis, Counters, Identification, KeyReplacement, Phase, RotationReason, Setup,
+    UnitSetup,
+};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::version_4::replacement;
+use tamga_test_election::{self as kit, bodies, counted};
+
+impl World<'_> {
+    pub(super) fn open(&mut self, unit: UnitId) {
+        self.report(unit, &self.members(unit.station), Phase::Open, Counters::default());
+    }
+
+    pub(super) fn report(&mut self, unit: UnitId, keys: &[SigningKey], phase: Phase, counters: Counters) -> bool {
+        let Some(chair) = keys.first() else { return false };
+        let list_total = self.state().roll(unit.station).map_or(0, |roll| roll.total());
+        self.submit(Scope::Unit(unit), keys, &bodies::phase(phase, list_total, counters, kit::id(chair))).is_accepted()
+    }
+
+    pub(super) fn declare_unused(&mut self, unit: UnitId) {
+        if self.units[&unit].voters == [0; 2] {
+            self.units.get_mut(&unit).unwrap().is_unused = true;
+            self.submit(Scope::Unit(unit), &self.members(unit.station), &UnitSetup { setup: Setup::Unused as u8 });
+        }
+    }
+
+    pub(super) fn report_scanner_failure(&mut self, unit: UnitId) {
+        self.submit(Scope::Unit(unit), &self.members(unit.station), &UnitSetup { setup: Setup::ScannerFailed as u8 });
+    }
+
+    pub(super) fn serve(&mut self, visit: &Visit) {
+        if self.is_evening() || self.units[&visit.unit].is_unused {
+            return;
+        }
+        let cell = self.scenario.constituency_of(visit.home) as usize - 1;
+        let marks = (0..5).flat_map(|position| (0..visit.ballots[position]).map(move |_| Some(position)));
+        for mark in marks.chain((0..visit.taken_away).map(|_| None)) {
+            if !self.serve_next_voter(visit) {
+                continue;
+            }
+            let is_scanned = visit.is_scanned && self.state().has_working_scanner(visit.unit);
+            let truth = self.units.get_mut(&visit.unit).unwrap();
+            truth.voters[cell] += 1;
+            truth.visitors += u64::from(visit.home != visit.unit.station);
+            if let Some(position) = mark {
+                (if is_scanned { &mut truth.scanned } else { &mut truth.unscanned })[cell][position] += 1;
+            }
+        }
+    }
+
+    /// Returns whether the next voter on the roll gets a ballot. A station's own voters get one whatever is down, unless
+    /// the ledger says that they have voted. Visitors need the ledger's permission.
+    fn serve_next_voter(&mut self, visit: &Visit) -> bool {
+        let arrived = self.arrived.entry(visit.home).or_default();
+        let number = *arrived;
+        if number == ROLL {
+            return false;
+        }
+        *arrived += 1;
+        let is_own = visit.home == visit.unit.station;
+        if is_own && visit.route == Route::Paper {
+            return true;
+        }
+        let device = self.keys.devices[&visit.unit].clone();
+        let verdict = self.identify(visit.unit, &device, visit.home, number, !is_own || visit.route == Route::Online);
+        verdict.is_accepted() || (is_own && verdict != Verdict::Refused(Refusal::AlreadyAdmitted))
+    }
+
+    /// Submits an identification. The registry attests whatever a registered device asks for.
+    pub(super) fn identify(
+        &mut self,
+        unit: UnitId,
+        device: &SigningKey,
+        home: u32,
+        number: u32,
+        is_online: bool,
+    ) -> Verdict {
+        let tag = kit::tag(kit::voter(home, number));
+        let counter = self.ledger.sequence + 1;
+        let mut nonce = [0; 16];
+        nonce[..8].copy_from_slice(&counter.to_be_bytes());
+        let voter = AttestedVoter { unit, device: kit::id(device), tag, home_station: home, method: 1 };
+        let election = self.state().election_id();
+        let attest = || kit::attest(&kit::registry_key(), &election, &voter, self.ledger.time_ms, Nonce(nonce));
+        let secret = kit::secret(&nonce, tag, home, is_online.then(attest).into_iter().collect());
+        let body =
+            Identification { mode: u8::from(home != unit.station), online: is_online.into(), device_counter: counter };
+        let verdict = self.submit_with(Scope::Unit(unit), std::slice::from_ref(device), &body, None, secret);
+        if verdict.is_accepted() {
+            let id = self.last_id();
+            let is_repeat = verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision.number());
+            let truth = self.units.get_mut(&unit).unwrap();
+            truth.admitted[self.scenario.constituency_of(home) as usize - 1] += u64::from(!is_repeat);
+            truth.served_on_ledger += 1;
+            truth.identifications.push(id);
+        }
+        verdict
+    }
+
+    pub(super) fn close(&mut self, unit: UnitId, typed_signatures: Option<u32>) {
+        if !self.is_evening() {
+            return;
+        }
+        let truth = self.units[&unit].clone();
+        if let Some(scanner) = self.keys.scanners.get(&unit).cloned() {
+            let mut cells = counted::cells(unit.station, 1, truth.scanned);
+            cells.truncate(self.scenario.constituencies() as usize);
+            self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: 1 });
+        }
+        let voters = truth.figures().signatures as u32;
+        let visitors = truth.visitors as u32;
+        let counters = Counters {
+            identified_local: voters - visitors,
+            identified_remote: visitors,
+            slips: voters,
+            signatures: typed_signatures.unwrap_or(voters),
+            printed_own: voters - visitors,
+            printed_other: visitors,
+            spoiled: 0,
+            scanned: truth.scanned.iter().map(size).sum::<u64>() as u32,
+        };
+        if self.report(unit, &self.members(unit.station), Phase::Close, counters) {
+            self.units.get_mut(&unit).unwrap().has_sent_closing = true;
+        }
+    }
+
+    /// Opens the scanner's own cell once the station's closing report or protocol is in, and leaves the rest to the rules.
+    pub(super) fn show_scanner(&mut self, unit: UnitId) {
+        let Some(cell) = self.scenario.shown_cell(unit.station) else { return };
+        let truth = self.units[&unit].clone();
+        if !truth.has_sent_closing && truth.filed.is_none_or(|filed| filed.author != Author::Station) {
+            return;
+        }
+        let opening = counted::opening(cell as u32 + 1, truth.scanned[cell], &[(unit.station, 1)], Basis::Machine);
+        if !self.submit(Scope::Unit(unit), &self.members(unit.station), &opening).is_accepted() {
+            return;
+        }
+        self.units.get_mut(&unit).unwrap().has_shown_scanner = true;
+        // SECURITY.md states this limit: the rules take the station's own number of ballots at its word.
+        let true_size = size(&truth.figures().cells[cell]);
+        if !truth
+            .filed
+            .is_some_and(|filed| filed.author == Author::Station && size(&filed.figures.cells[cell]) != true_size)
+        {
+            self.publish_sum(unit, cell, &[Pile::Scanned]);
+        }
+    }
+
+    pub(super) fn lose_keys(&mut self, station: u32, count: usize, by_members: bool) {
+        let mut remaining = self.members(station);
+        let lost = remaining.split_off(remaining.len().saturating_sub(count));
+        let signers = if by_members { remaining } else { self.two_organisations() };
+        for (old, new) in lost.iter().zip(self.replace_keys(station, &signers, &lost)) {
+            let seats = self.keys.members.get_mut(&station).unwrap();
+            *seats.iter_mut().find(|key| *key == old).unwrap() = new;
+        }
+    }
+
+    /// Replaces keys, and returns the new ones in the same order if the record is accepted.
+    pub(super) fn replace_keys(&mut self, station: u32, signers: &[SigningKey], old: &[SigningKey]) -> Vec<SigningKey> {
+        let new: Vec<SigningKey> = old.iter().map(|_| self.keys.create()).collect();
+        let pairs = old.iter().zip(&new);
+        let mut keys: Vec<_> = pairs.flat_map(|(old, new)| replacement(&self.ledger, old, new).keys).collect();
+        keys.sort_by_key(|key| key.old);
+        let body = KeyReplacement { keys, reason: RotationReason::Lost as u8 };
+        if !self.submit(Scope::Station(station), signers, &body).is_accepted() {
+            return Vec::new();
+        }
+        self.keys.later.extend(new.iter().map(kit::id));
+        new
+    }
+}
