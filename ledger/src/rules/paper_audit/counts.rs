@@ -98,7 +98,7 @@ pub(in crate::rules) fn decide_count(
     }
     let flag = if condition == BallotCondition::Intact {
         check_figures(state, audit, frozen, body)?;
-        let differences = count_differences(frozen, body);
+        let differences = count_differences(frozen, &body.counts, &body.mismatches, body.line);
         (differences > 0).then(|| Flag::with(FlagCode::AuditCountDiffers, differences))
     } else {
         require(body.counts.is_empty() && body.mismatches.is_empty() && body.line == 0, "condition")?;
@@ -134,9 +134,21 @@ fn check_figures(state: &State, audit: &PaperAudit, frozen: &FrozenUnit, body: &
 
 /// Returns the number of differences between an audit board's count and the frozen protocol. It compares the vote
 /// counts, the hidden cells and the audited form line.
-fn count_differences(frozen: &FrozenUnit, body: &AuditCount) -> u64 {
-    let counts = body.counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
-    (counts + body.mismatches.len() + usize::from(body.line != frozen.line)) as u64
+fn count_differences(frozen: &FrozenUnit, counts: &[u64], mismatches: &[u32], line: u64) -> u64 {
+    let counts = counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
+    (counts + mismatches.len() + usize::from(line != frozen.line)) as u64
+}
+
+impl State {
+    /// Returns whether a board of this audit has disagreed with a protocol that is still in force.
+    pub(super) fn has_standing_discrepancy(&self, audit: &PaperAudit) -> bool {
+        audit.counts.iter().any(|(unit, count)| {
+            let Some(frozen) = audit.frozen.units.get(unit) else { return false };
+            let differs = count.condition != BallotCondition::Intact
+                || count_differences(frozen, &count.counts, &count.mismatches, count.line) > 0;
+            differs && self.hand_protocol(*unit).is_some_and(|protocol| protocol.id == frozen.protocol)
+        })
+    }
 }
 
 fn board_names(state: &State, record: &Record) -> Vec<String> {

@@ -126,13 +126,19 @@ impl State {
         self.paper_audit_under(result, &self.legal())
     }
 
-    /// Like [`paper_audit_of`](Self::paper_audit_of), for a caller that has the acts in force. It prefers a plan in
-    /// which the same candidates were in the running.
+    /// Like [`paper_audit_of`](Self::paper_audit_of), for a caller that has the acts in force. If the outcome has
+    /// several plans, it prefers one in which the same candidates were in the running. But a plan that has found a
+    /// discrepancy keeps applying, so that striking a minor candidate cannot buy another roll.
     #[doc(hidden)]
     #[must_use]
     pub fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
         let is_current = |contest: &FrozenContest| contest.has_same_runners(&contest.under(legal));
-        self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest))
+        let has_outcome =
+            |audit: &&PaperAudit| audit.frozen.contests.iter().any(|contest| contest.has_outcome_of(result));
+        let mut plans = self.paper_audits().iter().filter(has_outcome);
+        plans
+            .find(|audit| self.has_standing_discrepancy(audit))
+            .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest)))
             .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result)))
     }
 

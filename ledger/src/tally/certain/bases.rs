@@ -167,20 +167,29 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
 /// received a ballot, and the ballots in the protocol. No outcome is named that depends on which of them is right.
 pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Base) -> Interval {
     let Base::Line(code) = base else { return Interval::default() };
-    // A line can be a base only in an election with one constituency.
-    let most = unit.capacities.is_some().then(|| units.ballots_max(unit, 1));
     let protocol = match unit.protocol {
         _ if unit.is_annulled => return Interval::default(),
-        Err(_) => return Interval::up_to(most.unwrap_or(0)),
+        Err(_) => return Interval::up_to(line_max(units, unit).unwrap_or(0)),
         Ok(protocol) => protocol,
     };
-    let stated = protocol.lines.iter().find(|line| line.code == *code).map_or(0, |line| line.value);
-    let capped = most.filter(|_| !unit.is_confirmed).map_or(stated, |most| stated.min(most));
+    let stated = read_stated_line(units, unit, code);
     if !units.checks.line || unit.is_confirmed || majority_line(units.state.definition()) != Some(code) {
-        return Interval::exactly(capped);
+        return Interval::exactly(stated);
     }
     let voters = unit.recorded.map_or(0, UnitState::served);
-    Interval { min: capped.min(voters), max: capped.max(voters).max(unit.ballots(protocol, 1)) }
+    Interval { min: stated.min(voters), max: stated.max(voters).max(unit.ballots(protocol, 1)) }
+}
+
+/// Returns the figure on a line of the unit's protocol. Unless the protocol is confirmed, the figure is capped.
+pub(super) fn read_stated_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, code: &str) -> u64 {
+    let line = unit.protocol.ok().and_then(|protocol| protocol.lines.iter().find(|line| line.code == code));
+    let stated = line.map_or(0, |line| line.value);
+    line_max(units, unit).filter(|_| !unit.is_confirmed).map_or(stated, |most| stated.min(most))
+}
+
+/// Returns the cap on a unit's line, if it has one. A line can be a base only in an election with one constituency.
+fn line_max(units: &TallyUnits<'_>, unit: &TallyUnit<'_>) -> Option<u64> {
+    unit.capacities.is_some().then(|| units.ballots_max(unit, 1))
 }
 
 /// Returns the code of the form line against which a majority is measured, if there is one.

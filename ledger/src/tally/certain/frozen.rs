@@ -3,7 +3,7 @@
 //! The state keeps only the protocols in force. Without this copy, a correction filed after the dice roll could change
 //! which units are drawn, or hide a discrepancy.
 
-use super::bases::{read_line, share_base};
+use super::bases::{majority_line, read_stated_line};
 use super::calculation::Calculation;
 use super::contest::Interval;
 use super::total::TotalInForce;
@@ -246,7 +246,7 @@ fn freeze_unit(
         }
     }
     let is_shown = !protocol.counts.is_empty() && totals.contains_key(&unit.shown);
-    let line = if definition.needs_majority() { read_line(units, unit, share_base(definition)).min } else { 0 };
+    let line = majority_line(definition).map_or(0, |code| read_stated_line(units, unit, code));
     (is_shown || !cells.is_empty() || line > 0).then(|| FrozenUnit {
         protocol: protocol.id,
         protocol_leaf: protocol.leaf,
