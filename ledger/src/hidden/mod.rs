@@ -41,6 +41,8 @@ pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};
 pub use holders::{HOLDERS_MAX, HolderSet, THRESHOLD_MAX};
 pub use keys::{EncryptionKey, HolderSecret, KeyProof};
 pub use prover::{CellOpening, ProvenRecord, prove};
+#[doc(hidden)]
+pub use range::NO_RANGE_PROOFS;
 pub use shares::{Share, ShareCommitments, SummedShare, interpolate};
 
 /// The reason why a proof, share or complaint is invalid or cannot be created.

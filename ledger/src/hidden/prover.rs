@@ -228,7 +228,11 @@ impl<'a> Prover<'a> {
         let statement = proof.statement(self.holders, self.unit);
         let mut rng = derive_rng(&statement, self.nonce_seed.as_bytes());
         proof.link_proof = link::prove(&statement, &self.cells, &self.ephemeral_secret, &mut rng);
-        proof.range_proofs = range::prove(&statement, &self.cells, &mut rng)?;
+        proof.range_proofs = if tamga_platform::planted::is(range::NO_RANGE_PROOFS) {
+            range::proof_lengths(&proof.cells).into_iter().map(|length| vec![0; length].into()).collect()
+        } else {
+            range::prove(&statement, &self.cells, &mut rng)?
+        };
         Ok(ProvenRecord { proof, ciphertexts })
     }
 }

@@ -20,11 +20,18 @@ use tari_bulletproofs_plus::range_witness::RangeWitness;
 use tari_bulletproofs_plus::ristretto::RistrettoRangeProof;
 use tari_bulletproofs_plus::{PedersenGens, Transcript};
 
+use tamga_platform::planted;
+
 use super::HiddenError::{self, RangeProof};
 use super::cells::ProvenCell;
 use super::group::{ELEMENT_BYTES, b, commit_value};
 use super::prover::CellWitness;
 use crate::commitment::h;
+
+/// The switch with which the election simulator leaves out range proofs, which would take most of its time. It only
+/// exists in a build with the feature `planted-bugs`.
+#[doc(hidden)]
+pub const NO_RANGE_PROOFS: &str = "no-range-proofs";
 
 /// The bit lengths that range proofs use for counts, in the order in which the proofs appear in a record.
 const BIT_LENGTHS: [usize; 2] = [4, 16];
@@ -180,6 +187,9 @@ impl RangeClaim<'_> {
 /// All proofs of one bit length form one batch. The library derives the batch's weights from the transcripts of all its
 /// proofs, so the result depends only on the arguments, and no proof can be chosen to cancel another's error.
 pub(super) fn verify(claims: &[RangeClaim<'_>]) -> Result<(), HiddenError> {
+    if planted::is(NO_RANGE_PROOFS) {
+        return Ok(());
+    }
     let mut remaining: Vec<_> = claims.iter().map(|claim| claim.proofs.iter().enumerate()).collect();
     for bits in BIT_LENGTHS {
         let commitments: Vec<Vec<EncodedPoint>> = claims.iter().map(|claim| claim.commitments(bits)).collect();

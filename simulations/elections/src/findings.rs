@@ -76,6 +76,7 @@ pub const FINDINGS: &[Finding] = &[
     }),
     finding("11. annulments isolate a hidden cell", Symptom::HiddenCellExposed, |_, moves| {
         has!(moves, Move::Misuse { record: Misuse::Act { decision: Decision::Annul(_), .. }, .. })
+            && has!(moves, Move::Misuse { record: Misuse::Revoke(_), .. })
     }),
 ];
 

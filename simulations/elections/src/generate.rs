@@ -6,6 +6,7 @@
 use crate::random::Random;
 use crate::scenario::{Party, ROLL, Scenario};
 use crate::story::{Counts, Decision, Edit, Misuse, Move, Route, Visit};
+use itertools::Itertools as _;
 use tamga_ledger::kinds::{HolderClass, Phase, Setup, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 
@@ -19,7 +20,8 @@ pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
         Party::Board(unit) => unit,
         _ => random.pick(&units),
     };
-    let mut generator = Generator { random, scenario: &scenario, units, focus, moves: Vec::new() };
+    let trouble = random.pick(&[1, 1, 2, 4]);
+    let mut generator = Generator { random, scenario: &scenario, units, focus, trouble, moves: Vec::new() };
     generator.add_day();
     generator.add_evening();
     generator.add_aftermath();
@@ -28,6 +30,9 @@ pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
     }
     if scenario.party != Party::Nobody {
         (0..generator.random.between(1, 3)).for_each(|_| generator.add_misuse());
+    }
+    if scenario.party == Party::Commission && generator.random.chance(25) {
+        generator.add_campaign();
     }
     let moves = generator.moves;
     (scenario, moves)
@@ -39,6 +44,8 @@ struct Generator<'a> {
     units: Vec<UnitId>,
     /// The unit that most extra moves concern.
     focus: UnitId,
+    /// A factor for the rate of mishaps. Calm days matter too, because only they reach an outcome to get wrong.
+    trouble: u64,
     moves: Vec<Move>,
 }
 
@@ -55,13 +62,14 @@ impl Generator<'_> {
             let mut own = Vec::new();
             if self.scenario.constituency_of(unit.station) != 0 {
                 for _ in 0..if unit.is_mobile() { 1 } else { 2 } {
-                    let voters = self.random.between(1, 6);
+                    let voters = if unit.is_mobile() { self.random.between(1, 5) } else { self.random.between(2, 5) };
                     own.push(self.visit(unit, unit.station, voters, &tastes));
                 }
             }
-            for _ in 0..self.random.weighted(&[4, 5, 1]) {
-                let home = self.random.between(1, self.scenario.ordinary_stations.into()) as u32;
-                let voters = self.random.between(1, 4);
+            for _ in 0..self.random.weighted(if unit.is_mobile() { &[9, 1, 0] } else { &[2, 6, 2] }) {
+                let home = self.other_station(unit.station);
+                let voters =
+                    self.random.between(1, if self.scenario.constituency_of(unit.station) == 0 { 6 } else { 3 });
                 own.push(self.visit(unit, home, voters, &tastes));
             }
             visits.push(own);
@@ -70,27 +78,42 @@ impl Generator<'_> {
         self.moves.push(Move::WaitForEvening);
     }
 
+    /// Returns the home station of some visitors. Most come from another constituency, if there is one.
+    fn other_station(&mut self, station: u32) -> u32 {
+        let own = self.scenario.constituency_of(station);
+        let mut homes: Vec<u32> = (1..=self.scenario.ordinary_stations).filter(|home| *home != station).collect();
+        if self.scenario.constituencies() > 1 && self.random.chance(95) {
+            homes.retain(|home| self.scenario.constituency_of(*home) != own);
+        }
+        self.random.pick(&homes)
+    }
+
+    /// Returns whether a mishap occurs. `percent` is its rate on a calm day.
+    fn mishap(&mut self, percent: u64) -> bool {
+        self.random.chance(percent * self.trouble)
+    }
+
     fn visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Move {
         let mut ballots = [0; 5];
         (0..voters).for_each(|_| ballots[self.random.weighted(tastes)] += 1);
-        let route = [Route::Online, Route::Offline, Route::Paper][self.random.weighted(&[80, 8, 12])];
-        let taken_away = u64::from(self.random.chance(10));
-        Move::Vote(Visit { unit, home, ballots, taken_away, route, is_scanned: self.random.chance(90) })
+        let route = [Route::Online, Route::Offline, Route::Paper][self.random.weighted(&[90, 6, 4 * self.trouble])];
+        let taken_away = u64::from(self.mishap(4));
+        Move::Vote(Visit { unit, home, ballots, taken_away, route, is_scanned: !self.mishap(4) })
     }
 
     fn add_evening(&mut self) {
         let mut counts = Vec::new();
         for unit in self.units.clone() {
-            let signatures = self.random.chance(8).then(|| self.random.between(0, 20) as u32);
+            let signatures = self.mishap(3).then(|| self.random.between(0, 20) as u32);
             self.add_usually(Move::Close { unit, signatures });
-            let typos = if self.random.chance(15) { vec![self.typo()] } else { Vec::new() };
+            let typos = if self.mishap(7) { vec![self.typo()] } else { Vec::new() };
             let mut steps = vec![Move::File { unit, typos }, Move::Prove(unit)];
             for step in [Move::ShowScanner(unit), Move::Copy(unit)] {
                 if self.random.chance(40) {
                     steps.insert(self.random.index(steps.len() + 1), step);
                 }
             }
-            if self.random.chance(7) {
+            if self.mishap(2) {
                 steps.truncate(self.random.index(2));
             }
             counts.push(steps);
@@ -102,11 +125,13 @@ impl Generator<'_> {
     }
 
     fn add_aftermath(&mut self) {
+        if self.random.chance(40) {
+            self.moves.extend(self.units.iter().flat_map(|unit| [Move::RaiseCapacity(*unit), Move::Confirm(*unit)]));
+        }
         let release = self.release();
         self.add_usually(release);
         if self.random.chance(45) || matches!(self.scenario.party, Party::Board(_)) {
-            let constituency = self.constituency();
-            self.moves.extend([Move::PlanAudit(constituency), Move::CountAudit]);
+            self.add_audit();
         }
         if self.random.chance(40) {
             self.moves.push(Move::Seal(Stage::Results));
@@ -114,6 +139,31 @@ impl Generator<'_> {
                 self.moves.extend([Move::Seal(Stage::Archive), Move::WaitDays(40)]);
             }
         }
+    }
+
+    /// Adds a paper audit. It is only put to the test if a protocol is wrong, or if something happens while it runs.
+    fn add_audit(&mut self) {
+        for _ in 0..self.random.between(0, 2) {
+            let mistake = Move::File { unit: self.random.pick(&self.units), typos: vec![self.swap()] };
+            self.moves.push(mistake);
+        }
+        let has_act = self.random.chance(40);
+        if has_act {
+            let unit = self.unit();
+            let act = Move::Act { decision: self.decision(unit), delay_days: 0, by_quorum: false };
+            self.moves.push(act);
+        }
+        let plan = Move::PlanAudit(self.constituency());
+        self.moves.push(plan.clone());
+        if matches!(self.scenario.party, Party::Board(_)) {
+            let record = self.misuse(self.focus);
+            self.moves.push(Move::Misuse { record, times: 1 });
+        }
+        if has_act && self.random.chance(70) {
+            self.moves.push(Move::Act { decision: Decision::Cancel(0), delay_days: 0, by_quorum: true });
+            self.moves.extend(self.random.chance(30).then_some(plan));
+        }
+        self.moves.push(Move::CountAudit);
     }
 
     /// Inserts an honest mishap or a lawful act, perhaps with what usually follows it.
@@ -152,26 +202,60 @@ impl Generator<'_> {
         self.scatter(moves);
     }
 
-    /// Inserts a few dishonest records in order. Sometimes the same record is signed for most units, or many times.
+    /// Inserts a few dishonest records in order. Some are signed many times.
     fn add_misuse(&mut self) {
         let unit = self.unit();
         let mut records = Vec::new();
         for _ in 0..self.random.between(1, 3) {
-            let times = if self.random.chance(15) { self.random.pick(&[9, 130]) } else { 1 };
-            records.push(Move::Misuse { record: self.misuse(unit), times });
+            let record = self.misuse(unit);
+            let follow_up = self.exploit(&record, unit);
+            for record in std::iter::once(record).chain(follow_up) {
+                let times = if self.random.chance(15) { self.random.pick(&[9, 130]) } else { 1 };
+                records.push(Move::Misuse { record, times });
+            }
         }
-        if self.random.chance(20) {
-            let seed = self.random.between(0, u32::MAX.into());
-            let others: Vec<UnitId> = self.units.iter().copied().filter(|other| *other != unit).collect();
-            records.extend(others.into_iter().map(|other| {
-                self.random = Random::new(seed);
-                Move::Misuse { record: self.misuse(other), times: 1 }
-            }));
-            let place = self.random.index(self.moves.len() + 1);
-            self.moves.splice(place..place, records);
-        } else {
-            self.scatter(records);
+        self.scatter(records);
+    }
+
+    /// Has the commission use one or two of its powers against every station but one.
+    fn add_campaign(&mut self) {
+        let powers: [fn(u32) -> Misuse; 5] = [
+            Misuse::Revoke,
+            |station| Misuse::Act { decision: Decision::Annul(Scope::Station(station)), delay_days: 0 },
+            |station| Misuse::Act { decision: Decision::Recount(Scope::Station(station)), delay_days: 0 },
+            |station| Misuse::Replace { station, keys: 2 },
+            |station| Misuse::CloseUnit(UnitId { station, unit: 1 }),
+        ];
+        let first = self.random.weighted(&[3, 3, 1, 1, 1]);
+        let second = self.random.weighted(&[3, 3, 1, 1, 1]);
+        let others = self.scenario.stations().filter(|station| *station != self.focus.station);
+        let records =
+            others.flat_map(|station| [first, second].into_iter().dedup().map(move |power| powers[power](station)));
+        let place = self.random.index(self.moves.len() + 1);
+        self.moves.splice(place..place, records.map(|record| Move::Misuse { record, times: 1 }));
+    }
+
+    /// If `record` gives the party new keys or voters, returns a record that makes use of them.
+    fn exploit(&mut self, record: &Misuse, unit: UnitId) -> Option<Misuse> {
+        match record {
+            Misuse::Replace { .. } | Misuse::Register { class: HolderClass::Member, .. } => {
+                Some(Misuse::File(unit, self.forgery()))
+            }
+            Misuse::Admit { voters, .. } => {
+                let constituency = self.constituency();
+                let stuffing = Edit::Add { constituency, position: self.random.index(3), ballots: (*voters).into() };
+                Some(Misuse::File(unit, vec![stuffing, Edit::LineOfBallots]))
+            }
+            Misuse::Register { class: HolderClass::Device, .. } => Some(self.admission(unit)),
+            Misuse::Register { class: HolderClass::Observer, .. } => Some(Misuse::Copy(unit, self.counts())),
+            _ => None,
         }
+    }
+
+    fn admission(&mut self, unit: UnitId) -> Misuse {
+        let home = if self.random.chance(50) { unit.station } else { self.other_station(unit.station) };
+        let voters = self.random.between(1, ROLL.into()) as u32;
+        Misuse::Admit { unit, home, voters, is_online: self.random.chance(75) }
     }
 
     fn misuse(&mut self, unit: UnitId) -> Misuse {
@@ -189,12 +273,7 @@ impl Generator<'_> {
             Party::Board(_) | Party::Nobody => return Misuse::AuditCount(self.forgery()),
         };
         match self.random.weighted(weights) {
-            0 => {
-                let elsewhere = self.random.between(1, self.scenario.ordinary_stations.into()) as u32;
-                let home = if self.random.chance(50) { station } else { elsewhere };
-                let voters = self.random.between(1, ROLL.into()) as u32;
-                Misuse::Admit { unit, home, voters, is_online: self.random.chance(75) }
-            }
+            0 => self.admission(unit),
             1 => Misuse::Void(unit),
             2 => Misuse::Report(unit, self.random.pick(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close])),
             3 => Misuse::Setup(unit, self.random.pick(&[Setup::NoScanner, Setup::ScannerFailed, Setup::Unused])),
@@ -246,7 +325,7 @@ impl Generator<'_> {
 
     /// Returns deliberate changes to a unit's figures.
     fn forgery(&mut self) -> Vec<Edit> {
-        let edit = |generator: &mut Self| match generator.random.weighted(&[3, 6, 2, 2, 2]) {
+        let edit = |generator: &mut Self| match generator.random.weighted(&[2, 6, 4, 2, 2]) {
             0 => generator.typo(),
             1 => Edit::Add {
                 constituency: generator.constituency(),
@@ -292,7 +371,7 @@ impl Generator<'_> {
 
     /// Adds a step of the ordinary day, unless an outage or an oversight loses it.
     fn add_usually(&mut self, step: Move) {
-        if self.random.chance(92) {
+        if !self.mishap(2) {
             self.moves.push(step);
         }
     }

@@ -9,7 +9,7 @@ use tamga_ledger::irregularities::{UnitNote, key_notes, notes_of};
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
-    CertainResult, ElectedCandidate, Outcome, UnitWithheld, certain_results, differences, unit_results,
+    CertainResult, ElectedCandidate, Outcome, UnitResult, UnitWithheld, certain_results, differences, unit_results,
 };
 use tamga_paper_audit::{Decision, status_from_certain};
 
@@ -186,12 +186,17 @@ fn check_scanners(world: &World<'_>) -> Option<(Symptom, String)> {
         let cell = world.scenario.shown_cell(unit.station)?;
         let filed = truth.filed?;
         let stated = filed.figures.cells[cell];
-        if !filed.is_shown && stated.iter().sum::<u64>() >= CELL_MIN {
-            let rows = unit_results(world.state(), &world.state().legal());
-            let is_false = rows.iter().any(|row| row.unit == *unit && row.withheld == Some(UnitWithheld::TooFewPapers));
-            return is_false.then(|| (Symptom::FalseLabel, format!("unit {unit} hides {stated:?} as too few ballots")));
+        let is_large = stated.iter().sum::<u64>() >= CELL_MIN;
+        let is_called_small = |row: &UnitResult| row.unit == *unit && row.withheld == Some(UnitWithheld::TooFewPapers);
+        if !filed.is_shown
+            && is_large
+            && unit_results(world.state(), &world.state().legal()).iter().any(is_called_small)
+        {
+            return Some((Symptom::FalseLabel, format!("unit {unit} hides {stated:?} as too few ballots")));
         }
-        let differs = filed.is_shown && truth.has_shown_scanner && stated != truth.scanned(cell);
+        // Only secrecy excuses a comparison under version 5. Earlier versions merely say that none was made.
+        let is_comparable = if world.state().rules() >= 5 { is_large } else { filed.is_shown };
+        let differs = is_comparable && truth.has_shown_scanner && stated != truth.scanned(cell);
         let is_missed = differs && differences(world.state()).0.iter().all(|difference| difference.unit != *unit);
         is_missed.then(|| (Symptom::DifferenceUnreported, format!("unit {unit}'s protocol differs from its scanner")))
     })

@@ -9,11 +9,13 @@
 //! | `oracle` | the lawful outcome; shares no code with the tally |
 //! | `invariants`, `secrecy`, `remedy` | the checks |
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
+//! | `export` | writes a story as a signed ledger, for other implementations |
 //! | `findings` | recognises the known faults of rules version 4 |
 #![cfg(feature = "planted-bugs")]
 #![doc(hidden)]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
 
+mod export;
 mod findings;
 mod generate;
 mod invariants;
@@ -26,6 +28,7 @@ mod secrecy;
 mod story;
 mod world;
 
+pub use export::export_seed;
 pub use findings::{FINDINGS, Finding, rediscover};
 pub use invariants::{Symptom, Violation};
-pub use search::{Coverage, Failure, Rules, find_unguarded_failure, play_seed, shrink};
+pub use search::{Coverage, Failure, Rules, play_seed, remove_each_guard, shrink};

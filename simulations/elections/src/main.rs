@@ -4,7 +4,9 @@ use clap::Parser;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::process::ExitCode;
-use tamga_election_simulator::{Coverage, Rules, Symptom, find_unguarded_failure, play_seed, rediscover, shrink};
+use tamga_election_simulator::{
+    Coverage, Rules, Symptom, export_seed, play_seed, rediscover, remove_each_guard, shrink,
+};
 use tamga_ledger::irregularities::Guard;
 
 /// Plays seeded elections on the real rules, and compares them with the true paper ballots.
@@ -31,6 +33,9 @@ struct Arguments {
     /// Turn each guard off in turn, and look for a failure
     #[arg(long, conflicts_with_all = ["rules", "without"])]
     guards: bool,
+    /// Print each seed's signed ledger and results as a line of JSON, for another implementation to check
+    #[arg(long, conflicts_with_all = ["without", "findings", "guards"])]
+    export: bool,
     /// Print the report as JSON
     #[arg(long)]
     json: bool,
@@ -48,6 +53,10 @@ fn main() -> ExitCode {
         report_findings(&arguments)
     } else if arguments.guards {
         report_guards(&arguments)
+    } else if arguments.export {
+        let seeds = (arguments.first..=u64::MAX).take(arguments.seeds as usize);
+        seeds.for_each(|seed| println!("{}", export_seed(arguments.rules, seed)));
+        true
     } else {
         report_seeds(&arguments)
     };
@@ -104,17 +113,15 @@ fn report_findings(arguments: &Arguments) -> bool {
 }
 
 fn report_guards(arguments: &Arguments) -> bool {
-    let mut has_passed = true;
-    for guard in Guard::ALL {
-        let found = find_unguarded_failure(*guard, arguments.seeds);
-        has_passed &= found.is_some();
-        match found {
-            _ if arguments.json => {
-                println!("{}", json!({ "guard": guard.name(), "seed": found.map(|(seed, _)| seed) }))
-            }
-            Some((seed, symptom)) => println!("without {}: seed {seed} shows {symptom:?}", guard.name()),
-            None => println!("without {}: no failure in {} seeds", guard.name(), arguments.seeds),
+    let untested = remove_each_guard(arguments.seeds, |guard, seed, symptom| match arguments.json {
+        true => println!("{}", json!({ "guard": guard.name(), "seed": seed, "symptom": format!("{symptom:?}") })),
+        false => println!("without {}: seed {seed} shows {symptom:?}", guard.name()),
+    });
+    for guard in &untested {
+        match arguments.json {
+            true => println!("{}", json!({ "guard": guard.name(), "seed": null })),
+            false => println!("without {}: no failure in {} seeds", guard.name(), arguments.seeds),
         }
     }
-    has_passed
+    untested.is_empty()
 }

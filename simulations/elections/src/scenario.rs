@@ -15,7 +15,7 @@ pub(crate) const CEILING: u64 = 13;
 pub(crate) const MEMBER_QUORUM: u32 = 2;
 
 /// What a majority is measured against.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum MajorityOf {
     /// The signatures on the voter lists, which each protocol states on a line.
     Signatures,
@@ -24,7 +24,7 @@ pub(crate) enum MajorityOf {
 }
 
 /// The one party that signs whatever its keys allow.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Party {
     Nobody,
     /// The commission with the registry. One other organisation cosigns unless it has a reason to refuse.
@@ -39,7 +39,7 @@ pub(crate) enum Party {
     Board(UnitId),
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Scenario {
     /// The base of the majority in a presidential election. `None` is a parliamentary election, with two constituencies
     /// of two seats each.
@@ -61,14 +61,14 @@ pub(crate) struct Scenario {
 impl Scenario {
     pub(crate) fn generate(random: &mut Random) -> Self {
         use MajorityOf::{AllBallots, Signatures, ValidBallots};
-        let majority = random.chance(60).then(|| random.pick(&[Signatures, Signatures, AllBallots, ValidBallots]));
-        let ordinary_stations = random.between(2, 5) as u32;
+        let majority = random.chance(70).then(|| random.pick(&[Signatures, Signatures, AllBallots, ValidBallots]));
+        let ordinary_stations = random.between(if majority.is_some() { 2 } else { 4 }, 5) as u32;
         let mut scenario = Self {
             majority,
-            is_joined: majority.is_some() && random.chance(80),
+            is_joined: majority.is_some() && random.chance(85),
             against_all_fails: random.chance(30),
             limits_cancelled: random.chance(30),
-            filing_order: random.chance(60).then(|| random.order()),
+            filing_order: random.chance(60).then_some([3, 1, 2]),
             ordinary_stations,
             mobile_boxes: (1..=2).filter(|_| random.chance(30)).collect(),
             party: Party::Nobody,
@@ -78,7 +78,7 @@ impl Scenario {
             0 => Party::Nobody,
             1 => Party::Commission,
             2 => Party::Station(station),
-            3 => Party::Minority(station),
+            3 => Party::Minority(1),
             4 => Party::Holder(random.between(1, 3) as u8),
             5 => Party::Observer,
             _ => Party::Board(UnitId { station, unit: 1 }),

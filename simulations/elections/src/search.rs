@@ -8,6 +8,7 @@ use crate::story::{Misuse, Move};
 use crate::world::World;
 use std::collections::BTreeMap;
 use std::fmt;
+use tamga_ledger::hidden::NO_RANGE_PROOFS;
 use tamga_ledger::irregularities::{Guard, SMALL_LISTS};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::Kind;
@@ -75,8 +76,10 @@ pub(crate) fn play(
     moves: &[Move],
     with_remedy: bool,
 ) -> (Vec<Violation>, Coverage) {
-    planted::choose_for_thread(rules.without.iter().map(|guard| guard.name()).chain([SMALL_LISTS]).collect());
-    let mut world = World::new(scenario, rules.version);
+    planted::choose_for_thread(
+        rules.without.iter().map(|guard| guard.name()).chain([SMALL_LISTS, NO_RANGE_PROOFS]).collect(),
+    );
+    let mut world = World::new(scenario, rules.version, false);
     let mut watch = Watch::default();
     for step in moves {
         world.play(step);
@@ -179,20 +182,35 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Returns the first seed, up to `seeds`, with a symptom that it only shows when `guard` is turned off.
-#[must_use]
-pub fn find_unguarded_failure(guard: Guard, seeds: u64) -> Option<(u64, Symptom)> {
+/// Plays seeds from 1 to `seeds`, and reports for each guard the first seed with a symptom that only shows when that
+/// guard alone is turned off. Returns the guards that no seed needed.
+pub fn remove_each_guard(seeds: u64, mut report: impl FnMut(Guard, u64, Symptom)) -> Vec<Guard> {
     // Version 5 does not need the measures that stand in for its rules.
-    let is_stand_in = matches!(guard, Guard::HiddenLabels | Guard::Doubts | Guard::Admission | Guard::NarrowedRelease);
-    let guarded = Rules::new(if is_stand_in { 4 } else { 5 });
-    let unguarded = Rules { without: vec![guard], ..guarded };
-    (1..=seeds).find_map(|seed| {
-        let (scenario, moves) = generate(seed);
-        let mut violations = play(&unguarded, &scenario, &moves, false).0;
-        if !violations.is_empty() {
-            let anyway = play(&guarded, &scenario, &moves, false).0;
-            violations.retain(|violation| anyway.iter().all(|other| other.symptom != violation.symptom));
+    let stand_ins = [Guard::HiddenLabels, Guard::Doubts, Guard::Admission, Guard::NarrowedRelease];
+    let (for_4, for_5): (Vec<Guard>, Vec<Guard>) = Guard::ALL.iter().partition(|guard| stand_ins.contains(guard));
+    let mut untested = Vec::new();
+    for (version, mut guards) in [(5, for_5), (4, for_4)] {
+        for seed in 1..=seeds {
+            if guards.is_empty() {
+                break;
+            }
+            let (scenario, moves) = generate(seed);
+            let symptoms = |without: Vec<Guard>| -> Vec<Symptom> {
+                let violations = play(&Rules { version, without }, &scenario, &moves, false).0;
+                violations.into_iter().map(|violation| violation.symptom).collect()
+            };
+            // Most stories pass without any of the guards, and need not be played for each.
+            let unguarded = symptoms(guards.clone());
+            let guarded = if unguarded.is_empty() { continue } else { symptoms(Vec::new()) };
+            if unguarded == guarded {
+                continue;
+            }
+            guards.retain(|guard| {
+                let new = symptoms(vec![*guard]).into_iter().find(|symptom| !guarded.contains(symptom));
+                new.inspect(|symptom| report(*guard, seed, *symptom)).is_none()
+            });
         }
-        violations.first().map(|violation| (seed, violation.symptom))
-    })
+        untested.extend(guards);
+    }
+    untested
 }

@@ -1,11 +1,15 @@
 //! Founds a scenario's election honestly: the definition, the enrolment, the holders and the sealed roll.
 
 use super::{Keys, UnitTruth, World, organisations};
-use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, ROLL, Scenario};
+use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, Party, ROLL, Scenario};
+use crate::search::Coverage;
 use ed25519_dalek::SigningKey;
+use std::cell::RefCell;
+use std::collections::HashMap;
 use tamga_ledger::definition::{
     AgainstAllRule, Base, CancelledLimit, StationLimits, StruckVotes, TieRule, VisitorCounts, Visitors,
 };
+use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{Body, Election, HolderClass, KeyGrant, KeyRegistration, Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
@@ -13,12 +17,45 @@ use tamga_test_election::remote::holder_key;
 use tamga_test_election::version_4::{Plan4, member_kinds};
 use tamga_test_election::{self as kit, bodies};
 
+/// An election at its Roll seal.
+#[derive(Clone, Default)]
+struct Founded {
+    state: State,
+    time_ms: u64,
+    sequence: u64,
+    leaves: Vec<NewLeaf>,
+    keys: Keys,
+    coverage: Coverage,
+}
+
+thread_local! {
+    /// The elections founded so far, by scenario, rules version and whether they are signed. Founding takes as long as a
+    /// story, and there are only about a thousand different ones.
+    static FOUNDED: RefCell<HashMap<(Scenario, u32, bool), Founded>> = RefCell::default();
+}
+
 impl<'a> World<'a> {
-    pub(crate) fn new(scenario: &'a Scenario, rules: u32) -> Self {
-        let mut world = Self {
+    pub(crate) fn new(scenario: &'a Scenario, rules: u32, is_signed: bool) -> Self {
+        // Only a dishonest minority changes the definition, because its station has more seats.
+        let party = if matches!(scenario.party, Party::Minority(_)) { scenario.party } else { Party::Nobody };
+        let key = (Scenario { party, ..scenario.clone() }, rules, is_signed);
+        let found = || {
+            let empty = Founded { time_ms: kit::NOON_MS, sequence: 1, ..Founded::default() };
+            let mut world = World::resume(scenario, empty, is_signed);
+            world.found(rules);
+            let kit::World { state, time_ms, sequence, leaves } = world.ledger;
+            Founded { state, time_ms, sequence, leaves, keys: world.keys, coverage: world.coverage }
+        };
+        Self::resume(scenario, FOUNDED.with_borrow_mut(|all| all.entry(key).or_insert_with(found).clone()), is_signed)
+    }
+
+    fn resume(scenario: &'a Scenario, founded: Founded, is_signed: bool) -> Self {
+        let Founded { state, time_ms, sequence, leaves, keys, coverage } = founded;
+        Self {
             scenario,
-            ledger: kit::World { state: State::empty(), time_ms: kit::NOON_MS, sequence: 1, leaves: Vec::new() },
-            keys: Keys::default(),
+            ledger: kit::World { state, time_ms, sequence, leaves },
+            is_signed,
+            keys,
             units: scenario.units().into_iter().map(|unit| (unit, UnitTruth::default())).collect(),
             arrived: Default::default(),
             acts: Vec::new(),
@@ -27,8 +64,12 @@ impl<'a> World<'a> {
             bad_shares: Default::default(),
             public_sums: Default::default(),
             violations: Vec::new(),
-            coverage: Default::default(),
-        };
+            coverage,
+        }
+    }
+
+    fn found(&mut self, rules: u32) {
+        let scenario = self.scenario;
         let plan = define(scenario, rules);
         let election = Election {
             cell_papers_min: CELL_MIN as u32,
@@ -36,20 +77,19 @@ impl<'a> World<'a> {
             member_quorum: MEMBER_QUORUM,
             ..plan.election()
         };
-        assert!(world.admit(&kit::sign_genesis(&election)).is_accepted());
-        plan.parts().iter().for_each(|part| world.record(Scope::Election, &organisations(&[1]), part));
-        world.enrol();
+        assert!(self.admit(&kit::sign_genesis(&election)).is_accepted());
+        plan.parts().iter().for_each(|part| self.record(Scope::Election, &organisations(&[1]), part));
+        self.enrol();
         for station in 1..=scenario.ordinary_stations {
             let roll = bodies::roll((0..ROLL).map(|number| kit::tag(kit::voter(station, number))));
-            world.record(Scope::Station(station), &[kit::registry_key()], &roll);
+            self.record(Scope::Station(station), &[kit::registry_key()], &roll);
         }
-        world.record(Scope::Election, &organisations(&[1, 2, 3]), &world.ledger.holders_body(2, 3));
+        self.record(Scope::Election, &organisations(&[1, 2, 3]), &self.ledger.holders_body(2, 3));
         for holder in 1..=3 {
-            world.record(Scope::Election, &[holder_key(holder)], &world.ledger.key_test(holder));
+            self.record(Scope::Election, &[holder_key(holder)], &self.ledger.key_test(holder));
         }
-        world.seal(&organisations(&[1]), Stage::Roll);
-        assert!(world.is_sealed(Stage::Roll));
-        world
+        self.seal(&organisations(&[1]), Stage::Roll);
+        assert!(self.is_sealed(Stage::Roll));
     }
 
     fn record<B: Body>(&mut self, scope: Scope, keys: &[SigningKey], body: &B) {

@@ -1,4 +1,4 @@
-//! Plays moves: signs their records with real keys, submits them as a node would, and keeps the true paper.
+//! Plays moves: builds their records, submits them as a node would, and keeps the true paper.
 
 mod auditing;
 mod founding;
@@ -20,16 +20,19 @@ use crate::secrecy::PublicSums;
 use crate::story::{Counts, Move};
 use ed25519_dalek::SigningKey;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_ledger::ids::{KeyId, Maybe, RecordId};
+use tamga_ledger::codec;
+use tamga_ledger::ids::{KeyId, Maybe, RecordId, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{Body, Stage, Statement};
-use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::record::{Record, Scope, SignedRecord, UnitId};
+use tamga_ledger::sign::{Domain, VerificationKey};
 use tamga_ledger::state::State;
-use tamga_ledger::submission::{Submission, authenticate, confidential_digest};
+use tamga_ledger::submission::{KeySource, Submission, authenticate, confidential_digest};
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election as kit;
 
 const DAY_MS: u64 = 86_400_000;
+const NO_SIGNATURE: Signature = Signature([0; 64]);
 
 /// An honest organisation's accepted copy of a protocol.
 pub(crate) struct HonestCopy {
@@ -42,6 +45,8 @@ pub(crate) struct HonestCopy {
 pub(crate) struct World<'a> {
     pub(crate) scenario: &'a Scenario,
     ledger: kit::World,
+    /// Whether records get real signatures. Without them, the simulator itself keeps each party to its own keys.
+    is_signed: bool,
     keys: Keys,
     pub(crate) units: BTreeMap<UnitId, UnitTruth>,
     /// How many voters of each roll have come so far.
@@ -58,7 +63,7 @@ pub(crate) struct World<'a> {
 }
 
 /// The secret keys of the stations and of the dishonest party.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Keys {
     created: u32,
     /// The keys that each station's appointed members hold, by seat.
@@ -110,6 +115,10 @@ impl World<'_> {
 
     pub(crate) const fn state(&self) -> &State {
         &self.ledger.state
+    }
+
+    pub(crate) const fn ledger(&self) -> &kit::World {
+        &self.ledger
     }
 
     pub(crate) fn is_sealed(&self, stage: Stage) -> bool {
@@ -199,13 +208,17 @@ impl World<'_> {
             confidential: Maybe((!confidential.is_empty()).then(|| confidential_digest(&confidential))),
             ..self.ledger.draft(scope, &keys, body)
         };
-        self.admit(&Submission { signed: record.sign(&keys).unwrap(), confidential })
+        let signed = match self.is_signed {
+            true => record.sign(&keys).unwrap(),
+            false => SignedRecord { record: codec::encode(&record), signatures: vec![NO_SIGNATURE; keys.len()] },
+        };
+        self.admit(&Submission { signed, confidential })
     }
 
     fn admit(&mut self, submission: &Submission) -> Verdict {
         let kit::World { state, time_ms, leaves, .. } = &mut self.ledger;
         // This rules version may not know the body.
-        let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), state) else {
+        let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), &Unverified(state)) else {
             return Verdict::Refused(Refusal::ContentInvalid);
         };
         let kind = authentic.content().kind();
@@ -223,6 +236,23 @@ impl World<'_> {
         };
         self.coverage.count_verdict(kind, &verdict);
         verdict
+    }
+}
+
+/// The ledger's keys, accepting any signature. Making and checking signatures would take most of a story's time.
+struct Unverified<'a>(&'a State);
+
+impl KeySource for Unverified<'_> {
+    fn find(&self, id: &KeyId) -> Option<VerificationKey> {
+        self.0.find(id)
+    }
+
+    fn rules(&self) -> u32 {
+        self.0.rules()
+    }
+
+    fn verify_signature(&self, _: &VerificationKey, _: Domain, _: &[u8], _: &Signature) -> bool {
+        true
     }
 }
 

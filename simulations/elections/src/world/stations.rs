@@ -1,20 +1,23 @@
 //! An honest station's day: opening, serving voters, closing and replacing lost keys.
 
 use super::truth::size;
-use super::{Author, World};
+use super::{Author, NO_SIGNATURE, World};
 use crate::scenario::ROLL;
 use crate::secrecy::Pile;
 use crate::story::{Route, Visit};
 use ed25519_dalek::SigningKey;
+use std::sync::LazyLock;
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{
-    AttestedVoter, BallotBatch, Basis, Counters, Identification, KeyReplacement, Phase, RotationReason, Setup,
-    UnitSetup,
+    Attestation, AttestedVoter, BallotBatch, Basis, Counters, Identification, KeyReplacement, Phase, RotationReason,
+    Setup, UnitSetup,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::version_4::replacement;
 use tamga_test_election::{self as kit, bodies, counted};
+
+static REGISTRY: LazyLock<SigningKey> = LazyLock::new(kit::registry_key);
 
 impl World<'_> {
     pub(super) fn open(&mut self, unit: UnitId) {
@@ -91,7 +94,12 @@ impl World<'_> {
         nonce[..8].copy_from_slice(&counter.to_be_bytes());
         let voter = AttestedVoter { unit, device: kit::id(device), tag, home_station: home, method: 1 };
         let election = self.state().election_id();
-        let attest = || kit::attest(&kit::registry_key(), &election, &voter, self.ledger.time_ms, Nonce(nonce));
+        let at_ms = self.ledger.time_ms;
+        let registry = &*REGISTRY;
+        let attest = || match self.is_signed {
+            true => kit::attest(registry, &election, &voter, at_ms, Nonce(nonce)),
+            false => Attestation { registry: kit::id(registry), at_ms, nonce: Nonce(nonce), signature: NO_SIGNATURE },
+        };
         let secret = kit::secret(&nonce, tag, home, is_online.then(attest).into_iter().collect());
         let body =
             Identification { mode: u8::from(home != unit.station), online: is_online.into(), device_counter: counter };

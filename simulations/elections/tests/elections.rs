@@ -1,0 +1,90 @@
+//! Runs the election simulator, and checks that it can fail.
+
+use std::io::Write as _;
+use std::path::Path;
+use std::process::Command;
+use tamga_election_simulator::{
+    Coverage, Rules, Symptom, export_seed, play_seed, rediscover, remove_each_guard, shrink,
+};
+use tamga_test_election::tools::checker_python;
+
+/// The number of seeds for a release.
+const ALL_SEEDS: u64 = 20_000;
+
+/// Plays seeds, and fails with the short story of the first violation that is not `tolerated`.
+fn play_seeds(rules: &Rules, seeds: u64, tolerated: &[Symptom]) -> Coverage {
+    let mut coverage = Coverage::default();
+    for seed in 1..=seeds {
+        let (violations, occurred) = play_seed(rules, seed);
+        if let Some(violation) = violations.iter().find(|violation| !tolerated.contains(&violation.symptom)) {
+            panic!("{}", shrink(rules, seed, violation.symptom).unwrap());
+        }
+        coverage.merge(occurred);
+    }
+    coverage
+}
+
+#[test]
+fn version_5_keeps_every_invariant_in_300_seeds() {
+    let occurred = play_seeds(&Rules::new(5), 300, &[]).0;
+    // The invariants would also hold if no story ever reached an outcome.
+    for (heading, name, least) in [
+        ("outcomes before the remedy", "elected", 50),
+        ("outcomes before the remedy", "second-round", 20),
+        ("paper audits", "confirmed", 20),
+        ("accepted records", "Release", 50),
+        ("remedy", "reached the lawful outcome", 150),
+    ] {
+        assert!(occurred[heading][name] >= least, "{heading}: {:?}", occurred[heading]);
+    }
+}
+
+#[test]
+fn version_4_names_no_wrong_winner_without_a_warning() {
+    use Symptom::{FewBallotsExposed, HiddenCellExposed, NoRemedy, PlanRejected, RecountRejected};
+    play_seeds(&Rules::new(4), 100, &[NoRemedy, RecountRejected, PlanRejected, FewBallotsExposed, HiddenCellExposed]);
+}
+
+#[test]
+fn failure_of_released_version_4_shrinks_to_a_short_story() {
+    let rules = Rules::released_version_4();
+    let failure = (1..=200).find_map(|seed| shrink(&rules, seed, Symptom::RecountRejected)).unwrap();
+    let story = failure.to_string();
+    assert!(story.lines().count() <= 10, "{story}");
+    assert!(story.contains("The Results seal is signed.") && story.contains("orders a recount"), "{story}");
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn auditor_and_python_checker_agree_with_signed_stories() {
+    let mut python = Command::new(checker_python());
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    for (rules, seed) in (1..=12).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))) {
+        let ledger = export_seed(rules, seed);
+        assert_eq!(ledger["findings"], serde_json::json!([0, 0]), "seed {seed}");
+        writeln!(file, "{ledger}").unwrap();
+    }
+    python.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/checker"));
+    let output = python.args(["-B", "-m", "tamga_check", "simulated"]).arg(file.path()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+}
+
+#[test]
+#[ignore = ".ci/release: plays 20,000 seeds"]
+fn version_5_keeps_every_invariant_in_all_seeds() {
+    println!("{:#?}", play_seeds(&Rules::new(5), ALL_SEEDS, &[]));
+}
+
+#[test]
+#[ignore = ".ci/release: plays thousands of seeds"]
+fn removing_any_guard_makes_a_seed_fail() {
+    let untested = remove_each_guard(ALL_SEEDS, |guard, seed, symptom| println!("{guard:?}: seed {seed}, {symptom:?}"));
+    assert_eq!(untested, []);
+}
+
+#[test]
+#[ignore = ".ci/release: plays thousands of seeds"]
+fn general_moves_find_the_known_faults_of_version_4() {
+    let missing = rediscover(ALL_SEEDS, |finding, failure| println!("{}\n{failure}\n", finding.name));
+    assert!(missing.is_empty(), "{missing:?}");
+}
