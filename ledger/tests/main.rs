@@ -19,6 +19,7 @@ mod refusals;
 mod rules;
 mod rules_v2;
 mod rules_v4;
+mod rules_v5;
 mod saved;
 mod stations;
 mod store;

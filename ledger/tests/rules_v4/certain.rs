@@ -21,10 +21,10 @@ use tamga_ledger::tally::{
 };
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-pub(super) const EMPTY: [u64; 5] = [0; 5];
+pub(crate) const EMPTY: [u64; 5] = [0; 5];
 
 /// Returns a world whose voting is sealed, with these numbers of local voters at stations 1, 2 and 3.
-pub(super) fn evening(plan: &Plan4, voters: [u32; 3]) -> World {
+pub(crate) fn evening(plan: &Plan4, voters: [u32; 3]) -> World {
     let mut world = World::open_4(plan, &[1, 2, 3, 4]);
     for (station, voters) in (1..).zip(voters) {
         world.admit(station, station, 0..voters);
@@ -39,7 +39,7 @@ pub(super) fn evening(plan: &Plan4, voters: [u32; 3]) -> World {
 }
 
 /// Files a station's hand protocol with these counts for its own constituency, hidden if they are too few to show.
-pub(super) fn file(world: &mut World, station: u32, counts: [u64; 5]) {
+pub(crate) fn file(world: &mut World, station: u32, counts: [u64; 5]) {
     assert!(world.file_protocol(station, &own_protocol(world, station, counts)).is_accepted());
 }
 
@@ -54,7 +54,7 @@ fn own_protocol(world: &World, station: u32, counts: [u64; 5]) -> Protocol {
 }
 
 /// Returns a world in which every unit has filed its protocol, with these counts at stations 1, 2 and 3.
-pub(super) fn counted(plan: &Plan4, counts: [[u64; 5]; 3]) -> World {
+pub(crate) fn counted(plan: &Plan4, counts: [[u64; 5]; 3]) -> World {
     let mut world = evening(plan, counts.map(|counts| counts.iter().sum::<u64>() as u32));
     for (station, counts) in (1..).zip(counts.into_iter().chain([EMPTY])) {
         file(&mut world, station, counts);
@@ -62,11 +62,11 @@ pub(super) fn counted(plan: &Plan4, counts: [[u64; 5]; 3]) -> World {
     world
 }
 
-pub(super) fn presidential() -> Plan4 {
+pub(crate) fn presidential() -> Plan4 {
     Plan4 { single_constituency: true, majority: true, ..Plan4::new() }
 }
 
-pub(super) fn result(world: &World, constituency: usize) -> CertainResult {
+pub(crate) fn result(world: &World, constituency: usize) -> CertainResult {
     certain_results(&world.state).remove(constituency - 1)
 }
 

@@ -8,7 +8,7 @@ mod admissions;
 mod capacity;
 mod carry_over;
 mod cell_proofs;
-mod certain;
+pub(crate) mod certain;
 mod clock;
 mod court;
 mod definitions;
@@ -31,27 +31,27 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
-fn refused(refusal: Refusal) -> Verdict {
+pub(crate) fn refused(refusal: Refusal) -> Verdict {
     Verdict::Refused(refusal)
 }
 
-fn clean() -> Verdict {
+pub(crate) fn clean() -> Verdict {
     Verdict::Accepted(vec![])
 }
 
 /// Returns an acceptance with these flags and details, which must be in ascending order.
-fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
+pub(crate) fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
     Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
 }
 
 /// Returns the id of the last record.
-fn last_id(world: &World) -> RecordId {
+pub(crate) fn last_id(world: &World) -> RecordId {
     world.leaves.last().unwrap().id
 }
 
 /// Checks what must hold at the end of every test: an auditor gets the same verdicts and roots with or without
 /// confidential bodies, and a node that restarts from its saved state has the same state.
-fn check_story(world: &World) {
+pub(crate) fn check_story(world: &World) {
     kit::disk_index::judge_again(world, 0);
     let election = world.state.election().unwrap();
     for with_bodies in [true, false] {

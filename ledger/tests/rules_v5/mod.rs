@@ -1,0 +1,55 @@
+//! Version 5 of the rules, and the measures that protect version 4 from the same faults. Each test tells one story that
+//! the election simulator also finds.
+#![allow(clippy::unwrap_used, reason = "test code")]
+
+mod hidden_counts;
+mod keys;
+mod lists;
+mod paper_audit;
+mod seals;
+mod secrecy;
+mod sizes;
+
+use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential, result};
+use crate::rules_v4::{check_story, clean, last_id, refused};
+use tamga_ledger::kinds::{ActEffect, Basis, Body, Issuer};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::tally::{Cause, Reason};
+use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election::version_4::{Plan4, legal_act};
+use tamga_test_election::{self as kit, World};
+
+const QUORUM: [u32; 3] = [2, 3, 4];
+
+fn under(rules: u32, mut plan: Plan4) -> Plan4 {
+    plan.founding.rules = rules;
+    plan
+}
+
+fn reasons(causes: &[Cause]) -> Vec<Reason> {
+    causes.iter().map(|cause| cause.reason).collect()
+}
+
+/// Records an act that these organisations sign.
+fn enact(world: &mut World, organisations: &[u32], scope: Scope, effect: ActEffect) -> Verdict {
+    let act = legal_act(&world.leaves.len().to_string(), Issuer::Supreme, effect);
+    world.by_organisations(organisations, scope, &act)
+}
+
+/// Confirms a unit's hand protocol in force.
+fn confirm(world: &mut World, organisations: &[u32], unit: UnitId) -> Verdict {
+    let protocol = world.state.unit(unit).unwrap().protocol(Basis::Hand).unwrap().id;
+    enact(world, organisations, Scope::Unit(unit), ActEffect::Confirm { protocol })
+}
+
+/// Returns why a node would turn this record away although the rules accept it.
+fn turned_away<B: Body>(
+    world: &mut World,
+    scope: Scope,
+    keys: &[ed25519_dalek::SigningKey],
+    body: &B,
+) -> Option<Refusal> {
+    let keys: Vec<_> = keys.iter().collect();
+    let signed = world.draft(scope, &keys, body).sign(&keys).unwrap();
+    world.state.draft_admission_refusal(world.time_ms, &signed.record)
+}
