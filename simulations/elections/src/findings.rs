@@ -6,8 +6,9 @@
 use crate::generate::generate;
 use crate::invariants::Symptom;
 use crate::scenario::{Party, Scenario};
-use crate::search::{Failure, Rules, play, shrink};
+use crate::search::{Failure, Rules, play, shrink_against};
 use crate::story::{Decision, Edit, Misuse, Move, Route};
+use tamga_ledger::irregularities::Guard;
 use tamga_ledger::kinds::HolderClass;
 
 /// A known fault of rules version 4.
@@ -17,10 +18,26 @@ pub struct Finding {
     pub name: &'static str,
     symptom: Symptom,
     is_told_by: fn(&Scenario, &[Move]) -> bool,
+    /// A guard that must prevent the failure. Without this, shrinking can turn one fault into a simpler one.
+    cure: Option<Guard>,
+}
+
+impl Finding {
+    const fn cured_by(self, guard: Guard) -> Self {
+        Self { cure: Some(guard), ..self }
+    }
+
+    fn find_in(&self, seed: u64) -> Option<Failure> {
+        let rules = Rules::released_version_4();
+        let mut cured = rules.clone();
+        cured.without.retain(|guard| Some(*guard) != self.cure);
+        let failure = shrink_against(&rules, self.cure.and(Some(&cured)), seed, self.symptom)?;
+        (self.is_told_by)(&failure.scenario, &failure.moves).then_some(failure)
+    }
 }
 
 const fn finding(name: &'static str, symptom: Symptom, is_told_by: fn(&Scenario, &[Move]) -> bool) -> Finding {
-    Finding { name, symptom, is_told_by }
+    Finding { name, symptom, is_told_by, cure: None }
 }
 
 /// Returns whether the story has a move that matches the pattern.
@@ -70,14 +87,16 @@ pub const FINDINGS: &[Finding] = &[
     }),
     finding("8. an act changes the winner after the Archive seal", Symptom::ChangedAfterArchive, |_, _| true),
     finding("9a. the commission locks out a court", Symptom::ActRejected, |_, _| true),
-    finding("9b. the commission locks out an observer", Symptom::CopyRejected, |_, _| true),
+    finding("9b. the commission locks out an observer", Symptom::CopyRejected, |_, moves| {
+        has!(moves, Move::Misuse { record: Misuse::Copy(..), times: 2.. })
+    }),
     finding("10. the scanner's count exposes a few ballots", Symptom::FewBallotsExposed, |_, moves| {
         has!(moves, Move::ShowScanner(_))
     }),
     finding("11. annulments isolate a hidden cell", Symptom::HiddenCellExposed, |_, moves| {
         has!(moves, Move::Misuse { record: Misuse::Act { decision: Decision::Annul(_), .. }, .. })
-            && has!(moves, Move::Misuse { record: Misuse::Revoke(_), .. })
-    }),
+    })
+    .cured_by(Guard::NarrowedRelease),
 ];
 
 /// Plays seeds from 1 to `seeds` on version 4 as released, and reports the first failure that shows each finding. Returns
@@ -95,8 +114,7 @@ pub fn rediscover(seeds: u64, mut report: impl FnMut(&Finding, &Failure)) -> Vec
         let violations = play(&rules, &scenario, &moves, false).0;
         missing.retain(|finding| {
             let has_symptom = violations.iter().any(|violation| violation.symptom == finding.symptom);
-            let failure = (has_symptom && may_show(finding)).then(|| shrink(&rules, seed, finding.symptom)).flatten();
-            let failure = failure.filter(|failure| (finding.is_told_by)(&failure.scenario, &failure.moves));
+            let failure = (has_symptom && may_show(finding)).then(|| finding.find_in(seed)).flatten();
             failure.inspect(|failure| report(finding, failure)).is_none()
         });
     }

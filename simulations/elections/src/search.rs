@@ -129,9 +129,15 @@ pub struct Failure {
 /// Shrinks a seed's story for as long as it shows `symptom`. Returns `None` if it never did.
 #[must_use]
 pub fn shrink(rules: &Rules, seed: u64, symptom: Symptom) -> Option<Failure> {
+    shrink_against(rules, None, seed, symptom)
+}
+
+/// Like [`shrink`], but only for as long as the story passes under the `better` rules.
+pub(crate) fn shrink_against(rules: &Rules, better: Option<&Rules>, seed: u64, symptom: Symptom) -> Option<Failure> {
     let (scenario, mut moves) = generate(seed);
     let find = |moves: &[Move], with_remedy| {
-        play(rules, &scenario, moves, with_remedy).0.into_iter().find(|violation| violation.symptom == symptom)
+        let under = |rules| play(rules, &scenario, moves, with_remedy).0.into_iter().find(|one| one.symptom == symptom);
+        under(rules).filter(|_| better.and_then(under).is_none())
     };
     let needs_remedy = find(&moves, false).is_none();
     let mut violation = find(&moves, needs_remedy)?;

@@ -59,7 +59,8 @@ fn failure_of_released_version_4_shrinks_to_a_short_story() {
 fn auditor_and_python_checker_agree_with_signed_stories() {
     let mut python = Command::new(checker_python());
     let mut file = tempfile::NamedTempFile::new().unwrap();
-    for (rules, seed) in (1..=12).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))) {
+    // Seed 45 freezes a line that is in doubt, and seed 97 plans one outcome twice.
+    for (rules, seed) in (1..=10).chain([45, 97]).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))) {
         let ledger = export_seed(rules, seed);
         assert_eq!(ledger["findings"], serde_json::json!([0, 0]), "seed {seed}");
         writeln!(file, "{ledger}").unwrap();

@@ -187,7 +187,10 @@ impl Day {
         // From version 4 on, the Results seal carries another digest, which also covers the uncounted ballots.
         if self.founded.rules_version >= 4 {
             vectors["results_digest"] = results_digest(state, state.time_ms()).to_string().into();
-            vectors["certain_results"] = json!(certain_results(state));
+            // Doubts are a report about the frozen results, and not part of them.
+            let mut results = certain_results(state);
+            results.iter_mut().for_each(|result| result.doubts.clear());
+            vectors["certain_results"] = json!(results);
         }
         vectors
     }

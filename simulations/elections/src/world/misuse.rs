@@ -11,10 +11,11 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::irregularities::Guard;
 use tamga_ledger::kinds::{
-    ActEffect, BallotBatch, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration, KeyRevocation,
-    RotationReason, Setup, UnitSetup, VoidedBallot,
+    ActEffect, BallotBatch, Body, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration,
+    KeyRevocation, RotationReason, Setup, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election::remote::{holder_key, proposal};
 use tamga_test_election::{self as kit, counted};
 
@@ -27,15 +28,15 @@ impl World<'_> {
             Misuse::Prove { .. } => times.min(3),
             _ => 1,
         };
-        for round in 0..times as usize {
+        for _ in 0..times {
             match self.scenario.party {
                 Party::Holder(holder) => self.misuse_holder_key(holder, record),
-                _ => self.misuse_once(record, round),
+                _ => self.misuse_once(record),
             }
         }
     }
 
-    fn misuse_once(&mut self, record: &Misuse, round: usize) {
+    fn misuse_once(&mut self, record: &Misuse) {
         match record {
             Misuse::Admit { unit, home, voters, is_online } => self.admit_absent(*unit, *home, *voters, *is_online),
             Misuse::Void(unit) => self.void_admission(*unit),
@@ -83,10 +84,8 @@ impl World<'_> {
             }
             Misuse::CloseUnit(unit) => self.close_from_above(&self.own_organisation(), *unit),
             Misuse::Seal(stage) => self.seal(&self.with_cosigner(), *stage),
-            Misuse::Copy(unit, counts) => {
-                drop(self.submit(Scope::Unit(*unit), &self.reporter(*unit, round), &copy_of(*counts)))
-            }
-            Misuse::Case(unit) => drop(self.submit(Scope::Unit(*unit), &self.reporter(*unit, round), &new_case())),
+            Misuse::Copy(unit, counts) => self.report_with_any_key(*unit, &copy_of(*counts)),
+            Misuse::Case(unit) => self.report_with_any_key(*unit, &new_case()),
             Misuse::AuditCount(edits) => {
                 if let Party::Board(unit) = self.scenario.party {
                     self.misstate_count(unit, edits);
@@ -145,13 +144,16 @@ impl World<'_> {
         if self.scenario.party == Party::Commission { organisations(&[1, 2]) } else { self.own_organisation() }
     }
 
-    /// Returns one key that can sign a copy or a case. The party takes its keys in turn.
-    fn reporter(&self, unit: UnitId, round: usize) -> Vec<SigningKey> {
+    /// Submits a copy or a case with the first of the party's keys that still has room.
+    fn report_with_any_key<B: Body>(&mut self, unit: UnitId, body: &B) {
         let mut keys = self.own_organisation();
-        keys.extend(
-            [HolderClass::Observer, HolderClass::Member].into_iter().flat_map(|class| self.held_keys(class, unit)),
-        );
-        keys.into_iter().cycle().skip(round).take(1).collect()
+        keys.extend(self.held_keys(HolderClass::Observer, unit));
+        keys.extend(self.held_keys(HolderClass::Member, unit));
+        for key in keys {
+            if self.submit(Scope::Unit(unit), &[key], body) != Verdict::Refused(Refusal::TooManyActs) {
+                return;
+            }
+        }
     }
 
     /// Returns the author of the party's protocols. Version 4 cannot tell a member quorum from its station, so a ledger
