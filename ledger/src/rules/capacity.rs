@@ -181,8 +181,8 @@ impl State {
         roll.saturating_sub(local.into()) + u64::from(conflicts)
     }
 
-    /// Returns an upper bound on a unit's ballots for `constituency`, whatever protocol it files later. Returns 0 before
-    /// the Voting seal, and before version 4 of the rules.
+    /// Returns an upper bound on a unit's ballots for `constituency`, whatever protocol it files later. Returns 0
+    /// before the Voting seal, and before version 4 of the rules.
     #[doc(hidden)]
     #[must_use]
     pub fn ballots_max(&self, unit: UnitId, constituency: u32) -> u64 {

@@ -113,10 +113,10 @@ impl VotingSeal {
     }
 }
 
-/// What the last two stage seals fixed. A state that version 0.2 saved has neither field.
+/// The facts that the last two stage seals fixed. A state that version 0.2 saved has neither field.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub(crate) struct Sealed {
+pub(crate) struct SealedFacts {
     /// The digest of the tally in the Results seal.
     #[n(0)]
     pub(crate) results: Option<Digest>,

@@ -163,9 +163,9 @@ pub struct State {
     /// The keys that KeyReplacement records have replaced (rules version 4).
     #[n(32)]
     pub(crate) replacements: Option<crate::rules::keys::Replacements>,
-    /// What the Results and Archive seals fixed. No verdict depends on it.
+    /// The sealed tally and the time of the Archive seal. No verdict depends on it.
     #[n(33)]
-    pub(crate) sealed: Option<crate::rules::seals::Sealed>,
+    pub(crate) sealed: Option<crate::rules::seals::SealedFacts>,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most

@@ -52,7 +52,7 @@ fn act_dated_in_the_future_does_not_change_the_winner_after_the_archive_seal() {
     for rules in [4, 5] {
         let mut world = with_pending_annulment(rules);
         assert_eq!(world.seal_by(&[1, 2], Stage::Archive), clean());
-        // Statements are accepted for ever, and each one moves the ledger's time.
+        // Statements are always accepted, and each one moves the ledger's time.
         world.time_ms += 61 * DAY_MS;
         let statement = Statement { topic: 3, subject: Maybe(None), text: "any text".to_owned() };
         assert_eq!(world.by_organisations(&[1], Scope::Election, &statement), clean());

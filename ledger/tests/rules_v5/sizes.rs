@@ -1,4 +1,5 @@
-//! No outcome is named that depends on a figure which the ledger cannot corroborate, until two organisations confirm it.
+//! No outcome is named that depends on a figure which the ledger cannot corroborate, until two organisations confirm
+//! it.
 
 use super::kit::version_2::CLOSES_MS;
 use super::kit::version_4::{Plan4, members, protocol_4};

@@ -9,8 +9,8 @@ use tamga_ledger::kinds::Stage;
 use tamga_ledger::tally::certain_results;
 use tamga_test_election::audited::audited;
 
-/// Plays a seed with real signatures and limits. Returns the entries and confidential bodies in hex, the results and the
-/// paper audit at two sizes, and the number of findings of Tamga's own auditor with and without the bodies.
+/// Plays a seed with real signatures and limits. Returns the entries and confidential bodies in hex, the results and
+/// the paper audit at two sizes, and the number of findings of Tamga's own auditor with and without the bodies.
 #[must_use]
 pub fn export_seed(rules: u32, seed: u64) -> Value {
     let (scenario, moves) = generate(seed);

@@ -99,8 +99,8 @@ pub const FINDINGS: &[Finding] = &[
     .cured_by(Guard::NarrowedRelease),
 ];
 
-/// Plays seeds from 1 to `seeds` on version 4 as released, and reports the first failure that shows each finding. Returns
-/// the findings that no seed showed.
+/// Plays seeds from 1 to `seeds` on version 4 as released, and reports the first failure that shows each finding.
+/// Returns the findings that no seed showed.
 pub fn rediscover(seeds: u64, mut report: impl FnMut(&Finding, &Failure)) -> Vec<Finding> {
     let rules = Rules::released_version_4();
     let mut missing = FINDINGS.to_vec();

@@ -66,7 +66,7 @@ impl Generator<'_> {
                     own.push(self.visit(unit, unit.station, voters, &tastes));
                 }
             }
-            for _ in 0..self.random.weighted(if unit.is_mobile() { &[9, 1, 0] } else { &[2, 6, 2] }) {
+            for _ in 0..self.random.pick_weighted(if unit.is_mobile() { &[9, 1, 0] } else { &[2, 6, 2] }) {
                 let home = self.other_station(unit.station);
                 let voters =
                     self.random.between(1, if self.scenario.constituency_of(unit.station) == 0 { 6 } else { 3 });
@@ -95,8 +95,9 @@ impl Generator<'_> {
 
     fn visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Move {
         let mut ballots = [0; 5];
-        (0..voters).for_each(|_| ballots[self.random.weighted(tastes)] += 1);
-        let route = [Route::Online, Route::Offline, Route::Paper][self.random.weighted(&[90, 6, 4 * self.trouble])];
+        (0..voters).for_each(|_| ballots[self.random.pick_weighted(tastes)] += 1);
+        let route =
+            [Route::Online, Route::Offline, Route::Paper][self.random.pick_weighted(&[90, 6, 4 * self.trouble])];
         let taken_away = u64::from(self.mishap(4));
         Move::Vote(Visit { unit, home, ballots, taken_away, route, is_scanned: !self.mishap(4) })
     }
@@ -169,7 +170,7 @@ impl Generator<'_> {
     /// Inserts an honest mishap or a lawful act, perhaps with what usually follows it.
     fn add_event(&mut self) {
         let unit = self.unit();
-        let event = match self.random.weighted(&[30, 8, 4, 8, 4, 4, 3, 3, 3, 3, 4, 2]) {
+        let event = match self.random.pick_weighted(&[30, 8, 4, 8, 4, 4, 3, 3, 3, 3, 4, 2]) {
             0 => {
                 Move::Act { decision: self.decision(unit), delay_days: self.delay(), by_quorum: self.random.chance(50) }
             }
@@ -226,8 +227,8 @@ impl Generator<'_> {
             |station| Misuse::Replace { station, keys: 2 },
             |station| Misuse::CloseUnit(UnitId { station, unit: 1 }),
         ];
-        let first = self.random.weighted(&[3, 3, 1, 1, 1]);
-        let second = self.random.weighted(&[3, 3, 1, 1, 1]);
+        let first = self.random.pick_weighted(&[3, 3, 1, 1, 1]);
+        let second = self.random.pick_weighted(&[3, 3, 1, 1, 1]);
         let others = self.scenario.stations().filter(|station| *station != self.focus.station);
         let records =
             others.flat_map(|station| [first, second].into_iter().dedup().map(move |power| powers[power](station)));
@@ -272,7 +273,7 @@ impl Generator<'_> {
             }
             Party::Board(_) | Party::Nobody => return Misuse::AuditCount(self.forgery()),
         };
-        match self.random.weighted(weights) {
+        match self.random.pick_weighted(weights) {
             0 => self.admission(unit),
             1 => Misuse::Void(unit),
             2 => Misuse::Report(unit, self.random.pick(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close])),
@@ -300,7 +301,7 @@ impl Generator<'_> {
         let place = if self.random.chance(50) { Scope::Unit(unit) } else { Scope::Station(unit.station) };
         let constituency = self.constituency();
         let candidate = self.random.between(1, 3) as u32;
-        match self.random.weighted(&[30, 1, 18, 16, 8, 4, 2, 10, 3]) {
+        match self.random.pick_weighted(&[30, 1, 18, 16, 8, 4, 2, 10, 3]) {
             0 => Decision::Annul(place),
             1 => Decision::Annul(Scope::Constituency(constituency)),
             2 => Decision::Recount(place),
@@ -315,7 +316,7 @@ impl Generator<'_> {
 
     /// Returns a typing error in a protocol.
     fn typo(&mut self) -> Edit {
-        match self.random.weighted(&[4, 4, 2, 1]) {
+        match self.random.pick_weighted(&[4, 4, 2, 1]) {
             0 => Edit::Line(self.random.pick(&[0, 1, 2, 5, 9, 14, 30, 90])),
             1 => self.swap(),
             2 => Edit::Set(self.random.index(5), self.random.pick(&[0, 1, 3, 7, 11, 40])),
@@ -325,7 +326,7 @@ impl Generator<'_> {
 
     /// Returns deliberate changes to a unit's figures.
     fn forgery(&mut self) -> Vec<Edit> {
-        let edit = |generator: &mut Self| match generator.random.weighted(&[2, 6, 4, 2, 2]) {
+        let edit = |generator: &mut Self| match generator.random.pick_weighted(&[2, 6, 4, 2, 2]) {
             0 => generator.typo(),
             1 => Edit::Add {
                 constituency: generator.constituency(),
@@ -362,7 +363,7 @@ impl Generator<'_> {
 
     fn unit(&mut self) -> UnitId {
         let sibling = UnitId { unit: 2, ..self.focus };
-        match self.random.weighted(&[6, 2, 2]) {
+        match self.random.pick_weighted(&[6, 2, 2]) {
             1 if self.units.contains(&sibling) => sibling,
             2 => self.random.pick(&self.units),
             _ => self.focus,

@@ -23,7 +23,7 @@ pub enum Symptom {
     FalseMatch,
     /// A difference from a copy or the scanner is not reported.
     DifferenceUnreported,
-    /// A large cell is said to be too small to show.
+    /// A large cell is labelled as too small to show.
     FalseLabel,
     /// A full count confirms a wrong outcome.
     WrongOutcomeConfirmed,
@@ -78,7 +78,7 @@ impl Symptom {
 pub struct Violation {
     /// How it failed.
     pub symptom: Symptom,
-    /// What was seen, for a person to read.
+    /// A description of the failure, for a person to read.
     pub detail: String,
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn true_papers(world: &World<'_>, result: &CertainResult) -> BTreeMap
     world.units.iter().map(|(unit, truth)| (*unit, truth.figures().paper(cell))).collect()
 }
 
-/// Returns a lawful outcome of these papers that contradicts `result`, if there is one.
+/// Returns a lawful outcome of these ballots that contradicts `result`, if there is one.
 pub(crate) fn find_contradiction(
     world: &World<'_>,
     result: &CertainResult,
@@ -128,7 +128,7 @@ pub(crate) fn find_contradiction(
 pub(crate) struct Watch {
     /// The ledger's size at the last check.
     size: u64,
-    /// What the results claimed at the Archive seal.
+    /// The claims of the results at the Archive seal.
     archived: Option<Vec<String>>,
 }
 

@@ -30,7 +30,7 @@ impl Random {
     }
 
     /// Returns an index with a probability proportional to its weight.
-    pub(crate) fn weighted(&mut self, weights: &[u64]) -> usize {
+    pub(crate) fn pick_weighted(&mut self, weights: &[u64]) -> usize {
         let mut ticket = self.between(1, weights.iter().sum());
         let is_drawn = |weight: &u64| {
             ticket = ticket.saturating_sub(*weight);

@@ -14,7 +14,7 @@ pub(crate) const ALLOWANCE: u32 = 2;
 pub(crate) const CEILING: u64 = 13;
 pub(crate) const MEMBER_QUORUM: u32 = 2;
 
-/// What a majority is measured against.
+/// The total against which a majority is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum MajorityOf {
     /// The signatures on the voter lists, which each protocol states on a line.
@@ -74,7 +74,7 @@ impl Scenario {
             party: Party::Nobody,
         };
         let station = random.between(1, ordinary_stations.into()) as u32;
-        scenario.party = match random.weighted(&[20, 30, 22, 9, 6, 4, 9]) {
+        scenario.party = match random.pick_weighted(&[20, 30, 22, 9, 6, 4, 9]) {
             0 => Party::Nobody,
             1 => Party::Commission,
             2 => Party::Station(station),

@@ -118,7 +118,7 @@ pub fn play_seed(rules: &Rules, seed: u64) -> (Vec<Violation>, Coverage) {
 pub struct Failure {
     /// The seed whose story failed.
     pub seed: u64,
-    /// What goes wrong in the short story.
+    /// The violation that the short story shows.
     pub violation: Violation,
     pub(crate) scenario: Scenario,
     pub(crate) moves: Vec<Move>,
@@ -167,6 +167,7 @@ fn simplify(step: &Move) -> Vec<Move> {
     match step {
         Move::File { unit, typos } if !typos.is_empty() => vec![Move::File { unit: *unit, typos: Vec::new() }],
         Move::Close { unit, signatures: Some(_) } => vec![Move::Close { unit: *unit, signatures: None }],
+        Move::Release { absent, is_forced: true } => vec![Move::Release { absent: *absent, is_forced: false }],
         Move::Misuse { record, times } if *times > 1 => vec![Move::Misuse { record: record.clone(), times: 1 }],
         Move::Misuse { record: Misuse::File(unit, edits), .. } if edits.len() > 1 => {
             edits.iter().map(|edit| Move::Misuse { record: Misuse::File(*unit, vec![*edit]), times: 1 }).collect()

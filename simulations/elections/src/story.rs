@@ -108,7 +108,7 @@ pub(crate) enum Move {
     WaitForEvening,
     WaitDays(u64),
     EndVoting,
-    /// `absent` is a holder's number, or 0. `is_forced` means that the holders go on despite their tool's warnings.
+    /// `absent` is a holder's number, or 0. `is_forced` means that the holders continue despite their tool's warnings.
     Release {
         absent: u8,
         is_forced: bool,

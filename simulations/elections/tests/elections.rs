@@ -17,7 +17,7 @@ fn play_seeds(rules: &Rules, seeds: u64, tolerated: &[Symptom]) -> Coverage {
     for seed in 1..=seeds {
         let (violations, occurred) = play_seed(rules, seed);
         if let Some(violation) = violations.iter().find(|violation| !tolerated.contains(&violation.symptom)) {
-            panic!("{}", shrink(rules, seed, violation.symptom).unwrap());
+            panic!("{}", shrink(rules, seed, violation.symptom).expect("a seed always plays the same story"));
         }
         coverage.merge(occurred);
     }

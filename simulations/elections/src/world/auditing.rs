@@ -15,7 +15,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tally::{Outcome, certain_results};
 use tamga_ledger::verdict::{Refusal, Verdict};
 
-/// What an audit is asked to confirm.
+/// The outcome that an audit is asked to confirm, and the candidates in the running.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Question {
     outcome: Outcome,

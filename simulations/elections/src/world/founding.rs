@@ -19,7 +19,7 @@ use tamga_test_election::{self as kit, bodies};
 
 /// An election at its Roll seal.
 #[derive(Clone, Default)]
-struct Founded {
+struct FoundedElection {
     state: State,
     time_ms: u64,
     sequence: u64,
@@ -29,9 +29,9 @@ struct Founded {
 }
 
 thread_local! {
-    /// The elections founded so far, by scenario, rules version and whether they are signed. Founding takes as long as a
-    /// story, and there are only about a thousand different ones.
-    static FOUNDED: RefCell<HashMap<(Scenario, u32, bool), Founded>> = RefCell::default();
+    /// The elections founded so far, by scenario, rules version and whether they are signed. Founding takes as long as
+    /// a story, and there are only about a thousand different ones.
+    static FOUNDED: RefCell<HashMap<(Scenario, u32, bool), FoundedElection>> = RefCell::default();
 }
 
 impl<'a> World<'a> {
@@ -40,17 +40,17 @@ impl<'a> World<'a> {
         let party = if matches!(scenario.party, Party::Minority(_)) { scenario.party } else { Party::Nobody };
         let key = (Scenario { party, ..scenario.clone() }, rules, is_signed);
         let found = || {
-            let empty = Founded { time_ms: kit::NOON_MS, sequence: 1, ..Founded::default() };
+            let empty = FoundedElection { time_ms: kit::NOON_MS, sequence: 1, ..FoundedElection::default() };
             let mut world = World::resume(scenario, empty, is_signed);
-            world.found(rules);
+            world.set_up(rules);
             let kit::World { state, time_ms, sequence, leaves } = world.ledger;
-            Founded { state, time_ms, sequence, leaves, keys: world.keys, coverage: world.coverage }
+            FoundedElection { state, time_ms, sequence, leaves, keys: world.keys, coverage: world.coverage }
         };
         Self::resume(scenario, FOUNDED.with_borrow_mut(|all| all.entry(key).or_insert_with(found).clone()), is_signed)
     }
 
-    fn resume(scenario: &'a Scenario, founded: Founded, is_signed: bool) -> Self {
-        let Founded { state, time_ms, sequence, leaves, keys, coverage } = founded;
+    fn resume(scenario: &'a Scenario, founded: FoundedElection, is_signed: bool) -> Self {
+        let FoundedElection { state, time_ms, sequence, leaves, keys, coverage } = founded;
         Self {
             scenario,
             ledger: kit::World { state, time_ms, sequence, leaves },
@@ -68,7 +68,7 @@ impl<'a> World<'a> {
         }
     }
 
-    fn found(&mut self, rules: u32) {
+    fn set_up(&mut self, rules: u32) {
         let scenario = self.scenario;
         let plan = define(scenario, rules);
         let election = Election {

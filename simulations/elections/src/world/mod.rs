@@ -218,7 +218,7 @@ impl World<'_> {
     fn admit(&mut self, submission: &Submission) -> Verdict {
         let kit::World { state, time_ms, leaves, .. } = &mut self.ledger;
         // This rules version may not know the body.
-        let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), &Unverified(state)) else {
+        let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), &TrustingKeys(state)) else {
             return Verdict::Refused(Refusal::ContentInvalid);
         };
         let kind = authentic.content().kind();
@@ -240,9 +240,9 @@ impl World<'_> {
 }
 
 /// The ledger's keys, accepting any signature. Making and checking signatures would take most of a story's time.
-struct Unverified<'a>(&'a State);
+struct TrustingKeys<'a>(&'a State);
 
-impl KeySource for Unverified<'_> {
+impl KeySource for TrustingKeys<'_> {
     fn find(&self, id: &KeyId) -> Option<VerificationKey> {
         self.0.find(id)
     }

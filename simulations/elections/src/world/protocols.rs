@@ -1,6 +1,6 @@
 //! Hand protocols, their proofs and observers' copies, with what each of them makes public.
 
-use super::truth::{Filed, size};
+use super::truth::{FiledProtocol, size};
 use super::{Author, HonestCopy, World, organisations};
 use crate::invariants::Symptom;
 use crate::scenario::CELL_MIN;
@@ -89,7 +89,7 @@ impl World<'_> {
         }
         let id = self.last_id();
         let known = self.units.get_mut(&unit).unwrap();
-        known.filed = Some(Filed { id, figures, author, is_shown: shown.is_some(), salt });
+        known.filed = Some(FiledProtocol { id, figures, author, is_shown: shown.is_some(), salt });
         let opening =
             |cell: &Cell| (cell.commitment.to_bytes(), (figures.cells[cell.constituency as usize - 1], author));
         known.committed.extend(body.cells.iter().map(opening));
@@ -110,7 +110,8 @@ impl World<'_> {
         }
     }
 
-    /// Proves the unit's unproven cells. If `victim` is a holder's number, all cells are proven with a bad share for it.
+    /// Proves the unit's unproven cells. If `victim` is a holder's number, all cells are proven with a bad share for
+    /// it.
     pub(super) fn prove(&mut self, unit: UnitId, keys: &[SigningKey], victim: u8) {
         let Some(filed) = self.units[&unit].filed.filter(|_| !keys.is_empty()) else { return };
         let mut numbers = self.state().unproven_cells(unit);
@@ -134,9 +135,7 @@ impl World<'_> {
             _ => forge::prove_with_bad_share(&holders, unit, &cells, &seed, victim).unwrap(),
         };
         let body = CellProof::new(self.state().holders().unwrap(), proven.proof.clone());
-        if self.submit_with(Scope::Unit(unit), keys, &body, None, proven.ciphertexts.clone()).is_accepted()
-            && victim != 0
-        {
+        if self.submit_with(Scope::Unit(unit), keys, &body, None, proven.ciphertexts).is_accepted() && victim != 0 {
             self.bad_shares.insert(self.last_leaf(), victim);
         }
     }

@@ -61,8 +61,8 @@ impl World<'_> {
         }
     }
 
-    /// Returns whether the next voter on the roll gets a ballot. A station's own voters get one whatever is down, unless
-    /// the ledger says that they have voted. Visitors need the ledger's permission.
+    /// Returns whether the next voter on the roll gets a ballot. A station's own voters get one whatever is down,
+    /// unless the ledger says that they have voted. Visitors need the ledger's permission.
     fn serve_next_voter(&mut self, visit: &Visit) -> bool {
         let arrived = self.arrived.entry(visit.home).or_default();
         let number = *arrived;
@@ -142,7 +142,8 @@ impl World<'_> {
         }
     }
 
-    /// Opens the scanner's own cell once the station's closing report or protocol is in, and leaves the rest to the rules.
+    /// Opens the scanner's own cell once the station's closing report or protocol is in, and leaves the rest to the
+    /// rules.
     pub(super) fn show_scanner(&mut self, unit: UnitId) {
         let Some(cell) = self.scenario.shown_cell(unit.station) else { return };
         let truth = self.units[&unit].clone();

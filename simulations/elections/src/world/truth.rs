@@ -1,4 +1,4 @@
-//! What really happened at a unit, what its protocol says, and what the invariants excuse.
+//! A unit's true ballots, its protocol in force, and the differences that the invariants excuse.
 
 use crate::oracle::Paper;
 use crate::scenario::{CEILING, Scenario};
@@ -44,7 +44,7 @@ impl Figures {
     }
 }
 
-/// Who signed a protocol.
+/// The signers of a protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Author {
     /// A majority of the station's appointed members, honest or not.
@@ -57,7 +57,7 @@ pub(crate) enum Author {
 
 /// The hand protocol in force.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Filed {
+pub(crate) struct FiledProtocol {
     pub(crate) id: RecordId,
     pub(crate) figures: Figures,
     pub(crate) author: Author,
@@ -86,7 +86,7 @@ pub(crate) struct UnitTruth {
     pub(super) is_disowned: bool,
     pub(super) has_sent_closing: bool,
     pub(crate) has_shown_scanner: bool,
-    pub(crate) filed: Option<Filed>,
+    pub(crate) filed: Option<FiledProtocol>,
     /// The counts behind each commitment of the unit's protocols, and who chose them.
     pub(super) committed: BTreeMap<[u8; 32], (Counts, Author)>,
 }
