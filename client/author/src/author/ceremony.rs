@@ -22,7 +22,7 @@ use super::genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, policy_text
 use crate::election::GenesisValues;
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
-use tamga_ledger::definition::{CHOICES_PART_KIND, Definition, DefinitionError};
+use tamga_ledger::definition::{CHOICES_PART_KIND, Definition, DefinitionError, STATION_LIMITS_PART_KIND};
 use tamga_ledger::kinds::{DefinitionPart, Election, Organisation};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
@@ -32,11 +32,15 @@ use tamga_verify::evidence::Language;
 /// would need all of them, so any one of them could block checkpoints and therefore the result.
 const REAL_ORGANISATIONS_MIN: usize = 4;
 
-/// Returns the rules version for a new election with these definition parts: 4 if any part needs it, otherwise the
-/// default.
+/// Returns the rules version for a new election with these definition parts: the highest that any part needs, and at
+/// least the default.
 #[must_use]
 pub fn default_rules(parts: &[DefinitionPart]) -> u32 {
-    if parts.iter().any(|part| part.part_kind >= CHOICES_PART_KIND) { 4 } else { NEW_ELECTIONS_RULES }
+    match parts.iter().map(|part| part.part_kind).max().unwrap_or(0) {
+        STATION_LIMITS_PART_KIND.. => 5,
+        CHOICES_PART_KIND.. => 4,
+        _ => NEW_ELECTIONS_RULES,
+    }
 }
 
 /// Verifies the cards and returns their organisations in the same order. The first is the commission.
@@ -111,14 +115,17 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// Rejects a definition that uses version 4 features under an earlier rules version. Also checks that a real
-/// (non-rehearsal) version 4 election has enough organisations.
+/// Rejects a definition that uses features of version 4 or 5 under an earlier rules version. Also checks that a real
+/// (non-rehearsal) election of version 4 or later has enough organisations.
 fn check_rules_4(
     rules_version: u32,
     is_real: bool,
     organisations: usize,
     parts: &[DefinitionPart],
 ) -> Result<(), CeremonyError> {
+    if rules_version < 5 && default_rules(parts) >= 5 {
+        return Err(CeremonyError::NeedsRules5(rules_version));
+    }
     if rules_version < 4 && default_rules(parts) >= 4 {
         return Err(CeremonyError::NeedsRules4(rules_version));
     }

@@ -1,7 +1,9 @@
-//! Describes a definition's legal choices, territories, scanners and carried keys in plain language.
+//! Describes a definition's legal choices, territories, scanners, limits and carried keys in plain language.
 
 use super::law_values::format_fraction;
+use super::second_round::write::ranges;
 use crate::author::time_in_words;
+use std::collections::BTreeMap;
 use tamga_ledger::definition::{
     AgainstAllOption, AgainstAllRule, Base, Choice, Confirmation, Definition, EmbargoRule, LegalChoices, OneSexRule,
     StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
@@ -36,7 +38,7 @@ pub fn describe_choices(definition: &Definition, language: Language) -> Vec<Stri
     lines
 }
 
-/// Summarises the definition's territories, units without a scanner and carried keys, in one line each. A line is
+/// Summarises the definition's territories, units without a scanner, stations' limits and carried keys. A line is
 /// omitted if the definition has no such items.
 #[must_use]
 pub fn describe_extras(definition: &Definition, language: Language) -> Vec<String> {
@@ -50,6 +52,7 @@ pub fn describe_extras(definition: &Definition, language: Language) -> Vec<Strin
     if units > 0 {
         lines.push(say!(language, "Units without a scanner: {units}", units));
     }
+    lines.extend(describe_limits(definition, language));
     if let Some(carried) = definition.carried_keys() {
         lines.push(say!(
             language,
@@ -59,6 +62,34 @@ pub fn describe_extras(definition: &Definition, language: Language) -> Vec<Strin
             keys = carried.keys.len(),
             revoked = carried.revoked.len()
         ));
+    }
+    lines
+}
+
+/// Describes the usual limits of a station, and then each set of different limits with the stations that have it.
+fn describe_limits(definition: &Definition, language: Language) -> Vec<String> {
+    let mut groups: BTreeMap<_, Vec<u32>> = BTreeMap::new();
+    for limits in definition.station_limits() {
+        let group = (limits.station != 0, limits.seats, limits.desks, limits.voters_max);
+        groups.entry(group).or_default().push(limits.station);
+    }
+    let mut lines = Vec::new();
+    for ((is_exception, seats, desks, voters_max), stations) in groups {
+        let ceiling =
+            if voters_max == 0 { language.say_as("ceiling", "none").to_owned() } else { voters_max.to_string() };
+        let limits = say!(
+            language,
+            "seats: {seats} (a majority is {majority}); desks per unit: {desks}; ceiling on a unit's voters: {ceiling}",
+            seats,
+            majority = seats / 2 + 1,
+            desks,
+            ceiling
+        );
+        lines.push(if is_exception {
+            say!(language, "Stations {stations} have their own limits: {limits}", stations = ranges(&stations), limits)
+        } else {
+            say!(language, "Usual limits of a station: {limits}", limits)
+        });
     }
     lines
 }

@@ -3,6 +3,7 @@
 use super::extras::Extras;
 use super::form::TITLE_BYTES_MAX;
 use super::hours::{Hours, PollingHours};
+use super::limits::StatedLimits;
 use super::numbers::numbers;
 use crate::document::{FileLocation, Section};
 use std::ops::Range;
@@ -52,6 +53,8 @@ pub(super) struct Lists {
     /// Whether any station failed to parse, or has a constituency that failed to parse.
     pub(super) lacks_stations: bool,
     pub(super) extras: Extras,
+    /// The limits that each `[[stations]]` group states, with its station numbers.
+    pub(super) limits: Vec<(StatedLimits, Vec<u32>)>,
 }
 
 impl Lists {
@@ -165,6 +168,7 @@ impl Lists {
         let mobile = section.number("mobile_units", 0..=UNITS_MAX).map_or(0, |units| units.value);
         let here = self.station_numbers(section);
         self.extras.read_group(section, &here, units as u32, mobile as u32);
+        self.limits.push((StatedLimits::read(section), here.clone()));
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);
         let voting = hours.for_group(section);

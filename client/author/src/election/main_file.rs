@@ -6,6 +6,7 @@ use super::form::{FormFile, TITLE_BYTES_MAX};
 use super::hours::Hours;
 use super::instant::{instant_ms, time_of_day};
 use super::law::{Circumstances, Law};
+use super::limits::StatedLimits;
 use super::lists::WithLocation;
 use super::shipped::shipped_form;
 use super::sources::{DefinitionSource, read_text};
@@ -44,6 +45,8 @@ pub(super) struct MainFile {
     pub(super) carried_keys: Option<(String, FileLocation)>,
     /// The rules version that the file asks for, or the default for new elections.
     pub(super) version: u32,
+    /// The usual limits of a station.
+    pub(super) limits: StatedLimits,
     pub(super) law: Law,
     pub(super) forms: Vec<(String, FileLocation)>,
     pub(super) includes: Vec<(String, FileLocation)>,
@@ -57,14 +60,15 @@ impl MainFile {
             file.problem(&file.span(), "rehearsal is missing: true or false");
         }
         let rehearsal = rehearsal.map(|flag| flag.value);
-        let section_rules = file.section_due("rules").map(|section| read_rules(&section)).unwrap_or_default();
+        let is_real = rehearsal == Some(false);
+        let section_rules = file.section_due("rules").map(|section| read_rules(&section, is_real)).unwrap_or_default();
         let origin_prefix = read_origin(file, rehearsal);
         let first_round = file.section("follows");
         let keys = first_round.as_ref().and_then(|section| section.text("keys"));
         let follows = first_round.and_then(|section| Follows::read(&section, origin_prefix.as_deref()));
         let version = section_rules.version.unwrap_or(NEW_ELECTIONS_RULES);
         let circumstances = Circumstances {
-            must_state_all: version >= 4 && rehearsal == Some(false),
+            must_state_all: version >= 4 && is_real,
             needs_majority: section_rules.majority.is_some(),
             is_second_round: file.has("follows"),
         };
@@ -88,6 +92,7 @@ impl MainFile {
             follows,
             carried_keys: keys.map(|name| (name.value, file.at(&name.span))),
             version,
+            limits: section_rules.limits,
             law: Law::read(file, circumstances),
             forms: file_names("forms"),
             includes: file_names("include"),
@@ -242,13 +247,14 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
 #[derive(Default)]
 struct RulesSection {
     version: Option<u32>,
+    limits: StatedLimits,
     rules: Rules,
     seat_rule: Option<SeatRule>,
     same_sex_max: Option<FileLocation>,
     majority: Option<FileLocation>,
 }
 
-fn read_rules(section: &Section<'_, '_>) -> RulesSection {
+fn read_rules(section: &Section<'_, '_>, is_real: bool) -> RulesSection {
     let number = |key: &str, range| section.number_due(key, range).map_or(0, |number| number.value);
     let max = u64::from(u32::MAX);
     let rules = Rules {
@@ -264,6 +270,11 @@ fn read_rules(section: &Section<'_, '_>) -> RulesSection {
     let majority = section.flag("majority").filter(|flag| flag.value).map(|flag| section.at(&flag.span));
     let versions = u64::from(NEW_ELECTIONS_RULES)..=u64::from(RULES_VERSION);
     let version = section.number("version", versions).map(|version| version.value as u32);
+    if is_real && version.is_some_and(|version| version >= 5) && !section.has("seats") {
+        let what = "rules.seats is missing: a real election states how many members a station's commission has";
+        section.problem(&section.span(), what);
+    }
+    let limits = StatedLimits::read(section);
     // An invalid version has been reported. Assume the newest, so that its keys are not reported as well.
     let version = version.or(section.has("version").then_some(RULES_VERSION));
     section.finish();
@@ -272,5 +283,5 @@ fn read_rules(section: &Section<'_, '_>) -> RulesSection {
         same_sex_max: number.value as u32,
         ballot_design: Digest(*blake3::hash(design.value.as_bytes()).as_bytes()),
     });
-    RulesSection { version, rules, seat_rule, same_sex_max: place, majority }
+    RulesSection { version, limits, rules, seat_rule, same_sex_max: place, majority }
 }

@@ -13,6 +13,7 @@
 //! | `main_file` | the main file's settings, without the lists |
 //! | `law`, `law_values` | the legal choices of rules version 4, and their spelling |
 //! | `extras` | territories, units without a scanner, and the order of registration |
+//! | `limits` | the stations' seats, desks and ceilings of rules version 5 |
 //! | `version_4` | assembles those into definition parts; warnings about legal choices |
 //! | `law_description` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
@@ -43,6 +44,7 @@ mod instant;
 mod law;
 mod law_description;
 mod law_values;
+mod limits;
 mod lists;
 mod main_file;
 mod numbers;

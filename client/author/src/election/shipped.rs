@@ -33,11 +33,15 @@ macro_rules! forms {
     };
 }
 
+/// Lists each election's own files and, after `+`, the files that it shares with the election in another folder.
 macro_rules! elections {
-    ($($code:literal: [$($file:literal),* $(,)?]),* $(,)?) => {
+    ($($code:literal: [$($file:literal),*] $(+ $other:literal [$($shared:literal),*])?),* $(,)?) => {
         &[$(ShippedElection {
             code: $code,
-            files: &[$(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file)))),*],
+            files: &[
+                $(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file))),)*
+                $($(($shared, include_bytes!(concat!("../../../data/elections/", $other, "/", $shared))),)*)?
+            ],
         }),*]
     };
 }
@@ -52,6 +56,10 @@ const ELECTIONS: &[ShippedElection] = elections![
     "example-small-v4": ["election.toml"],
     "example-president-small": ["election.toml"],
     "kg-2027-president": ["election.toml", "territories.toml", "stations.toml"],
+    "example-small-v5": ["election.toml"],
+    "example-president-small-v5": ["election.toml"],
+    "kg-2025-parliament-v5": ["election.toml", "constituencies.toml"] + "kg-2025-11-30" ["stations.toml", "decree.txt"],
+    "kg-2027-president-v5": ["election.toml"] + "kg-2027-president" ["territories.toml", "stations.toml"],
 ];
 
 /// Returns all built-in protocol forms.

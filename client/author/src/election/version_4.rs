@@ -1,6 +1,7 @@
-//! Assembles the definition parts of rules version 4, and warns about choices that a commission may not intend.
+//! Assembles the definition parts of rules versions 4 and 5, and warns about choices that may not be intended.
 
 use super::form::FormFile;
+use super::limits::station_limits;
 use super::lists::Lists;
 use super::main_file::MainFile;
 use super::sources::DefinitionSource;
@@ -20,6 +21,7 @@ pub(super) fn extra_parts(
     problems: &mut Problems,
 ) -> ExtraParts {
     let mut parts = ExtraParts::default();
+    parts.station_limits = station_limits(main_file, &lists.limits, problems);
     if !main_file.has_rules_4() {
         // The missing version is one mistake, however many keys need it.
         let law = main_file.law.at.as_ref().map(|at| ("[law]", at));

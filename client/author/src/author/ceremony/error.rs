@@ -72,6 +72,9 @@ pub enum CeremonyError {
          all of them, so any one organisation could stop publication and block the result"
     )]
     TooFewOrganisations(usize),
+    /// The definition states stations' limits, which this rules version does not support.
+    #[error("DO NOT SIGN: the definition needs rules version 5, but the draft has version {0}")]
+    NeedsRules5(u32),
 }
 
 impl CeremonyError {

@@ -9,7 +9,7 @@ use crate::election::form::FormFile;
 use crate::election::shipped::shipped_forms;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_ledger::definition::{Definition, Territory};
+use tamga_ledger::definition::{Definition, StationLimits, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Title};
 use tamga_ledger::record::UnitId;
@@ -64,7 +64,7 @@ pub(super) fn head(
     let SecondRoundDecree { number, date, file, .. } = decree;
     let _ = writeln!(text, "[decree]\nnumber = {}\ndate = {}", quoted(number), quoted(date));
     let _ = writeln!(text, "file = {}\n", quoted(file));
-    rules(&mut text, election, follows);
+    rules(&mut text, election, definition, follows);
     if election.rules_version >= 4 {
         write_law(&mut text, definition.choices());
     }
@@ -87,10 +87,13 @@ fn second_round_title(first: &Title, rehearsal: bool) -> Title {
 
 /// Writes the second round's rules, based on the first round's. `majority` is omitted, because the second round has its
 /// own rule for winning.
-fn rules(text: &mut String, election: &Election, follows: &Follows) {
+fn rules(text: &mut String, election: &Election, definition: &Definition, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
     if election.rules_version >= 4 {
         let _ = writeln!(text, "version = {}", election.rules_version);
+    }
+    if election.rules_version >= 5 {
+        text.push_str(&format_limits(definition.limits_of(election, 0)));
     }
     let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.origin_suffix())));
     let _ = writeln!(text, "cell_papers_min = {}", election.cell_papers_min);
@@ -98,6 +101,10 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "offline_identifications_max = {}", election.offline_identifications_max);
     let _ = writeln!(text, "checkpoint_interval_ms = {}", election.checkpoint_interval_ms);
     let _ = writeln!(text, "retention_months = {}\n", election.retention_months);
+}
+
+fn format_limits(limits: StationLimits) -> String {
+    format!("seats = {}\ndesks = {}\nvoters_max = {}\n", limits.seats, limits.desks, limits.voters_max)
 }
 
 /// Writes a second-round constituency as TOML, with its new number and the candidates who advanced. `registered` lists
@@ -133,6 +140,8 @@ struct StationGroup {
     units: StationUnits,
     voting: LocalHours,
     title: String,
+    /// The lines that state the stations' own limits. It is empty if they have the usual ones.
+    limits: String,
 }
 
 /// A station's polling rooms and mobile boxes, and which of them have scanners.
@@ -201,9 +210,13 @@ pub(super) fn stations(
         let title = station.title.replace(&number.to_string(), "{number}");
         let kind = station.station_kind;
         let constituency = station.constituency;
-        groups.entry(StationGroup { kind, constituency, territory, units, voting, title }).or_default().push(number);
+        let stated = definition.station_limits();
+        let own = stated.binary_search_by_key(&number, |limits| limits.station).ok();
+        let limits = own.map(|index| format_limits(stated[index])).unwrap_or_default();
+        let group = StationGroup { kind, constituency, territory, units, voting, title, limits };
+        groups.entry(group).or_default().push(number);
     }
-    for (StationGroup { kind, constituency, territory, units, voting, title }, numbers) in groups {
+    for (StationGroup { kind, constituency, territory, units, voting, title, limits }, numbers) in groups {
         let alone = !title.contains("{number}");
         for numbers in numbers.chunks(if alone { 1 } else { usize::MAX }) {
             let _ = writeln!(text, "[[stations]]\nnumbers = \"{}\"", ranges(numbers));
@@ -220,6 +233,7 @@ pub(super) fn stations(
                 let _ = writeln!(text, "territory = {territory}");
             }
             units.write(text);
+            text.push_str(&limits);
             if voting != clock.home {
                 let opens = time_of_day(voting.opens);
                 let closes = time_of_day(voting.closes);
@@ -236,7 +250,7 @@ pub(super) fn stations(
 }
 
 /// Formats ascending numbers as ranges, such as `1-30, 41`.
-fn ranges(numbers: &[u32]) -> String {
+pub(in crate::election) fn ranges(numbers: &[u32]) -> String {
     let mut runs: Vec<(u32, u32)> = Vec::new();
     for number in numbers {
         match runs.last_mut() {

@@ -8,7 +8,7 @@ use tamga_client::election::{
     ElectionPlan, Follows, NotOnBallot, PollingHours, Rules, describe_choices, describe_extras,
 };
 use tamga_client::report::is_single_office;
-use tamga_ledger::definition::{Definition, LegalChoices, Territory};
+use tamga_ledger::definition::{Definition, LegalChoices, StationLimits, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
 use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
@@ -50,6 +50,9 @@ pub(super) struct DefinitionSummary<'a> {
     /// The legal choices, under rules version 4.
     #[serde(skip_serializing_if = "Option::is_none")]
     law: Option<&'a LegalChoices>,
+    /// The usual limits (station 0) and each station's own, under rules version 5.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    station_limits: &'a [StationLimits],
     /// Warnings about things that are valid but probably unintended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Problem>,
@@ -86,6 +89,7 @@ impl<'a> DefinitionSummary<'a> {
             units_without_scanner: whole.units_without_scanner().len(),
             carried_keys: whole.carried_keys().map(|carried| carried.keys.len()),
             law: whole.has_choices().then(|| whole.choices()),
+            station_limits: whole.station_limits(),
             rehearsal: election.rehearsal,
             title: election.title.clone(),
             origin: election.origin_prefix.clone(),
