@@ -1,5 +1,6 @@
-"""Tests `tamga_check.api` on committed data. The expected figures all come from the Rust implementation."""
+"""Tests `tamga_check.api` and `simulated` on committed data. Expected figures come from the Rust implementation."""
 
+import io
 import json
 import pickle
 import shutil
@@ -7,6 +8,7 @@ import tempfile
 import unittest
 from base64 import b64encode
 from collections import Counter
+from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Any
 
@@ -14,8 +16,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from tamga_check import cbor
 from tamga_check.api import AuditedLedger, AuditError, Election, ReceiptError, VerificationError, WrongElectionError
 from tamga_check.archive import tile_path
+from tamga_check.crypto import b3, key_id
 from tamga_check.history import Trust
 from tamga_check.note import COSIGNER, LOG, Key
+from tamga_check.simulated import check_file
 from tamga_check.trees import BOTH, root_of
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -36,8 +40,26 @@ def flip_bit(data: bytes, offset: int) -> bytes:
     return bytes(changed)
 
 
+def derive_key(seed: int) -> Ed25519PrivateKey:
+    """Returns one of the test election's keys, which `tamga_test_election::key` derives from small numbers."""
+    return Ed25519PrivateKey.from_private_bytes(seed.to_bytes(4) + bytes(27) + b"\1")
+
+
+def sign_genesis_again(vectors: Any, rules_version: int) -> Any:
+    """Returns vectors with only the genesis record, changed to another rules version."""
+    entry = cbor.decode(bytes.fromhex(vectors["entries"][0]["entry"]))
+    header = cbor.decode(cbor.decode(entry[6])[0])
+    body = cbor.decode(header[11])
+    body[4] = rules_version
+    header[11] = cbor.encode(body)
+    record = cbor.encode(header)
+    secrets = {key_id(key.public_key().public_bytes_raw()): key for key in map(derive_key, range(1001, 1005))}
+    entry[6] = cbor.encode([record, [secrets[signer].sign(b"tamga/record/v1\n" + record) for signer in header[5]]])
+    election_id = b3("tamga 2025 election id v1", record)
+    return {"election_id": election_id.hex(), "entries": [{"entry": cbor.encode(entry).hex()}]}
+
+
 def sign_checkpoint(origin: str, size: int, roots: list[bytes]) -> str:
-    """Signs with the test election's keys, which `tamga_test_election::key` derives from small numbers."""
     text = f"{origin}\n{size}\n{b64encode(roots[0]).decode()}\nblake3 {b64encode(roots[1]).decode()}\n"
     time_s = 1_764_489_700
     signers = [(origin, LOG, 4001, "", b"")]
@@ -46,7 +68,7 @@ def sign_checkpoint(origin: str, size: int, roots: list[bytes]) -> str:
         signers.append((f"node{node}.example/cosigner", COSIGNER, 2000 + node, header, time_s.to_bytes(8)))
     note = text + "\n"
     for name, kind, seed, header, timestamp in signers:
-        secret = Ed25519PrivateKey.from_private_bytes(seed.to_bytes(4) + bytes(27) + b"\1")
+        secret = derive_key(seed)
         key = Key(name, kind, secret.public_key().public_bytes_raw())
         note += f"\u2014 {name} {b64encode(key.hash + timestamp + secret.sign((header + text).encode())).decode()}\n"
     return note
@@ -166,6 +188,12 @@ class Audits(unittest.TestCase):
             self.assertEqual(summary["outcome"], expected["outcome"])
             self.assertEqual(summary["missing"], expected["bound"]["missing"])
             self.assertEqual(summary["excess"], expected["bound"]["excess"])
+        # The vectors predate doubts. In constituency 2, unrecorded voters could close the second winner's lead of 6.
+        self.assertEqual([row["has_doubts"] for row in ledger.constituencies()], [False, True])
+
+    def test_a_ledger_of_version_5_is_accepted(self) -> None:
+        ledger = self.audit_vectors(sign_genesis_again(load_vectors("version4.json"), 5))
+        self.assertEqual((ledger.rules_version, ledger.entries), (5, 1))
 
     def test_majority_rows_match_the_vectors(self) -> None:
         vectors = load_vectors("majority.json")
@@ -215,6 +243,54 @@ class Audits(unittest.TestCase):
         ledger = Election(DIGEST).audit(self.folder)
         shutil.rmtree(self.folder)
         self.assertEqual(ledger.results()[0]["votes"], 1031)
+
+
+class SimulatedLedgers(unittest.TestCase):
+    """Uses the start of the version 4 vectors, in the simulator's format."""
+
+    SIZE = 30
+
+    def setUp(self) -> None:
+        self.file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "ledgers.jsonl"
+        self.vectors = load_vectors("version4.json")
+        cases = self.vectors["entries"][: self.SIZE]
+        self.ledger = {
+            "seed": 7,
+            "rules": 4,
+            "election": self.vectors["election_id"],
+            "entries": [case["entry"] for case in cases],
+            "bodies": [case["confidential"] for case in cases],
+            "snapshots": [],
+        }
+
+    def check(self, text: str, exit_code: int, message: str) -> None:
+        self.file.write_text(text, encoding="utf-8")
+        with redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(check_file(self.file), exit_code)
+        self.assertIn(message, output.getvalue())
+
+    def test_a_correct_ledger_passes(self) -> None:
+        self.check(json.dumps(self.ledger), 0, "1 ledgers, 0 wrong")
+
+    def test_a_false_verdict_is_reported_with_its_seed(self) -> None:
+        entry = cbor.decode(bytes.fromhex(self.ledger["entries"][1]))
+        entry[2:5] = [2, 104, []]
+        self.ledger["entries"][1] = cbor.encode(entry).hex()
+        self.check(json.dumps(self.ledger), 1, "seed 7: entry 1: the rules give another verdict")
+
+    def test_the_final_results_are_refused_for_an_earlier_size(self) -> None:
+        final = self.vectors["certain_results"]
+        self.ledger["snapshots"] = [{"size": self.SIZE, "results": final, "paper_audit": None}]
+        self.check(json.dumps(self.ledger), 1, f"seed 7: size {self.SIZE}: results[0].counts[0] is 0")
+
+    def test_a_snapshot_beyond_the_ledger_is_refused(self) -> None:
+        self.ledger["snapshots"] = [{"size": self.SIZE + 1, "results": [], "paper_audit": None}]
+        self.check(json.dumps(self.ledger), 1, "seed 7: cannot be checked")
+
+    def test_a_file_without_ledgers_is_refused(self) -> None:
+        self.check("", 1, "0 ledgers")
+        for text in ("{", "[]", "{}"):
+            self.check(text, 1, "line 1: cannot be checked")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 """python -m tamga_check vectors FOLDER | ledger FILE | shapes CDDL FOLDER | audit FOLDER DIGEST | court FILE DIGEST | evidence FILE DIGEST [FOLDER]
-| findings FOLDER | paper-audit FOLDER DIGEST
+| findings FOLDER | paper-audit FOLDER DIGEST | simulated FILE
 
 DIGEST is the pinned one of the genesis record; FOLDER a copy of the ledger, for evidence that refers to one; for findings a folder of
 copies with planted errors (docs/AUDITORS.md)."""
@@ -29,6 +29,10 @@ def main(arguments):
             return audited(folder, bytes.fromhex(digest))
         case ["paper-audit", folder, digest]:
             return print_paper_audit(folder, digest)
+        case ["simulated", file]:
+            from .simulated import check_file
+
+            return check_file(Path(file))
         case ["findings", folder]:
             return findings(Path(folder))
         case ["court" | "evidence" as what, file, digest]:

@@ -128,10 +128,12 @@ def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
         }
     if rules >= 4:
         known |= BODIES_4
+    if rules >= 5:
+        known[16, 1] = either(known[16, 1], fixed(text, text, U8, U32, fixed(only(12), fixed(B32)), NUM, U8, B32))
     return known
 
 
-FORMS = {rules: forms(rules) for rules in (1, 2, 3, 4)}
+FORMS = {rules: forms(rules) for rules in (1, 2, 3, 4, 5)}
 CONFIDENTIAL = {8: fixed(B32, B32, U32, U8, many(ATTESTATION))}
 PARTS = {
     1: many(fixed(U32, TITLE, U32, many(fixed(U32, text, text, U8)))),
@@ -155,6 +157,7 @@ PARTS_4 = {
     8: many(UNIT),
     9: fixed(B32, NUM, B32, NUM, NUM, many(fixed(B32, U8, SCOPE, many(U16))), many(B16)),
 }
+PARTS_5 = {**PARTS_4, 10: many(fixed(U32, U32, U32, U32))}
 RECEIPT = fixed(NUM, NUM, B, many(B32), many(B32), text)
 HISTORY = fixed(NUM, many(B))
 BUNDLE = either(fixed(only(1), B, B), fixed(only(2), B, B, B))

@@ -8,7 +8,7 @@ from ..hidden.context import UnitId
 from ..rules import Judge, legal
 from ..rules.coverage import HAND, MACHINE
 from ..rules.tally import counts_of
-from ..rules4 import Judge4, outcomes, results
+from ..rules4 import Judge4, doubts, outcomes, results
 
 Choice = Literal["candidate", "against-all", "invalid"]
 
@@ -28,7 +28,7 @@ class ResultRow(TypedDict):
 
 
 class ConstituencyRow(TypedDict):
-    """A constituency's outcome. `missing` and `excess` are `None` before rules version 4."""
+    """A constituency's outcome. `missing`, `excess` and `has_doubts` are `None` before rules version 4."""
 
     constituency: int
     title_ky: str
@@ -39,6 +39,7 @@ class ConstituencyRow(TypedDict):
     ballots: int
     missing: int | None
     excess: int | None
+    has_doubts: bool | None
 
 
 class UnitRow(TypedDict):
@@ -61,6 +62,7 @@ class _Result:
     advancing: list[int] | None = None
     missing: int | None = None
     excess: int | None = None
+    has_doubts: bool | None = None
 
 
 def list_results(state: Judge) -> list[ResultRow]:
@@ -99,6 +101,7 @@ def list_constituencies(state: Judge) -> list[ConstituencyRow]:
             ballots=sum(result.votes),
             missing=result.missing,
             excess=result.excess,
+            has_doubts=result.has_doubts,
         )
         rows.append(row)
     return rows
@@ -145,6 +148,7 @@ def _compute_result(state: Judge, number: int) -> _Result:
         advancing=outcome.advancing,
         missing=count.missing,
         excess=count.excess,
+        has_doubts=doubts.has_doubts(state, number, outcome, state.time),
     )
 
 

@@ -22,6 +22,8 @@ class Batch:
         elif cell:
             stated, admitted = cell.ballots, cell.admitted
             left_out = 0 if cell.is_in_total else stated
+        # The ballots of a hidden cell that is not in the opened total. The frozen bound covers them.
+        self.uncounted = left_out
         self.ballots = stated - left_out
         self.ballots_max = max(stated, admitted) - left_out
         self.line = frozen.line
@@ -44,7 +46,9 @@ class Batch:
         if count is None:
             return self.bound_overstatement(assertion)
         votes = assertion.weigh(self.counts) - assertion.weigh(count.counts) if self.counts else 0
-        return votes + assertion.line * (self.line - count.line)
+        found = votes + assertion.line * (self.line - count.line)
+        is_impossible = count.line > self.line_max or (bool(self.counts) and sum(count.counts) > self.ballots_max)
+        return max(found, self.bound_overstatement(assertion)) if is_impossible else found
 
     def describe_count(self, taint_ppm: int) -> dict[str, Any] | None:
         count = self.count

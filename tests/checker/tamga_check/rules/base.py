@@ -26,11 +26,12 @@ class Key:
 class Unit:
     def __init__(self, constituencies):
         self.status, self.offline = "not opened", False
-        self.local = self.remote = self.identified_offline = self.last_batch = 0
+        self.local = self.remote = self.identified_offline = self.collisions = self.last_batch = 0
         self.complete, self.closing_digest, self.opened = False, None, None
         self.papers, self.sums = [0] * constituencies, [bytes(32)] * constituencies
         self.protocols = {}
-        self.admissions, self.voided, self.reported = set(), {}, None
+        self.admissions, self.voided = set(), {}
+        self.reported: list[int] | None = None
         self.box_seals = self.pause_seals = None
         self.equipment = set()
         # The author of each remark.

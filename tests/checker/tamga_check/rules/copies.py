@@ -28,6 +28,7 @@ def countersign(state, record, time):
         own = [tuple(line) for line in other["lines"]]
         many = sum(tuple(line) not in own for line in lines)
         many += sum(a != b for a, b in zip(counts, other["counts"]))
+        many += state.rules >= 5 and bool(counts) and other is in_force.get(HAND) and not other["counts"]
         flags += [(34, many)] * (many > 0)
 
     def effect(_leaf, _time):

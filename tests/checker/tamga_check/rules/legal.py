@@ -85,6 +85,7 @@ def effect_flags(state, issuer, effect, scope, time):
 
 
 def in_force(state, time):
+    time = time if state.archive_time is None else state.archive_time
     aside, standing = set(), []
     for one in reversed(state.acts):
         if one["id"] in aside or one["body"][5] > time:

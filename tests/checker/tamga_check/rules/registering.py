@@ -74,7 +74,7 @@ def use_node_keys(state, keys):
 def genesis_holds(body, record):
     real, _, prefix, _, rules, parts, organisations, policy = body[:8]
     hours, interval, smallest, quorum = body[10], body[11], body[12], body[14]
-    if rules not in (1, 2, 3, 4) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
+    if rules not in (1, 2, 3, 4, 5) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
         return False
     times = [at for _, at in hours]
     if len(hours) > 64 or any(a >= b for a, b in zip(times, times[1:])):

@@ -27,7 +27,8 @@ CLOSES = {
 KEPT_OPEN = {1: set(), 2: {3, 4, 20, 24}}
 CLOSES[3], KEPT_OPEN[3] = CLOSES[2], KEPT_OPEN[2]
 CLOSES[4] = {ROLL: {2, 5}, VOTING: {6, 7, 8, 9, 10, 23, 30, 33}, RESULTS: {11, 12, 15, 29}}
-KEPT_OPEN[4] = KEPT_OPEN[2]
+CLOSES[5] = {**CLOSES[4], RESULTS: {11, 15, 29}}
+KEPT_OPEN[4] = KEPT_OPEN[5] = KEPT_OPEN[2]
 SEVERAL_MAX = 65_536
 Flags = list[tuple[int, int]]
 

@@ -41,6 +41,7 @@ class Judge:
         self.cluster_epoch = self.releases = 0
         self.frontiers = [Frontier(tree) for tree in BOTH]
         self.withheld = self.admitted_unseen = self.stated_code = 0
+        self.archive_time: int | None = None
 
     # ---- what is asked of the state
 
@@ -193,6 +194,8 @@ class Judge:
         self.time, self.ids[record.id[:16]] = time, leaf
         if effect:
             effect(leaf, time)
+        if self.archive_time is None and sealing.ARCHIVE in self.seals:
+            self.archive_time = time
         return entry_bytes(time, code, flags, record, self.becomes_stub(record, code))
 
     def push(self, entry):

@@ -74,6 +74,7 @@ def fact(state, record, _time, device):
 
     def effect(index, _time):
         state.unit(record.scope).identified_offline += 1
+        state.unit(record.scope).collisions += by is not None
         if by is None:
             admit(state, record, roll, leaf, index, remote)
 
@@ -104,6 +105,7 @@ def stated(state, record, flags):
     def effect(index, _time):
         unit = state.unit(record.scope)
         unit.identified_offline += 1 - online
+        unit.collisions += 10 in codes
         if 10 not in codes:
             state.admitted_unseen += 1
             count(unit, remote, index)

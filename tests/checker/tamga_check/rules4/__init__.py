@@ -1,13 +1,17 @@
-"""The verdicts of rules version 4. Whatever these modules do not override is judged as under version 3 (`rules/`).
+"""The verdicts of rules versions 4 and 5.
+
+Whatever these modules do not override is judged as under version 3 (`rules/`). Where the two versions differ
+(RULES.md, "Version 4"), the code tests `state.rules`.
 
 | module | page under docs/reference |
 |---|---|
-| `state`, `judge` | what version 4 adds to the state, and which function judges each kind |
+| `state`, `judge` | what these versions add to the state, and which function judges each kind |
 | `choices`, `definition`, `keys`, `tables`, `acts` | RULES.md §5, §6, §11b, §14 |
 | `units`, `capacity`, `protocols`, `seals`, `stubs`, `acts` | RULES.md §1 to §3a, §8 to §11d, §13, §14 |
+| `seats`, `final_checks` | RULES.md §6b, §14b |
 | `holders`, `proofs`, `sets`, `releases` | remote-totals.md |
 | `paper_records`, `paper_state` | RULES.md §14a |
-| `results`, `outcomes` | certain-results.md |
+| `results`, `outcomes`, `doubts` | certain-results.md |
 """
 
 from .. import Fault, shapes
@@ -28,7 +32,7 @@ def new_judge(first_entry: bytes) -> Judge:
     except Fault:
         # The replay reports what is wrong with this entry.
         return Judge()
-    return Judge4() if version == 4 else Judge()
+    return Judge4() if version in (4, 5) else Judge()
 
 
 def stub_is_possible(state: Judge, entry: Entry) -> bool:

@@ -7,10 +7,10 @@ from ..record import Record
 from ..rules import legal
 from ..rules.base import Refused, need
 from . import choices
-from .capacity import RAISE_CAPACITY
+from .capacity import CONFIRM, RAISE_CAPACITY
 from .outcomes import find_outcome, is_certain_successor
 from .results import count_constituency
-from .state import MEMBER, OBSERVER, ORGANISATION, TERRITORIAL, Decision, Flags, State
+from .state import MEMBER, OBSERVER, ORGANISATION, TERRITORIAL, Decision, Flags, State, unit_of
 
 COMPLAINT = 1
 FILED, EXAMINED, GRANTED, DISMISSED, WITHDRAWN, APPEALED = range(1, 7)
@@ -18,7 +18,7 @@ FILED, EXAMINED, GRANTED, DISMISSED, WITHDRAWN, APPEALED = range(1, 7)
 
 def judge_act(state: State, record: Record, time: int) -> Decision:
     _, _, _, _, (action, _), effective_ms, _, _ = record.body
-    if action == RAISE_CAPACITY:
+    if action in (RAISE_CAPACITY, CONFIRM):
         state.require_two_organisations(record)
     else:
         need(record.signers == [state.commission()] or state.has_quorum(record), 200)
@@ -28,19 +28,23 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
             constituency, ballots = effect[1]
             need(scope[0] == 3, 106)
             need(state.constituency(constituency) is not None and 1 <= ballots <= BALLOTS_MAX, 107)
+        elif action == CONFIRM:
+            need(scope[0] == 3, 106)
+            protocol = state.get_hand_protocol(unit_of(scope))
+            need(protocol is not None and protocol["id"] == effect[1][0], 107)
         else:
             legal.check_effect(state, effect, scope)
-        need(effective_ms == 0 or not changes_capacity(state, effect), 107)
+        need(effective_ms == 0 or not must_apply_at_once(state, effect), 107)
 
     decision: Decision = legal.judge_act(state, record, time, check_effect, find_effect_flags)
     return decision
 
 
-def changes_capacity(state: State, effect: list[Any]) -> bool:
-    """Whether the effect raises a capacity, or sets aside such an act through any chain of acts."""
+def must_apply_at_once(state: State, effect: list[Any]) -> bool:
+    """Whether the effect raises a capacity, confirms a protocol, or sets such an act aside through any chain."""
     while effect[0] in (legal.CANCEL, legal.SUSPEND):
         effect = legal.find(state, effect[1][0])["body"][4]
-    return bool(effect[0] == RAISE_CAPACITY)
+    return effect[0] in (RAISE_CAPACITY, CONFIRM)
 
 
 def find_effect_flags(state: State, issuer: int, effect: list[Any], scope: list[int], time: int) -> Flags:

@@ -1,6 +1,7 @@
-"""The admission table, and the capacities that follow from it."""
+"""The admission table, the capacities that follow from it, and which hand protocols are blocked."""
 
 from collections.abc import Callable
+from typing import Any
 
 from ..hidden.context import UnitId
 from ..record import Record
@@ -11,7 +12,7 @@ from ..rules.sealing import VOTING, voting_has_ended
 from .choices import ascends
 from .state import Decision, Protocol, State, unit_of
 
-RAISE_CAPACITY = 11
+RAISE_CAPACITY, CONFIRM = 11, 12
 
 
 def judge_identification(state: State, record: Record, time: int) -> Decision:
@@ -69,18 +70,42 @@ def find_allowance(state: State, unit_id: UnitId, constituency: int) -> int:
         return 0
     if state.home(station) != constituency:
         return state.choices.tolerance
-    if state.facts[unit_id].has_final_report:
+    if state.rules >= 5 or state.facts[unit_id].has_final_report:
         return offline_limit
     local: int = sum(state.get_unit((station, unit)).local for unit in state.stations[station][6])
     return max(offline_limit, state.count_roll(station) - local)
 
 
-def find_capacity(state: State, unit_id: UnitId, constituency: int, time: int) -> int:
+def list_act_contents(state: State, unit_id: UnitId, action: int, time: int) -> list[list[Any]]:
+    """Returns the contents of the acts in force that have this effect and the unit as their scope."""
     effects = (act["body"][4] for act in in_force(state, time) if act["scope"] == [3, *unit_id])
-    raised: list[int] = [
-        content[1] for action, content in effects if action == RAISE_CAPACITY and content[0] == constituency
-    ]
-    return max([count_admitted(state, unit_id, constituency) + find_allowance(state, unit_id, constituency), *raised])
+    return [content for stated, content in effects if stated == action]
+
+
+def find_raised_capacity(state: State, unit_id: UnitId, constituency: int, time: int) -> int:
+    """Returns the highest capacity that an act in force sets, or 0."""
+    raised = list_act_contents(state, unit_id, RAISE_CAPACITY, time)
+    return max((int(ballots) for number, ballots in raised if number == constituency), default=0)
+
+
+def find_capacity(state: State, unit_id: UnitId, constituency: int, time: int) -> int:
+    allowed = count_admitted(state, unit_id, constituency) + find_allowance(state, unit_id, constituency)
+    return max(allowed, find_raised_capacity(state, unit_id, constituency, time))
+
+
+def find_maximum(state: State, unit_id: UnitId, constituency: int, time: int) -> int:
+    """Returns the unit's maximum as version 5 defines it: its capacity, or more if it may have worked on paper."""
+    capacity = find_capacity(state, unit_id, constituency, time)
+    stayed_unused = state.is_unused(unit_id) and state.get_hand_protocol(unit_id) is None
+    if state.home(unit_id[0]) != constituency or stayed_unused:
+        return capacity
+    unit = state.get_unit(unit_id)
+    unrecorded: int = max(state.count_roll(unit_id[0]) - unit.local, 0) + unit.collisions
+    return max(capacity, count_admitted(state, unit_id, constituency) + unrecorded)
+
+
+def is_confirmed(state: State, unit_id: UnitId, protocol: Protocol, time: int) -> bool:
+    return [protocol["id"]] in list_act_contents(state, unit_id, CONFIRM, time)
 
 
 def list_ballots(state: State, unit_id: UnitId, protocol: Protocol) -> dict[int, int]:
@@ -107,8 +132,11 @@ def find_above_capacity(state: State, unit_id: UnitId, protocol: Protocol, time:
 
 
 def get_unblocked_protocol(state: State, unit_id: UnitId, time: int) -> Protocol | None:
-    """The unit's hand protocol, unless it breaks a hard relation or exceeds a capacity."""
+    """The unit's hand protocol, unless it is blocked (RULES.md §9c)."""
     protocol = state.get_hand_protocol(unit_id)
     if protocol is None or protocol["breaks_hard_relation"]:
         return None
-    return None if VOTING in state.seals and find_above_capacity(state, unit_id, protocol, time) else protocol
+    is_above_ceiling = 0 < state.get_limits(unit_id[0]).ceiling < state.get_unit(unit_id).identified
+    is_too_large = VOTING in state.seals and (is_above_ceiling or find_above_capacity(state, unit_id, protocol, time))
+    needs_confirmation = protocol["imposed"] or is_too_large
+    return None if needs_confirmation and not is_confirmed(state, unit_id, protocol, time) else protocol

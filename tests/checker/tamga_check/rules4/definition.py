@@ -1,4 +1,4 @@
-"""Definition parts 6 to 9, and the checks at the end of the definition. Every failure gives code 107."""
+"""Definition parts 6 to 10, and the checks at the end of the definition. Every failure gives code 107."""
 
 import copy
 from typing import Any
@@ -12,9 +12,10 @@ from ..rules.deciding import used
 from . import choices
 from .choices import Choices, ascends
 from .keys import grant_fits
-from .state import Decision, State, Territory
+from .state import Decision, State, StationLimits, Territory
 
 TERRITORIES_MAX = 1_024
+SEATS_MAX = 63
 
 
 def judge_part(state: State, record: Record, time: int) -> Decision:
@@ -23,10 +24,10 @@ def judge_part(state: State, record: Record, time: int) -> Decision:
     if trial.defined:
         need(is_complete(trial), 107)
 
-    def effect(_leaf: int, _time: int) -> None:
+    def effect(leaf: int, _time: int) -> None:
         add_part(state, record, time)
         if state.defined:
-            register_carried_keys(state)
+            register_carried_keys(state, leaf)
 
     return [], effect
 
@@ -43,12 +44,14 @@ def copy_definition(state: State) -> State:
 
 def add_part(state: State, record: Record, time: int) -> None:
     """Runs the checks on arrival and applies the part. A rejection can leave `state` partly changed."""
-    if record.body[0] not in shapes.PARTS_4:
+    known = shapes.PARTS_5 if state.rules >= 5 else shapes.PARTS_4
+    if record.body[0] not in known:
         _, effect = defining.part(state, record, time)
         effect(state.size, time)
         return
-    kind, content = defining.read_part(state, record, shapes.PARTS_4)
-    {6: add_choices, 7: add_territories, 8: add_units_without_scanner, 9: add_carried_keys}[kind](state, content)
+    kind, content = defining.read_part(state, record, known)
+    adders = {6: add_choices, 7: add_territories, 8: add_units_without_scanner, 9: add_carried_keys, 10: add_limits}
+    adders[kind](state, content)
     state.parts += 1
 
 
@@ -88,6 +91,14 @@ def add_carried_keys(state: State, content: list[Any]) -> None:
     need(all(1 <= key_class <= 10 and acceptable(key) for key, key_class, _, _ in keys), 107)
 
 
+def add_limits(state: State, content: list[Any]) -> None:
+    rows = state.definition.station_limits
+    rows += map(StationLimits._make, content)
+    need(ascends(row.station for row in rows), 107)
+    need(all(row.station == 0 or row.station in state.stations for row in rows), 107)
+    need(all(1 <= row.seats <= SEATS_MAX and row.desks >= 1 for row in rows), 107)
+
+
 def is_complete(state: State) -> bool:
     """The checks at the end, including those of earlier versions."""
     single_seats = all(constituency[2] == 1 for constituency in state.constituencies)
@@ -119,7 +130,10 @@ def territories_fit(state: State) -> bool:
     return not state.definition.has_territories or listed == set(state.stations) and none_empty
 
 
-def register_carried_keys(state: State) -> None:
-    for key, key_class, scope, kinds in state.definition.carried_keys:
-        if not used(state, key):
-            state.keys[key_id(key)] = Key(key, key_class, scope, kinds, *state.definition.first_round[3:])
+def register_carried_keys(state: State, leaf: int) -> None:
+    keys = {
+        key_id(key): Key(key, key_class, scope, kinds, *state.definition.first_round[3:])
+        for key, key_class, scope, kinds in state.definition.carried_keys
+        if not used(state, key)
+    }
+    state.register_keys(keys, leaf)

@@ -8,6 +8,7 @@ from . import (
     acts,
     capacity,
     definition,
+    final_checks,
     holders,
     keys,
     paper_records,
@@ -54,9 +55,14 @@ class Judge4(State):
     def decide(self, record: Record, time: int) -> Decision:
         if record.kind == 20 and record.body[0] == CLOCK_CORRECTION:
             return self._judge_clock_correction(record, time)
+        decision: Decision
         if record.kind in RULES:
-            return RULES[record.kind](self, record, time)
-        decision: Decision = super().decide(record, time)
+            decision = RULES[record.kind](self, record, time)
+        else:
+            decision = super().decide(record, time)
+        if self.rules >= 5:
+            final_checks.check_reserved_room(self, record)
+            final_checks.check_scanner_gap(self, record, time)
         return decision
 
     def becomes_stub(self, record: Record, code: int) -> bool:

@@ -12,6 +12,7 @@ from ..rules.deciding import used
 from ..rules.registering import grant_scope_fits, may
 from ..rules.state import covers
 from .choices import ascends
+from .seats import is_imposed_majority, require_majority
 from .state import (
     CUSTODIAN,
     DEVICE,
@@ -46,7 +47,7 @@ def judge_grants(state: State, record: Record, _time: int) -> Decision:
         need(grant_fits(state, key_class, scope, kinds) and valid_from <= valid_until, 107)
         need(verify(key, "possession", cbor.encode([state.election_id, key, key_class, scope]), possession), 121)
         granted[key_id(key)] = Key(key, key_class, scope, kinds, valid_from, valid_until)
-    return flag_late_members(state, granted.values()), lambda _leaf, _time: state.keys.update(granted)
+    return flag_late_members(state, granted.values()), lambda leaf, _time: state.register_keys(granted, leaf)
 
 
 def flag_late_members(state: State, keys: Iterable[Key]) -> Flags:
@@ -61,7 +62,7 @@ def judge_replacement(state: State, record: Record, _time: int) -> Decision:
     classes = state.list_classes(record)
     is_by_members = MEMBER in classes
     if is_by_members:
-        state.member_quorum(record)
+        require_majority(state, record)
         need(all(row[0] not in record.signers and row[2] != SCANNER for row in rows), 100)
         need(state.member_replacements[station] + len(rows) <= MEMBER_REPLACEMENTS_MAX, 221)
     elif not (set(classes) == {ORGANISATION} and len(classes) >= 2 and state.has_quorum(record)):
@@ -69,13 +70,16 @@ def judge_replacement(state: State, record: Record, _time: int) -> Decision:
     need(1 <= len(rows) <= 64 and ascends(row[0] for row in rows), 107)
     need(len({row[1] for row in rows}) == len(rows) and 1 <= reason <= 3, 107)
     successors = {row[0]: check_successor(state, record.scope, row) for row in rows}
+    is_imposed = not is_by_members or is_imposed_majority(state, record)
 
     def effect(_leaf: int, _time: int) -> None:
         state.member_replacements[station] += len(rows) if is_by_members else 0
-        state.replaced_keys.update(successors)
         for old, new in successors.items():
             state.keys[old].revoked = True
             state.keys[key_id(new.key)] = new
+            state.replaced_keys[old] = key_id(new.key)
+            if is_imposed:
+                state.imposed_keys.add(key_id(new.key))
 
     return [] if is_by_members else flag_late_members(state, successors.values()), effect
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from ..rules import legal
 from ..rules.sealing import VOTING
 from . import choices
-from .results import Count
+from .results import Count, get_base
 from .state import State
 
 # The least and the greatest value of a test. It holds in a completion if its value there is above 0.
@@ -30,6 +30,7 @@ class Contest:
     def __init__(self, state: State, number: int, count: Count, time: int) -> None:
         self.count = count
         self.choices = state.choices
+        self.base_kind, _ = get_base(state)
         _, _, self.seats, self.candidates = state.constituency(number)
         self.sex: dict[int, int] = {candidate[0]: candidate[3] for candidate in self.candidates}
         excluded = legal.out_before_seats(state, number, time)
@@ -43,6 +44,16 @@ class Contest:
         is_national = len(state.constituencies) == 1
         stations = [station for station in state.stations if is_national or state.home(station) == number]
         self.roll = sum(map(state.count_roll, stations))
+
+    def find_displayed_base(self) -> int:
+        """The total from which the candidates' shares are calculated."""
+        bases = {
+            choices.VALID_BALLOTS: sum(self.count.votes[:-1]) - self.struck_votes,
+            choices.ALL_BALLOTS: sum(self.count.votes),
+            choices.LINE: self.count.line_displayed,
+            choices.ROLL: self.roll,
+        }
+        return bases[self.base_kind]
 
     def test_against_all(self) -> Extremes:
         absent = self.choices.round == choices.SECOND_ROUND and self.choices.second_round[2] == choices.NOT_ON_BALLOT

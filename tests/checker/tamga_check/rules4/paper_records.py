@@ -7,11 +7,11 @@ from ..record import Record
 from ..rules.base import Refused, need
 from ..rules.legal import annulled_units, out_before_seats
 from . import choices
-from .capacity import count_admitted, find_capacity
+from .capacity import count_admitted
 from .choices import ascends
 from .outcomes import Contest, find_outcome
 from .paper_state import AuditCount, FrozenCell, FrozenContest, FrozenUnit, PaperAudit
-from .results import count_constituency, list_usable_protocols
+from .results import Tally, count_constituency
 from .state import Decision, Protocol, State, count_flags, unit_of
 
 DECIDED = ("elected", "second-round", "failed-against-all", "failed-cancelled", "failed-no-majority")
@@ -32,8 +32,10 @@ def judge_plan(state: State, record: Record, time: int) -> Decision:
     for contest in contests:
         need(contest.outcome in DECIDED, 290)
     for contest in contests:
-        earlier = find_audit(state, contest)
-        need(earlier is None or (earlier.dice is None and earlier.roll_ms > now), 293)
+        plans = list_plans(state, contest.constituency)
+        same = [(audit, frozen) for audit, frozen in plans if frozen.has_same_outcome(contest)]
+        earlier = [audit for audit, frozen in same if state.rules == 4 or frozen.has_same_runners(contest)]
+        need(not earlier or (earlier[-1].dice is None and earlier[-1].roll_ms > now), 293)
     units = freeze_units(state, numbers, time)
     annulled = sorted(annulled_units(state, time))
 
@@ -43,10 +45,9 @@ def judge_plan(state: State, record: Record, time: int) -> Decision:
     return [], effect
 
 
-def find_audit(state: State, contest: FrozenContest) -> PaperAudit | None:
-    """Returns the latest audit that was planned for the same outcome."""
-    same = [audit for audit in state.paper_audits if any(map(contest.has_same_outcome, audit.contests))]
-    return same[-1] if same else None
+def list_plans(state: State, constituency: int) -> list[tuple[PaperAudit, FrozenContest]]:
+    """Returns the constituency's plans, oldest first, each with the result that it froze."""
+    return [(audit, one) for audit in state.paper_audits for one in audit.contests if one.constituency == constituency]
 
 
 def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
@@ -54,13 +55,8 @@ def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
     count = count_constituency(state, number, time)
     outcome = find_outcome(state, number, count, time)
     contest = Contest(state, number, count, time)
-    kind, _ = state.choices.majority_base if state.majority else state.choices.share_base
-    bases = {
-        choices.VALID_BALLOTS: sum(count.votes[:-1]) - contest.struck_votes,
-        choices.LINE: count.line_min,
-        choices.ROLL: contest.roll,
-    }
-    base = bases.get(kind, sum(count.votes))
+    is_line = contest.base_kind == choices.LINE
+    base = count.line_min if is_line else contest.find_displayed_base()
     return FrozenContest(
         constituency=number,
         outcome=outcome.name,
@@ -72,7 +68,7 @@ def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
         missing=count.missing,
         excess=count.excess,
         base=base,
-        base_max=count.line_max if kind == choices.LINE else base,
+        base_max=count.line_max if is_line else base,
         annulled_min=count.cancelled_min,
         annulled_max=count.cancelled_max,
     )
@@ -80,12 +76,17 @@ def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
 
 def freeze_units(state: State, numbers: list[int], time: int) -> dict[UnitId, FrozenUnit]:
     annulled = annulled_units(state, time)
-    protocols = sorted(list_usable_protocols(state, time).items())
-    frozen = {unit: freeze_unit(state, unit, one, numbers, time) for unit, one in protocols if unit not in annulled}
+    tally = Tally(state, numbers[0], time)
+    protocols = sorted(tally.protocols.items())
+    frozen = {unit: freeze_unit(state, unit, one, numbers) for unit, one in protocols if unit not in annulled}
+    # A line can be a base only if there is one constituency.
+    if (code := find_majority_line(state)) is not None:
+        for unit, one in frozen.items():
+            one.line = tally.find_line(unit, code)
     return {unit: one for unit, one in frozen.items() if one.counts or one.cells or one.line}
 
 
-def freeze_unit(state: State, unit: UnitId, protocol: Protocol, numbers: list[int], time: int) -> FrozenUnit:
+def freeze_unit(state: State, unit: UnitId, protocol: Protocol, numbers: list[int]) -> FrozenUnit:
     frozen = FrozenUnit(protocol["id"], protocol["leaf"])
     home = state.home(unit[0])
     if protocol["counts"] and home in numbers:
@@ -99,9 +100,6 @@ def freeze_unit(state: State, unit: UnitId, protocol: Protocol, numbers: list[in
         is_in_total = released is not None and released[:2] == (ballots, commitment)
         if ballots or admitted:
             frozen.cells.append(FrozenCell(number, ballots, admitted, commitment, is_in_total))
-    code = find_majority_line(state)
-    if code is not None:
-        frozen.line = min(dict(protocol["lines"]).get(code, 0), find_capacity(state, unit, 1, time))
     return frozen
 
 
@@ -152,7 +150,7 @@ def judge_count(state: State, record: Record, _time: int) -> Decision:
     board = sorted(state.signed_organisations(record))
 
     def effect(leaf: int, _time: int) -> None:
-        audit.counts[unit] = AuditCount(leaf, board, condition, counts, mismatches, line)
+        audit.counts[unit] = AuditCount(leaf, board, condition, counts, mismatches, line, bool(flags))
 
     return flags, effect
 

@@ -27,6 +27,9 @@ class FrozenContest:
         own = (self.constituency, self.outcome, self.elected, self.advancing)
         return own == (other.constituency, other.outcome, other.elected, other.advancing)
 
+    def has_same_runners(self, other: "FrozenContest") -> bool:
+        return (self.disqualified, self.without_seat) == (other.disqualified, other.without_seat)
+
 
 @dataclass
 class FrozenCell:
@@ -58,6 +61,8 @@ class AuditCount:
     counts: list[int]
     mismatches: list[int]
     line: int
+    # Whether the record got flag 75 or 76.
+    is_flagged: bool
 
 
 @dataclass

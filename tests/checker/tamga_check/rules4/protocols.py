@@ -8,8 +8,9 @@ from ..rules import legal
 from ..rules.base import need
 from ..rules.counting import RECOUNT, TRANSCRIBED, broken_relations, check_contents, compared, rank_of
 from ..rules.coverage import HAND, MACHINE
-from ..rules.sealing import VOTING
+from ..rules.sealing import RESULTS, VOTING
 from .capacity import find_above_admitted, find_above_capacity, find_first, list_ballots
+from .seats import is_imposed_majority, require_majority
 from .state import Decision, Flags, Protocol, State, count_flags, unit_of
 
 OWN_PROTOCOLS_MAX = 8
@@ -20,10 +21,15 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
     need(basis <= TRANSCRIBED, 107)
     if basis == TRANSCRIBED:
         state.require_two_organisations(record)
-    else:
+    elif basis == MACHINE:
         state.member_quorum(record)
-    form, side = check_contents(state, record, time)
+    else:
+        require_majority(state, record)
     unit_id = unit_of(record.scope)
+    need(RESULTS not in state.seals or (basis != MACHINE and awaits_recount(state, unit_id, time)), 105)
+    form, side = check_contents(state, record, time)
+    if state.rules >= 5:
+        need(not any(number == state.home(unit_id[0]) and state.may_show(size) for number, size, _ in cells), 160)
     unit = state.get_unit(unit_id)
     previous = unit.protocols.get(side)
     rank = check_correction(state, record, previous, time)
@@ -38,6 +44,8 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
         "cells": {constituency: (ballots, commitment) for constituency, ballots, commitment in cells},
         "breaks_hard_relation": any(hard for _, hard in broken),
         "transcribed": basis == TRANSCRIBED,
+        "signers": record.signers,
+        "imposed": basis in (HAND, RECOUNT) and is_imposed_majority(state, record),
     }
     flags = [(6 if hard else 7, number) for number, hard in broken] + count_flags((19, len(dissenting)))
     if previous is not None:
@@ -53,6 +61,12 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
         facts.own_protocols += basis in (HAND, RECOUNT)
 
     return flags, effect
+
+
+def awaits_recount(state: State, unit_id: UnitId, time: int) -> bool:
+    protocol = state.get_hand_protocol(unit_id)
+    orders = (act["leaf"] for unit, act in legal.of_units(state, legal.RECOUNT, time) if unit == unit_id)
+    return any(protocol is None or order > protocol["leaf"] for order in orders)
 
 
 def check_correction(state: State, record: Record, previous: Protocol | None, time: int) -> int:

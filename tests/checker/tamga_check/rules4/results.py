@@ -8,13 +8,21 @@ from ..hidden.context import UnitId
 from ..rules.legal import RECOUNT, annulled_units, of_units
 from ..rules.sealing import VOTING
 from . import choices
-from .capacity import find_capacity, get_unblocked_protocol, list_ballots
+from .capacity import (
+    count_admitted,
+    find_capacity,
+    find_maximum,
+    find_raised_capacity,
+    get_unblocked_protocol,
+    is_confirmed,
+    list_ballots,
+)
 from .state import Protocol, SetCell, State
 
 
 @dataclass
 class Count:
-    """The specification's v, M, X, Amin, Amax, Lmin and Lmax. The line is the base of the majority, if it is one."""
+    """The specification's v, M, X, Amin, Amax, Lmin, Lmax and displayed base. The line is that of `get_base`."""
 
     votes: list[int]
     missing: int = 0
@@ -23,6 +31,7 @@ class Count:
     cancelled_max: int = 0
     line_min: int = 0
     line_max: int = 0
+    line_displayed: int = 0
 
     @property
     def uncertain(self) -> int:
@@ -41,47 +50,99 @@ def list_usable_protocols(state: State, time: int) -> dict[UnitId, Protocol]:
     return {unit: protocol for unit, protocol in protocols if protocol and protocol["leaf"] > orders.get(unit, 0)}
 
 
+class Tally:
+    """Counts one constituency and bounds its uncounted ballots, as the ledger's rules version does."""
+
+    def __init__(self, state: State, constituency: int, time: int) -> None:
+        self.state = state
+        self.constituency = constituency
+        self.time = time
+        self.protocols = list_usable_protocols(state, time)
+        # Whether surpluses and ranges apply. Version 4 trusts a protocol's figures up to the capacity.
+        self.corroborates = state.rules >= 5
+
+    def find_maximum(self, unit: UnitId) -> int:
+        find = find_maximum if self.state.rules >= 5 else find_capacity
+        return find(self.state, unit, self.constituency, self.time)
+
+    def count_ballots(self, unit: UnitId, protocol: Protocol) -> int:
+        """The figure n + h."""
+        return list_ballots(self.state, unit, protocol)[self.constituency]
+
+    def find_surplus(self, unit: UnitId, ballots: int) -> int:
+        if not self.corroborates or is_confirmed(self.state, unit, self.protocols[unit], self.time):
+            return 0
+        admitted = count_admitted(self.state, unit, self.constituency)
+        return max(ballots - max(admitted, find_raised_capacity(self.state, unit, self.constituency, self.time)), 0)
+
+    def find_line(self, unit: UnitId, code: str) -> int:
+        """The line's value in a usable protocol, limited to the unit's maximum unless the protocol is confirmed."""
+        protocol = self.protocols[unit]
+        value: int = dict(protocol["lines"])[code]
+        is_limited = VOTING in self.state.seals and not is_confirmed(self.state, unit, protocol, self.time)
+        return min(value, self.find_maximum(unit)) if is_limited else value
+
+    def count(self) -> Count:
+        state = self.state
+        count = Count([0] * state.count_positions(self.constituency))
+        opened = [release for release in state.remote_totals[self.constituency].releases if release.counts is not None]
+        released = opened[-1].cells if opened else {}
+        add_counts(count.votes, opened[-1].counts if opened else None)
+        annulled = annulled_units(state, self.time)
+        for unit in self.protocols.keys() - annulled:
+            if state.home(unit[0]) == self.constituency:
+                add_counts(count.votes, self.protocols[unit]["counts"])
+            self.add_line(count, unit)
+        for unit in state.list_units() if VOTING in state.seals else []:
+            if unit in self.protocols and unit not in annulled:
+                self.bound_counted_unit(count, unit, released.get(unit))
+                continue
+            count.excess += released[unit].ballots if unit in released else 0
+            if unit not in annulled:
+                count.missing += self.find_maximum(unit)
+                count.line_max += self.find_maximum(unit)
+            elif unit in self.protocols:
+                ballots = self.count_ballots(unit, self.protocols[unit])
+                count.cancelled_min += ballots - self.find_surplus(unit, ballots)
+                count.cancelled_max += ballots
+            else:
+                count.cancelled_max += self.find_maximum(unit)
+        return count
+
+    def bound_counted_unit(self, count: Count, unit: UnitId, released: SetCell | None) -> None:
+        protocol = self.protocols[unit]
+        counted = self.count_ballots(unit, protocol)
+        hidden = protocol["cells"].get(self.constituency)
+        if released is None or released[:2] != hidden:
+            uncounted = hidden[0] if hidden else 0
+            counted -= uncounted
+            count.missing += uncounted
+            count.excess += released.ballots if released else 0
+        count.excess += self.find_surplus(unit, counted)
+
+    def add_line(self, count: Count, unit: UnitId) -> None:
+        """Adds a counted unit's range for the base, if the base is a protocol line."""
+        kind, code = get_base(self.state)
+        if kind != choices.LINE:
+            return
+        protocol = self.protocols[unit]
+        ballots = self.count_ballots(unit, protocol)
+        lower = upper = self.find_line(unit, code)
+        if self.corroborates and self.state.majority and not is_confirmed(self.state, unit, protocol, self.time):
+            served = self.state.count_served(unit)
+            lower, upper = min(lower, served), max(upper, served, ballots)
+        count.line_min += lower
+        count.line_max += upper
+        count.line_displayed += lower if lower == upper else max(lower, ballots)
+
+
+def get_base(state: State) -> tuple[int, str]:
+    """The base of the candidates' shares, which is that of the majority if a winner needs one."""
+    return state.choices.majority_base if state.majority else state.choices.share_base
+
+
 def count_constituency(state: State, constituency: int, time: int) -> Count:
-    count = Count([0] * state.count_positions(constituency))
-    opened = [release for release in state.remote_totals[constituency].releases if release.counts is not None]
-    released = opened[-1].cells if opened else {}
-    add_counts(count.votes, opened[-1].counts if opened else None)
-    protocols = list_usable_protocols(state, time)
-    annulled = annulled_units(state, time)
-    for unit, protocol in protocols.items():
-        if unit not in annulled and state.home(unit[0]) == constituency:
-            add_counts(count.votes, protocol["counts"])
-    for unit in state.list_units() if VOTING in state.seals else []:
-        capacity = find_capacity(state, unit, constituency, time)
-        usable = protocols.get(unit)
-        if usable and unit not in annulled:
-            bound_counted_unit(state, count, usable, constituency, released.get(unit), capacity)
-            continue
-        count.excess += released[unit].ballots if unit in released else 0
-        if unit not in annulled:
-            count.missing += capacity
-            count.line_max += capacity
-        elif usable:
-            ballots = list_ballots(state, unit, usable)[constituency]
-            count.cancelled_min += ballots
-            count.cancelled_max += ballots
-        else:
-            count.cancelled_max += capacity
-    return count
-
-
-def bound_counted_unit(
-    state: State, count: Count, protocol: Protocol, constituency: int, released: SetCell | None, capacity: int
-) -> None:
-    hidden = protocol["cells"].get(constituency)
-    if released is None or released[:2] != hidden:
-        count.missing += hidden[0] if hidden else 0
-        count.excess += released.ballots if released else 0
-    base, code = state.choices.majority_base
-    if base == choices.LINE:
-        value = min(dict(protocol["lines"])[code], capacity)
-        count.line_min += value
-        count.line_max += value
+    return Tally(state, constituency, time).count()
 
 
 def count_machine_votes(state: State, constituency: int, time: int) -> list[int]:

@@ -41,6 +41,11 @@ def has_enough_secret_cells(state: State, constituency: int, cells: CellSet, sta
     return len(stations) >= stations_min and bool(state.may_show(sum(cells[unit].ballots for unit in secret)))
 
 
+def is_releasable(state: State, constituency: int, cells: CellSet) -> bool:
+    """Whether a whole set is large. Version 4 asks only for enough ballots."""
+    return has_enough_secret_cells(state, constituency, cells, STATIONS_MIN if state.rules >= 5 else 1)
+
+
 def list_countable(state: State, constituency: int, released: CellSet, time: int) -> CellSet:
     countable = {}
     for unit in state.units.keys() - annulled_units(state, time):
@@ -68,9 +73,9 @@ def find_next_set(state: State, constituency: int, time: int) -> CellSet:
     cells = list_countable(state, constituency, first, time)
     if releases:
         cells = apply_large_changes(state, constituency, first, cells)
-    else:
+    elif state.rules == 4:
         check_first_set_stations(state, constituency, cells, time)
-    need(has_enough_secret_cells(state, constituency, cells, 1), 249)
+    need(is_releasable(state, constituency, cells), 249)
     return cells
 
 
@@ -103,7 +108,7 @@ def find_repaired_set(state: State, constituency: int) -> CellSet | None:
         elif not newest.has_complaint and get_hidden_cell(state, unit, constituency) == released[:2]:
             cells[unit] = released._replace(proof_leaf=newest.leaf, sharing=proven.sharing)
     is_safe = all(differs_safely(state, constituency, first.cells, cells) for first in releases[:-1])
-    is_large = has_enough_secret_cells(state, constituency, cells, 1)
+    is_large = is_releasable(state, constituency, cells)
     return cells if cells != releases[-1].cells and is_safe and is_large else None
 
 

@@ -1,4 +1,4 @@
-"""What version 4 adds to the state, and the terms that several of its rules use."""
+"""What versions 4 and 5 add to the state, and the terms that several of their rules use."""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
@@ -36,9 +36,18 @@ class Territory(NamedTuple):
     stations: list[int]
 
 
+class StationLimits(NamedTuple):
+    """A row of definition part 10. Station 0 gives the default, and a ceiling of 0 means that there is none."""
+
+    station: int
+    seats: int
+    desks: int
+    ceiling: int
+
+
 @dataclass
 class Definition:
-    """Definition parts 6 to 9."""
+    """Definition parts 6 to 10."""
 
     choices: Choices | None = None
     has_territories: bool = False
@@ -48,6 +57,7 @@ class Definition:
     first_round: list[Any] = field(default_factory=list)
     carried_keys: list[list[Any]] = field(default_factory=list)
     revoked_keys: list[bytes] = field(default_factory=list)
+    station_limits: list[StationLimits] = field(default_factory=list)
 
 
 @dataclass
@@ -126,7 +136,11 @@ class State(Judge):
         self.latest_step_back: int | None = None
         self.unconfirmed_time = 0
         self.paper_audits: list[PaperAudit] = []
-        self.replaced_keys: set[bytes] = set()
+        # The entry number and id of each member key that a grant or the definition registered, in ascending order.
+        self.appointed_members: list[tuple[int, bytes]] = []
+        # The id of each replaced key's successor.
+        self.replaced_keys: dict[bytes, bytes] = {}
+        self.imposed_keys: set[bytes] = set()
         # How many keys each station's own members have replaced.
         self.member_replacements: Counter[int] = Counter()
 
@@ -148,6 +162,10 @@ class State(Judge):
 
     def list_units(self) -> list[UnitId]:
         return sorted((number, unit) for number, station in self.stations.items() for unit in station[6])
+
+    def get_limits(self, station: int) -> StationLimits:
+        rows = {row.station: row for row in self.definition.station_limits}
+        return rows.get(station) or rows.get(0) or StationLimits(0, 2 * self.genesis[14] - 1, 1, 0)
 
     def count_positions(self, constituency: int) -> int:
         return len(self.constituency(constituency)[3]) + 2
@@ -188,7 +206,16 @@ class State(Judge):
     def count_roll(self, station: int) -> int:
         return int(self.rolls[station]["total"]) if station in self.rolls else 0
 
+    def count_served(self, unit_id: UnitId) -> int:
+        unit = self.get_unit(unit_id)
+        return int(unit.with_ballot + unit.collisions)
+
     # ---- signers
+
+    def register_keys(self, keys: dict[bytes, Key], leaf: int) -> None:
+        """Registers granted or carried keys."""
+        self.keys.update(keys)
+        self.appointed_members += sorted((leaf, id_) for id_, key in keys.items() if key.holder == MEMBER)
 
     def key_covers(self, key: Key, record: Record) -> bool:
         if key.holder != TERRITORIAL:

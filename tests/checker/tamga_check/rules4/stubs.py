@@ -2,7 +2,7 @@
 
 from ..record import Entry, Record
 from ..rules.base import Refused, need
-from ..rules.sealing import is_closed
+from ..rules.sealing import RESULTS, is_closed
 from .state import ELECTION_SCOPE, State
 
 STUB_KINDS = (11, 12, 13, 15, 27, 28, 34)
@@ -37,7 +37,9 @@ def is_possible(state: State, entry: Entry) -> bool:
         return entry.code in (code, 100) or entry.code == 104 and code in (105, 108)
     if entry.code == 170:
         return time < state.embargo_end(ELECTION_SCOPE, time)
-    return entry.code not in (101, 102, 103, 105, 123)
+    if entry.code == 105:
+        return kind == 12 and RESULTS in state.seals
+    return entry.code not in (101, 102, 103, 123)
 
 
 def run_common_checks(state: State, kind: int, signers: list[bytes], author: bytes, sequence: int, time: int) -> None:

@@ -3,6 +3,7 @@
 from ..record import Record
 from ..rules import counting, phases
 from ..rules.base import need
+from .seats import is_imposed_majority, require_majority
 from .state import TERRITORIAL, Decision, State, unit_of
 
 SCANNER, NO_SCANNER, SCANNER_FAILED, UNUSED = 1, 2, 3, 4
@@ -57,7 +58,8 @@ def judge_setup(state: State, record: Record, _time: int) -> Decision:
         need(unit.has_opened, 150)
         need(not unit.complete, 161)
     else:
-        state.member_quorum(record)
+        require_majority(state, record)
+        need(not is_imposed_majority(state, record), 141)
         need(record.scope[2] > 1, 106)
         need(not unit.has_opened, 140)
 

@@ -1,0 +1,109 @@
+"""Replays the election simulator's ledgers, and compares each result with the one that the simulator recorded.
+
+The file has one JSON object on each line, with `seed`, `rules`, `election`, the `entries` and their confidential
+`bodies` in hexadecimal, and `snapshots`. A snapshot has the `results` and the `paper_audit` at the ledger's `size`.
+"""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from .audit import Report, one_leaf
+from .paper_audit import compute_status
+from .rules4 import Judge4, doubts, outcomes, results
+
+# The names of the bases in JSON, by their numbers in definition part 6.
+BASES = {1: "valid-ballots", 2: "all-ballots", 3: "protocol-line", 4: "roll"}
+
+
+class DifferenceError(Exception):
+    """The checker and the simulator disagree."""
+
+
+def check_file(path: Path) -> int:
+    """Checks each ledger in the file, and prints its first difference. Returns the exit code."""
+    try:
+        lines = path.read_bytes().splitlines()
+    except OSError as error:
+        print(f"WRONG {error}")
+        return 1
+    entries = snapshots = wrong = 0
+    for number, line in enumerate(lines, 1):
+        name = f"line {number}"
+        try:
+            ledger = json.loads(line)
+            name = f"seed {ledger['seed']}"
+            check_ledger(ledger)
+            entries += len(ledger["entries"])
+            snapshots += len(ledger["snapshots"])
+        except DifferenceError as difference:
+            print(f"WRONG {name}: {difference}")
+            wrong += 1
+        except (KeyError, TypeError, ValueError) as error:
+            print(f"WRONG {name}: cannot be checked: {error!r}")
+            wrong += 1
+    print(f"{len(lines)} ledgers, {wrong} wrong; {entries} entries and {snapshots} snapshots agree")
+    return 0 if lines and not wrong else 1
+
+
+def check_ledger(ledger: dict[str, Any]) -> None:
+    state = Judge4()
+    report = Report()
+    size = len(ledger["entries"])
+    if not size or not all(1 <= snapshot["size"] <= size for snapshot in ledger["snapshots"]):
+        raise ValueError("the ledger is empty, or a snapshot lies outside it")
+    for leaf, (entry, body) in enumerate(zip(ledger["entries"], ledger["bodies"], strict=True)):
+        one_leaf(report, state, leaf, bytes.fromhex(entry), bytes.fromhex(body))
+        if report.findings:
+            raise DifferenceError(f"entry {leaf}: {report.findings[0][2]}")
+        state.push(bytes.fromhex(entry))
+        if leaf == 0:
+            compare("election", state.election_id.hex(), ledger["election"])
+            compare("rules", state.rules, ledger["rules"])
+        for snapshot in ledger["snapshots"]:
+            if snapshot["size"] == state.size:
+                check_snapshot(state, snapshot)
+
+
+def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
+    computed = {
+        "results": [describe_result(state, number) for number, *_ in state.constituencies],
+        "paper_audit": compute_status(state),
+    }
+    stated = {"results": list(map(simplify_result, snapshot["results"])), "paper_audit": snapshot["paper_audit"]}
+    for key, value in computed.items():
+        compare(f"size {state.size}: {key}", value, stated[key])
+
+
+def describe_result(state: Judge4, number: int) -> dict[str, Any]:
+    count = results.count_constituency(state, number, state.time)
+    outcome = outcomes.find_outcome(state, number, count, state.time)
+    contest = outcomes.Contest(state, number, count, state.time)
+    return {
+        "constituency": number,
+        "counts": count.votes,
+        "bound": {"missing": count.missing, "excess": count.excess},
+        "outcome": outcome.name,
+        "elected": outcome.elected,
+        "advancing": outcome.advancing,
+        "base": {"kind": BASES[contest.base_kind], "value": contest.find_displayed_base()},
+        "doubts": doubts.has_doubts(state, number, outcome, state.time),
+    }
+
+
+def simplify_result(result: dict[str, Any]) -> dict[str, Any]:
+    """Converts a certain result in JSON to the form of `describe_result`."""
+    named = {key: sorted(candidate["position"] for candidate in result[key]) for key in ("elected", "advancing")}
+    return {**result, **named, "doubts": "doubts" in result and bool(result["doubts"])}
+
+
+def compare(path: str, computed: Any, stated: Any) -> None:
+    """Raises at the first difference. Fields that the checker does not compute are ignored."""
+    if isinstance(computed, dict) and isinstance(stated, dict):
+        for key, value in computed.items():
+            compare(f"{path}.{key}", value, stated[key])
+    elif isinstance(computed, list) and isinstance(stated, list) and len(computed) == len(stated):
+        for index, value in enumerate(computed):
+            compare(f"{path}[{index}]", value, stated[index])
+    elif computed != stated:
+        raise DifferenceError(f"{path} is {computed!r} for the checker, but {stated!r} in the file")
