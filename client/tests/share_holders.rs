@@ -348,6 +348,34 @@ fn annulments_that_remove_more_than_a_tenth_need_the_operator() {
 }
 
 #[test]
+fn units_that_are_annulled_before_they_file_are_measured_by_their_voters() {
+    let mut election = TestElection::counted(1..=6);
+    election.annul(7);
+    let acts = vec![election.world.leaves.len() as u64 - 1];
+    let units = vec![unit(7)];
+    let expected = Concern::Annulments { constituency: 2, annulled_ballots: 4, hidden_ballots: 28, units, acts };
+    assert_eq!(election.plan(1, false).1, [expected]);
+}
+
+#[test]
+fn a_holder_refuses_a_release_that_annulments_have_narrowed_to_two_stations() {
+    let mut election = TestElection::counted(std::iter::empty());
+    // With the allowance of two ballots, two stations reach the minimum of ten.
+    for station in 1..=2 {
+        let (cells, openings) = election.hide(station, &[(2, vec![3, 2, 0, 0, 0])].into());
+        let protocol = Protocol { cells, ..protocol_4(station, &[], &[]) };
+        assert!(election.world.file_protocol(station, &protocol).is_accepted());
+        election.scribe.resume(id(&members(station)[0]), election.world.sequence);
+        election.prove(station, &openings);
+    }
+    assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::Submitting, "nothing is annulled yet");
+    (3..=7).for_each(|station| election.annul(station));
+    let (round, _) = election.plan(1, true);
+    assert_eq!(stages(&round)[1], TotalStage::Narrowed);
+    assert!(round.records.is_empty() && round.is_finished() && !round.is_complete());
+}
+
+#[test]
 fn the_journal_stops_a_second_sum_after_the_ledger_has_lost_the_first_release() {
     let mut election = TestElection::counted(STATIONS);
     let before = (election.world.state.clone(), election.world.leaves.clone());

@@ -34,7 +34,7 @@ pub enum Concern {
         annulled_ballots: u64,
         /// The number of hidden ballots in all units, annulled or not.
         hidden_ballots: u64,
-        /// The annulled units that have ballots in hidden cells.
+        /// The annulled units that have ballots in hidden cells, or would have had them.
         units: Vec<UnitId>,
         /// The leaf indexes of the legal acts that annul the units.
         acts: Vec<u64>,
@@ -81,16 +81,30 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
 
 /// Returns a warning if annulled units hold more than a tenth of the constituency's hidden ballots. The operator must
 /// then confirm the release.
+///
+/// An annulled unit without a cell is measured by its admitted voters. Otherwise the commission could avoid the warning
+/// by annulling units before they file.
 pub(super) fn annulments(state: &State, legal: &Legal, constituency: u32, now_ms: u64) -> Option<Concern> {
-    let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
-    let annulled = || cells().filter(|cell| legal.is_annulled(cell.unit));
-    let hidden_ballots: u64 = cells().map(|cell| u64::from(cell.ballots)).sum();
-    let annulled_ballots: u64 = annulled().map(|cell| u64::from(cell.ballots)).sum();
+    let measure = |unit: &UnitId| match state.hidden_cell_in_force(*unit, constituency) {
+        Some(cell) => Some((*unit, u64::from(cell.ballots))),
+        None if legal.is_annulled(*unit) => Some((*unit, hidden_voters(state, *unit, constituency)?)),
+        None => None,
+    };
+    let cells: Vec<(UnitId, u64)> = state.units().keys().filter_map(measure).collect();
+    let annulled = || cells.iter().filter(|(unit, _)| legal.is_annulled(*unit));
+    let hidden_ballots: u64 = cells.iter().map(|(_, ballots)| ballots).sum();
+    let annulled_ballots: u64 = annulled().map(|(_, ballots)| ballots).sum();
     (annulled_ballots * ANNULLED_FRACTION > hidden_ballots).then(|| {
-        let units: Vec<UnitId> = annulled().map(|cell| cell.unit).collect();
+        let units: Vec<UnitId> = annulled().map(|(unit, _)| *unit).collect();
         let acts = annulling_acts(state, &units, now_ms);
         Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts }
     })
+}
+
+/// Returns how many voters of `constituency` the unit admitted, if their ballots belong in a hidden cell.
+fn hidden_voters(state: &State, unit: UnitId, constituency: u32) -> Option<u64> {
+    let is_own = state.definition().shown_constituency(unit.station) == constituency;
+    state.admitted_voters(unit, constituency).filter(|voters| *voters > 0 && !(is_own && state.may_show(*voters)))
 }
 
 /// Describes how `next` differs from the `first` release of its constituency.

@@ -94,6 +94,8 @@ pub enum TotalStage {
     AwaitingSums,
     /// The total has been opened, and no more cells can be released.
     Opened,
+    /// Annulments have left fewer than three stations in the first release, so this holder refuses to open it.
+    Narrowed,
 }
 
 /// A planned step towards opening a total. The operator must confirm all of the step's warnings before it is taken.
@@ -197,6 +199,10 @@ impl Holder {
     ) -> Result<PlannedStep, TotalStage> {
         let RoundContext { state, now_ms, .. } = *context;
         state.check_against_journal(self.journal.sets(), &set).map_err(|_| TotalStage::JournalConflict)?;
+        let is_first = state.opened_total(set.constituency).is_none();
+        if is_first && state.is_narrowed_by_annulments(&set, &context.legal) {
+            return Err(TotalStage::Narrowed);
+        }
         let units = self.units_without_share(state, &set);
         if !units.is_empty() {
             return Err(TotalStage::SharesMissing { units });

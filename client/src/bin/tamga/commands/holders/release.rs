@@ -297,6 +297,9 @@ fn describe_total(total: &TotalStatus, is_single_office: bool, language: Languag
             TotalStage::JournalConflict => {
                 language.say("REFUSED: together with an earlier sum in this holder's journal, it could reveal votes")
             }
+            TotalStage::Narrowed => {
+                language.say("REFUSED: annulments leave fewer than three stations, so the total could reveal votes")
+            }
             _ => language.say("waiting for the other holders"),
         }
         .to_owned(),
