@@ -3,3 +3,5 @@
 pub mod audit_board;
 pub mod console;
 pub mod service;
+#[doc(hidden)]
+pub mod warnings;

@@ -165,7 +165,9 @@ pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
         Stage::Archive => {
             let constituencies = unreleased_totals(state, now_ms);
             let totals = (!constituencies.is_empty()).then_some(Lack::Totals { constituencies });
-            totals.into_iter().chain(lacking_decisions(state)).collect()
+            let units = if state.rules() >= 5 { tally_at(state, now_ms).awaiting_recount } else { Vec::new() };
+            let recounts = (!units.is_empty()).then_some(Lack::Recounts { units });
+            recounts.into_iter().chain(totals).chain(lacking_decisions(state)).collect()
         }
     }
 }
@@ -238,7 +240,8 @@ fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
     if !protocols.is_empty() {
         found.push(Lack::Protocols { units: protocols });
     }
-    if !tally.awaiting_recount.is_empty() {
+    // Since rules version 5, an ordered recount can be filed until the Archive seal.
+    if !tally.awaiting_recount.is_empty() && state.rules() < 5 {
         found.push(Lack::Recounts { units: tally.awaiting_recount });
     }
     if !totals.is_empty() {

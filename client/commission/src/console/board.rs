@@ -2,7 +2,9 @@
 //! enrolment service adds what only a heartbeat can show.
 
 use crate::service::{Board, Contact, StationStatus};
+use crate::warnings::seated_signers;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::irregularities::{KeyIrregularity, key_notes_of};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, State, UnitStatus};
@@ -22,9 +24,11 @@ pub(super) enum StationProblem {
     Suspended,
     Offline,
     NotClosed,
+    NoMajority,
     ProtocolBlocked,
     ProtocolMissing,
     ProtocolFlagged,
+    SurplusKeys,
     NoVoterList,
 }
 
@@ -41,6 +45,8 @@ impl StationProblem {
             Self::ProtocolBlocked => "protocol-blocked",
             Self::ProtocolMissing => "protocol-missing",
             Self::ProtocolFlagged => "protocol-flagged",
+            Self::NoMajority => "no-majority",
+            Self::SurplusKeys => "surplus-keys",
             Self::NoVoterList => "no-voter-list",
         }
     }
@@ -56,6 +62,8 @@ impl StationProblem {
             Self::ProtocolBlocked => language.say_as("board", "Protocol blocked"),
             Self::ProtocolMissing => language.say_as("board", "Protocol missing"),
             Self::ProtocolFlagged => language.say_as("board", "Protocol flagged"),
+            Self::NoMajority => language.say_as("board", "Too few members to sign"),
+            Self::SurplusKeys => language.say_as("board", "Surplus keys"),
             Self::NoVoterList => language.say_as("board", "No offline voter list"),
         }
     }
@@ -76,7 +84,7 @@ pub(super) struct BoardRow<'a> {
 }
 
 /// Returns the stations whose main unit (not a mobile box) has an unrevoked device key and enough unrevoked member keys
-/// for a quorum.
+/// to sign a hand protocol.
 pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     let mut members: BTreeMap<u32, u32> = BTreeMap::new();
     let mut with_device = BTreeSet::new();
@@ -90,7 +98,25 @@ pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     }
     let quorum = state.election().map_or(1, |election| election.member_quorum);
     with_device.retain(|station| members.get(station).is_some_and(|count| *count >= quorum));
+    with_device.retain(|station| !lacks_majority(state, *station));
     with_device
+}
+
+/// Returns whether the valid keys in a station's seats are too few for a hand protocol. Always false before rules
+/// version 5, which introduced seats.
+fn lacks_majority(state: &State, station: u32) -> bool {
+    let quorum = state.election().map_or(0, |election| state.definition().protocol_quorum(election, station));
+    state.rules() >= 5 && seated_signers(state, UnitId { station, unit: 1 }) < quorum as usize
+}
+
+/// Returns whether a station has a valid key beyond the seats or machines that a version 5 definition gives it.
+fn has_surplus_keys(state: &State, station: u32) -> bool {
+    let notes = if state.rules() >= 5 { key_notes_of(state, station) } else { Vec::new() };
+    let mut surplus = notes.iter().filter(|note| note.irregularity == KeyIrregularity::Surplus);
+    surplus.any(|note| {
+        let latest = std::iter::successors(Some(note.key), |key| state.replacement_of(key)).last();
+        latest.and_then(|id| state.key(&id)).is_some_and(|key| key.revoked.is_none())
+    })
 }
 
 /// Returns a row for every station, worst first. `irregular` holds the verdicts of flagged entries by leaf.
@@ -149,6 +175,9 @@ impl Survey<'_> {
             problems.extend((!is_enrolled).then_some(StationProblem::NotEnrolled));
             problems.extend((is_enrolled && has_begun).then_some(StationProblem::NotOpened));
         }
+        let must_sign = status != UnitStatus::NotOpened && !is_counted && !is_annulled;
+        problems.extend((must_sign && lacks_majority(state, station.number)).then_some(StationProblem::NoMajority));
+        problems.extend(has_surplus_keys(state, station.number).then_some(StationProblem::SurplusKeys));
         // A station may switch its computer off once its protocols are in the ledger.
         if let Some(live) = live.filter(|_| is_enrolled && !is_counted && !is_annulled) {
             problems.extend(self.contact_problems(live.contact.as_ref(), status, has_begun));

@@ -34,6 +34,8 @@ mod tests;
 
 pub use pages::render_board;
 
+pub(crate) use names::abbreviate;
+
 use crate::service::ServiceClient;
 use courier::Deliveries;
 use follower::LedgerView;

@@ -128,7 +128,7 @@ pub(super) fn signer(state: &State, key: &KeyId, language: Language) -> String {
 }
 
 /// Lists the first ten items. If there are more, appends the total number of items.
-pub(super) fn abbreviate<T: ToString>(items: &[T]) -> String {
+pub(crate) fn abbreviate<T: ToString>(items: &[T]) -> String {
     let first = items.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
     if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
 }

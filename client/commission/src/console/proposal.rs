@@ -2,6 +2,7 @@
 
 use super::Console;
 use super::queue::{QueueItem, RECORDS_MAX};
+use crate::warnings::describe_admission_refusal;
 use tamga_author::author::{Draft, DraftSet};
 use tamga_author::drafting::{PreviewRequest, check_act_is_new, preview_draft};
 use tamga_ledger::ids::Digest;
@@ -21,6 +22,8 @@ pub(super) enum Objection {
     Invalid,
     /// The same legal act is already recorded. The ledger itself would not reject the duplicate.
     RepeatedAct,
+    /// The rules would accept the record, but the nodes would not let it in.
+    TurnedAway(Refusal),
 }
 
 impl Objection {
@@ -29,6 +32,7 @@ impl Objection {
             Self::Refused(refusal) => language.localize(refusal.text()),
             Self::Invalid => language.say("The record is malformed, or one of its signers is not registered."),
             Self::RepeatedAct => language.say("This act is already in the ledger."),
+            Self::TurnedAway(refusal) => describe_admission_refusal(refusal, language),
         }
     }
 }
@@ -41,6 +45,9 @@ pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Fl
         Some(Verdict::Accepted(flags)) => flags,
         None => return Ok(Vec::new()),
     };
+    if let Some(refusal) = state.draft_admission_refusal(now_ms, draft.bytes()) {
+        return Err(Objection::TurnedAway(refusal));
+    }
     let act = (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_bytes(&record.body).ok()).flatten();
     match act.map(|act| check_act_is_new(state.acts(), record.scope, &act)) {
         Some(Err(_)) => Err(Objection::RepeatedAct),

@@ -2,6 +2,7 @@
 
 use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
+use crate::warnings::describe_unconfirmed_audit;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
@@ -9,7 +10,6 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::tally_at;
-use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
 
 /// One step in running the election, as listed in the console.
@@ -161,18 +161,25 @@ impl Planner<'_> {
             steps
                 .push(Step::new("tables", language.say("Sign the summary tables"), self.tables()).with_page("/tables"));
         }
-        steps.push(self.seal("seal-results", Stage::Results));
+        // The paper audit and the appeals may lead to recounts, which the Results seal should cover.
         if state.rules() >= 4 {
-            let audit = match tamga_paper_audit::status(state).map(|status| status.decision) {
-                Some(Decision::Confirmed) => None,
-                Some(decision) => Some(words::explanation(language, decision).to_owned()),
-                None => Some(language.say("no paper audit has been planned").to_owned()),
-            };
+            let audit = describe_unconfirmed_audit(state, language).map(str::to_owned);
             let title = language.say("Check a sample of the paper ballots");
             steps.push(Step::new("paper-audit", title, audit).with_command("tamga paper-audit"));
         }
+        steps.push(self.appeals());
+        steps.push(self.seal("seal-results", Stage::Results));
         steps.push(self.seal("seal-archive", Stage::Archive));
         steps
+    }
+
+    /// Returns the step of waiting for the courts. The ledger cannot tell when the time for appeals has run out, so
+    /// only the Results seal marks this step as done.
+    fn appeals(self) -> Step {
+        let language = self.language;
+        let advice = language.say("Seal the results only when the appeals are decided and their acts are recorded.");
+        let advice = self.state.seal(Stage::Results).is_none().then(|| advice.to_owned());
+        Step::new("appeals", language.say("Wait for appeals"), advice).with_page("/acts")
     }
 
     /// Describes the hand protocols and recounts that are still outstanding. Stations can start submitting protocols

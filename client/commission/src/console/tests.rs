@@ -6,20 +6,23 @@ use crate::service::{Board, Contact, DayStage, EnrolmentState, Heartbeat, Statio
 use std::collections::BTreeMap;
 use std::path::Path;
 use tamga_author::author::{Draft, DraftSet, RecordBuilder};
+use tamga_ledger::definition::StationLimits;
 use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_ledger::kinds::{ActEffect, Counters, HolderClass, Issuer, KeyRegistration, Kind, Phase};
+use tamga_ledger::kinds::{
+    ActEffect, Counters, HolderClass, Issuer, KeyRegistration, KeyRevocation, Kind, LegalAct, Phase, Stage,
+};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, protocol_4};
 use tamga_test_election::{World, key, public, record_key, unit};
 use tamga_verify::source::DirectorySource;
 use tamga_words::Language;
 
-fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Console>> {
+pub(super) fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Console>> {
     let console = Console::open(ConsolePlan {
         election: world.state.election_id(),
         source: Box::new(DirectorySource::new(Arc::new(OsDisk), folder)),
@@ -213,4 +216,48 @@ fn each_step_says_what_blocks_it() {
     world.publish_admissions();
     assert_eq!(blockers(&world, "seal-voting"), (false, String::new()));
     assert!(!blockers(&world, "seal-results").1.is_empty());
+}
+
+#[test]
+fn the_paper_audit_and_appeals_come_before_the_results_seal() {
+    let world = World::defined_4(&Plan4::new());
+    let ids: Vec<&str> = steps::list_steps(&world.state, 0, Language::En).iter().map(|step| step.id).collect();
+    assert!(ids.ends_with(&["paper-audit", "appeals", "seal-results", "seal-archive"]), "{ids:?}");
+}
+
+/// Returns a plan of rules version 5 in which every station has this many seats. The test stations have two members.
+pub(super) fn plan_with_seats(seats: u32) -> Plan4 {
+    let mut plan = Plan4::new();
+    plan.founding.rules = 5;
+    plan.extra.station_limits = vec![StationLimits::new(0, seats, 1, 0)];
+    plan
+}
+
+#[test]
+fn the_board_counts_only_seated_members_and_shows_surplus_keys() {
+    use StationProblem::*;
+    assert!(board::enrolled_stations(&World::enrolled_4(&plan_with_seats(5)).state).is_empty());
+
+    let mut world = World::open_4(&plan_with_seats(2), &[1, 2, 3, 4]);
+    assert!(problems(&world, None).iter().all(|(_, problems)| problems.is_empty()));
+    let grants = vec![world.grant(&key(900_001), HolderClass::Member, Scope::Station(1), &member_kinds())];
+    assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+    assert_eq!(problems(&world, None)[0], (1, vec![SurplusKeys]));
+    let revocation = KeyRevocation { keys: vec![public(&members(1)[0]).id()], reason: 1 };
+    assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
+    assert_eq!(problems(&world, None)[0], (1, vec![NoMajority, SurplusKeys]));
+}
+
+#[test]
+fn an_archive_seal_that_nodes_would_turn_away_is_held_back() {
+    let mut world = World::open_4(&Plan4::new(), &[]);
+    assert!(world.seal_voting_4().is_accepted() && world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    let act = LegalAct { effective_ms: world.time_ms + 60_000, ..legal_act("1", Issuer::Central, ActEffect::Annul) };
+    assert!(world.by_organisations(&[1], Scope::Station(1), &act).is_accepted());
+    let signers = [1, 2].map(|number| public(&record_key(number)));
+    let builder = RecordBuilder::new(world.state.election_id(), Arc::new(OsEntropy));
+    let draft = builder.draft(Scope::Election, &signers, &world.seal_of(Stage::Archive)).unwrap();
+    let draft = draft.with_sequence(world.state.next_number(&signers[0].id()).unwrap()).unwrap();
+    assert_eq!(review(&world.state, &draft, world.time_ms), Err(Objection::TurnedAway(Refusal::SealPremature)));
+    assert!(review(&world.state, &draft, act.effective_ms).is_ok());
 }

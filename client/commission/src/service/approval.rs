@@ -14,6 +14,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_tables::read::same;
+use tamga_words::{Language, say};
 
 /// A computer's enrolment request, with at least one key that is not in the ledger yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -32,6 +33,9 @@ pub struct PendingRequest {
     pub(super) old_device: Option<KeyId>,
     /// The unit's enrolled member keys that are still valid but are missing from this request.
     pub(super) old_members: Vec<KeyId>,
+    /// The number of the station's seats, since rules version 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) seats: Option<u32>,
 }
 
 /// An appointed member, paired with their key from an enrolment request. Either one may be missing.
@@ -94,6 +98,24 @@ impl PendingRequest {
     #[must_use]
     pub const fn is_replacement(&self) -> bool {
         self.replaces_machine() || !self.old_members.is_empty()
+    }
+
+    /// Returns a warning if the request has more members than the station has seats.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn seat_warning(&self, language: Language) -> Option<String> {
+        let seats = self.seats? as usize;
+        let surplus = self.request.members.len().saturating_sub(seats);
+        (surplus > 0).then(|| {
+            say!(
+                language,
+                "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will not \
+                 count towards a majority.",
+                unit = self.request.unit(),
+                seats,
+                surplus
+            )
+        })
     }
 
     /// Splits the new keys into replacements for old keys and plain additions.

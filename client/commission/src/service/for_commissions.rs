@@ -214,6 +214,8 @@ impl EnrolmentService {
                     registered: device.into_iter().chain(members).collect(),
                     old_device,
                     old_members,
+                    seats: (self.genesis.rules_version >= 5)
+                        .then(|| self.definition.limits_of(&self.genesis, station).seats),
                 });
             }
         }

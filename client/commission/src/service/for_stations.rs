@@ -109,7 +109,7 @@ impl EnrolmentService {
         self.check_unit(unit, store).map(|()| generation)
     }
 
-    /// Checks a request's proofs of possession, and that it has a quorum of members.
+    /// Checks a request's proofs of possession, and that it has enough members to sign a hand protocol.
     fn check_keys(&self, request: &EnrolmentRequest) -> Result<(), Rejection> {
         let status = |key: &PublicKey| member_status(key, request.unit(), &self.keys.read());
         let members = request.members.iter().map(|member| member.key);
@@ -120,8 +120,9 @@ impl EnrolmentService {
         // A computer whose carried keys cannot open the desk must not spend the code, which it needs for new keys.
         // Later revisions come from an open desk, whose members may be replacing revoked keys one at a time.
         let is_lost = |key: &&PublicKey| request.revision <= 1 && status(key) == KeyStatus::Revoked;
-        if request.members.len() - registered.iter().filter(is_lost).count() < self.quorum as usize {
-            return Err(Rejection::NoQuorum { quorum: self.quorum });
+        let quorum = self.definition.protocol_quorum(&self.genesis, request.unit().station);
+        if request.members.len() - registered.iter().filter(is_lost).count() < quorum as usize {
+            return Err(Rejection::NoQuorum { quorum });
         }
         Ok(())
     }

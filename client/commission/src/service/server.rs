@@ -24,7 +24,7 @@ use std::time::Duration;
 use tamga_author::registry::scan_accepted;
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Kind, Title};
+use tamga_ledger::kinds::{Election, Kind, Title};
 use tamga_ledger::record::Record;
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _, ThreadPool};
 use tamga_platform::clock::Clock;
@@ -77,7 +77,7 @@ pub struct EnrolmentService {
     pub(super) election: ElectionData,
     pub(super) definition: Definition,
     pub(super) title: Title,
-    pub(super) quorum: u32,
+    pub(super) genesis: Election,
     pub(super) identity: TlsIdentity,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) store: Mutex<Store>,
@@ -149,7 +149,7 @@ impl EnrolmentService {
             addresses,
             election,
             title: genesis.title.clone(),
-            quorum: genesis.member_quorum,
+            genesis: genesis.clone(),
             keys: RwLock::new(KeyIndex::new(&verified.definition)),
             definition: verified.definition,
             identity,

@@ -492,3 +492,17 @@ fn a_table_is_read_as_people_save_it_or_refused_with_its_row() {
         assert!(error.starts_with(expected), "{error}");
     }
 }
+
+#[tokio::test]
+async fn a_request_needs_a_majority_of_the_seats_and_is_marked_if_it_exceeds_them() {
+    use tamga_ledger::definition::StationLimits;
+    let mut plan = Plan4::new();
+    plan.founding.rules = 5;
+    plan.extra.station_limits = vec![StationLimits::new(0, 7, 1, 0), StationLimits::new(2, 2, 1, 0)];
+    let country = Country::from_plan(plan).await;
+    let too_few = country.computer(unit(1), 1).await;
+    assert_rejected(country.enrol(&too_few).await, &Rejection::NoQuorum { quorum: 4 });
+    country.enrol(&country.computer(unit(2), 2).await).await.unwrap();
+    let warning = country.central().requests().await.unwrap()[0].seat_warning(tamga_words::Language::En);
+    assert!(warning.unwrap().contains("beyond its seats (2): 1"));
+}

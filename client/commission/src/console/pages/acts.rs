@@ -4,14 +4,16 @@ use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
 use super::{Routes, documents};
+use crate::warnings::confirmation_notice;
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::{Draft, iso_date};
 use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::calendar::BishkekTime;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
@@ -27,6 +29,7 @@ enum ActKind {
     Recount,
     Extend,
     RaiseCapacity,
+    Confirm,
     Strike,
     Withdraw,
     Lot,
@@ -37,12 +40,13 @@ enum ActKind {
 }
 
 /// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
-const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 11] {
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 12] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
         (ActKind::Recount, "recount", language.say("Order a recount")),
         (ActKind::Extend, "extend", language.say("Extend the voting")),
         (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
+        (ActKind::Confirm, "confirm", language.say("Confirm a protocol")),
         (ActKind::Strike, "strike", language.say("Disqualify a candidate")),
         (ActKind::Withdraw, "withdraw", language.say("Record a candidate's withdrawal")),
         (ActKind::Lot, "lot", language.say("Record a drawing of lots")),
@@ -59,7 +63,7 @@ impl ActKind {
     }
 
     const fn cosigners(self) -> Cosigners {
-        if matches!(self, Self::RaiseCapacity) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
+        if matches!(self, Self::RaiseCapacity | Self::Confirm) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
     }
 
     /// Returns the scopes that the user can choose for this kind of act. The list is empty if the act concerns
@@ -69,8 +73,17 @@ impl ActKind {
             Self::Annul => fields::station_places(page).into_iter().chain(fields::constituency_places(page)).collect(),
             Self::Recount | Self::Extend => fields::station_places(page),
             Self::RaiseCapacity => page.definition().units().map(Scope::Unit).collect(),
+            Self::Confirm => {
+                let units = page.definition().units();
+                units.filter(|unit| unconfirmed_protocol(page, *unit).is_some()).map(Scope::Unit).collect()
+            }
             _ => Vec::new(),
         }
+    }
+
+    /// Returns whether the election's rules version has this kind of act.
+    fn is_offered(self, page: &Page) -> bool {
+        self != Self::Confirm || page.state().rules() >= 5
     }
 
     /// Returns the label of each field that names a candidate, and how many of those fields must be filled in.
@@ -95,6 +108,12 @@ impl ActKind {
     }
 }
 
+/// Returns the id of the unit's hand protocol in force, unless an act already confirms it.
+fn unconfirmed_protocol(page: &Page, unit: UnitId) -> Option<RecordId> {
+    let protocol = page.state().unit(unit)?.protocol(Basis::Hand)?;
+    (!page.state().is_confirmed(unit)).then_some(protocol.id)
+}
+
 pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}/acts", get(list)).route("/{language}/acts/new/{kind}", get(show_form).post(submit))
 }
@@ -103,7 +122,7 @@ async fn list(page: Page) -> Response {
     let language = page.language;
     let in_force = page.state().legal_at(page.now_ms).in_force;
     let main = html! {
-        ul.actions { @for (_, slug, title) in kinds(language) {
+        ul.actions { @for (_, slug, title) in kinds(language).into_iter().filter(|one| one.0.is_offered(&page)) {
             li { a.button.quiet href=(page.url(&format!("/acts/new/{slug}"))) { (title) } }
         } }
         div id="acts" data-live {
@@ -147,16 +166,15 @@ async fn show_form(
 }
 
 async fn submit(page: Page, Path((_, slug)): Path<(String, String)>, form: FormData) -> Response {
-    let Some(kind) = ActKind::from_slug(&slug) else { return page.not_found() };
+    let Some(kind) = ActKind::from_slug(&slug).filter(|kind| kind.is_offered(&page)) else { return page.not_found() };
     let queued = page.propose(form, move |page, form| read(page, kind, form)).await;
     queued.unwrap_or_else(|form| render_form(&page, &slug, &form))
 }
 
 fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
     let language = page.language;
-    let Some((kind, _, title)) = kinds(language).into_iter().find(|(_, own, _)| *own == slug) else {
-        return page.not_found();
-    };
+    let found = kinds(language).into_iter().find(|(kind, own, _)| *own == slug && kind.is_offered(page));
+    let Some((kind, _, title)) = found else { return page.not_found() };
     let path = format!("/acts/new/{slug}");
     let issuers = Issuer::ALL.map(|issuer| ((issuer as u8).to_string(), issuer_word(issuer, language).to_owned()));
     let today = BishkekTime::new(page.now_ms).dotted_date();
@@ -175,7 +193,9 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
                             .value(Issuer::Central as u8).state(form))
                         (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
                     }
-                    (time_field("effective", language.say("Takes effect at, if not at once"), form, language))
+                    @if kind != ActKind::Confirm {
+                        (time_field("effective", language.say("Takes effect at, if not at once"), form, language))
+                    }
                     (FormField::checkbox("final", language.say("The act is final and cannot be appealed")).state(form))
                 }
                 div {
@@ -198,7 +218,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
     let constituencies =
         constituencies.map(|one| (one.number.to_string(), names::title(&one.title, language).to_owned()));
     html! {
-        @if !places.is_empty() { (fields::render_place(page, form, &places)) }
+        @if !places.is_empty() || kind == ActKind::Confirm { (fields::render_place(page, form, &places)) }
         @for (index, label) in labels.iter().enumerate() {
             (FormField::select(&format!("candidate{index}"), label, candidates.clone()).state(form))
         }
@@ -212,6 +232,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
                 (FormField::select("constituency", language.say("Constituency"), constituencies.collect()).state(form))
                 (FormField::number("ballots", language.say("New limit on ballots")).state(form))
             }
+            ActKind::Confirm => { p.hint { (confirmation_notice(language)) } }
             _ => {}
         }
     }
@@ -260,7 +281,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         return Some((Scope::Election, effect));
     }
     let places = kind.places(page);
-    let (scope, mut positions) = match places.is_empty() {
+    let (scope, mut positions) = match places.is_empty() && kind != ActKind::Confirm {
         true => read_candidates(page, kind, form)?,
         false => (fields::read_place(page, form, &places)?, Vec::new()),
     };
@@ -275,6 +296,10 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
             constituency: form.number("constituency", language)?,
             ballots: form.number("ballots", language)?,
         },
+        ActKind::Confirm => {
+            let Scope::Unit(unit) = scope else { return None };
+            ActEffect::Confirm { protocol: unconfirmed_protocol(page, unit)? }
+        }
         ActKind::Strike => ActEffect::Strike { position: *positions.first()? },
         ActKind::Withdraw => ActEffect::Withdraw { position: *positions.first()? },
         ActKind::Succeed => ActEffect::Succeed { vacated: *positions.first()?, successor: *positions.get(1)? },
@@ -329,4 +354,24 @@ fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
     };
     let signers = signers?;
     acts.iter().map(|act| page.draft(form, scope, &signers, act)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{counted, open_page};
+    use super::*;
+    use tamga_test_election::unit;
+
+    #[test]
+    fn the_form_confirms_the_protocol_in_force_and_only_under_version_5() {
+        let world = counted(5, &[19, 7, 0, 0, 0]);
+        let (page, _folder) = open_page(&world);
+        let mut form: FormData = [("place".to_owned(), "1-1".to_owned())].into_iter().collect();
+        let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+        let expected = (Scope::Unit(unit(1)), ActEffect::Confirm { protocol });
+        assert_eq!(read_effect(&page, ActKind::Confirm, &mut form), Some(expected));
+        assert!(render_form(&page, "confirm", &form).status().is_success());
+        let (earlier, _folder) = open_page(&counted(4, &[9, 3, 0, 0, 0]));
+        assert!(render_form(&earlier, "confirm", &form).status().is_client_error());
+    }
 }

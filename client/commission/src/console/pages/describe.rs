@@ -6,15 +6,16 @@ use super::super::steps::seal_title;
 use super::page::Page;
 use super::{cases, documents};
 use crate::service::fingerprint;
+use crate::warnings::{confirmation_notice, late_recount_warning, registration_warnings};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 use tamga_author::author::{Draft, rotation_word};
-use tamga_ledger::ids::PublicKey;
+use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
-    ActEffect, Body, Case, HolderClass, Issuer, KeyRegistration, KeyReplacement, KeyRevocation, Kind, LegalAct,
-    RotationReason, Stage, TerritorialTable, VotingSeal,
+    ActEffect, Basis, Body, Case, Form, HolderClass, Issuer, KeyRegistration, KeyReplacement, KeyRevocation, Kind,
+    LegalAct, RotationReason, Stage, TerritorialTable, VotingSeal,
 };
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_verify::report::{effect_word, issuer_word};
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, class_word, record_in_wording};
@@ -71,11 +72,18 @@ pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
             None => others.push(render_record(page, record, drafts.len() == 1)?),
         }
     }
+    let warnings = registration_warnings(page.state(), &registered, page.language);
     let mut groups: BTreeMap<(Scope, HolderClass), Vec<PublicKey>> = BTreeMap::new();
     for grant in registered {
         groups.entry((grant.scope, HolderClass::from_number(grant.class)?)).or_default().push(grant.key);
     }
-    Some(html! { @for other in others { (other) } @if !groups.is_empty() { (render_registrations(page, &groups)) } })
+    Some(html! {
+        @if !warnings.is_empty() {
+            div.notice.bad id="key-warnings" { ul { @for warning in &warnings { li { (warning) } } } }
+        }
+        @for other in others { (other) }
+        @if !groups.is_empty() { (render_registrations(page, &groups)) }
+    })
 }
 
 /// Describes one record. `is_alone` is true if it is the only record in its queue item.
@@ -166,7 +174,7 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
     let constituency = if let Scope::Constituency(number) = scope { number } else { 0 };
     let name = |position: &u32| names::candidate(definition, constituency, *position, language);
     Some(match effect {
-        ActEffect::Annul | ActEffect::Recount => return None,
+        ActEffect::Annul | ActEffect::Recount | ActEffect::Confirm { .. } => return None,
         ActEffect::Cancel { act } | ActEffect::Suspend { act } => {
             page.state().act(act).map_or_else(|| act.to_string(), |earlier| names::act(definition, earlier, language))
         }
@@ -179,7 +187,6 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
         ActEffect::RaiseCapacity { constituency, ballots } => {
             format!("{ballots} ({})", names::place(definition, Scope::Constituency(*constituency), language))
         }
-        ActEffect::Confirm { protocol } => protocol.to_string(),
     })
 }
 
@@ -206,6 +213,68 @@ fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             }
             @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (names::time(act.effective_ms)) } }
             dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
+        }
+        @if is_late_recount(page, act) { p.notice.bad id="late-recount" { (late_recount_warning(language)) } }
+        @if let (ActEffect::Confirm { protocol }, Scope::Unit(unit)) = (&act.effect, scope) {
+            p.notice id="attestation" { (confirmation_notice(language)) }
+            (render_confirmed_protocol(page, unit, protocol))
+        }
+    }
+}
+
+/// Returns whether `act` orders a recount that can no longer be filed.
+fn is_late_recount(page: &Page, act: &LegalAct) -> bool {
+    let state = page.state();
+    let is_before = |seal: u64| state.acts().iter().any(|recorded| recorded.leaf < seal && recorded.act == *act);
+    act.effect == ActEffect::Recount
+        && state.rules() < 5
+        && state.seal(Stage::Results).is_some_and(|seal| !is_before(seal))
+}
+
+/// Shows the figures that the signers of a confirmation must check against the paper.
+fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Markup {
+    let language = page.language;
+    let definition = page.definition();
+    let recorded = page.state().unit(unit);
+    let Some(protocol) = recorded.and_then(|unit| unit.protocol(Basis::Hand)).filter(|protocol| protocol.id == *id)
+    else {
+        let warning = say!(language, "Protocol {id} is not in force here, so its figures cannot be shown.", id);
+        return html! { p.notice.bad { (warning) } };
+    };
+    let is_its_form =
+        |form: &&Form| form.lines.iter().map(|line| &line.code).eq(protocol.lines.iter().map(|line| &line.code));
+    let form_lines = definition.forms().values().find(is_its_form).map_or(&[][..], |form| &form.lines);
+    let shown = definition.shown_constituency(unit.station);
+    html! {
+        table.wide id="confirmed-protocol" {
+            caption { (say!(language, "Hand protocol: entry {leaf}", leaf = protocol.leaf)) }
+            tbody {
+                tr {
+                    th scope="row" { (language.say("Voters admitted according to the ledger")) }
+                    td.n { (recorded.map_or(0, |unit| unit.identified())) }
+                }
+                @for (index, line) in protocol.lines.iter().enumerate() {
+                    tr {
+                        th scope="row" {
+                            (line.code) ". "
+                            @if let Some(known) = form_lines.get(index) { (names::title(&known.title, language)) }
+                        }
+                        td.n { (line.value) }
+                    }
+                }
+                @for (index, count) in protocol.counts.iter().enumerate() {
+                    tr { th scope="row" { (names::ballot_row(definition, shown, index, language)) } td.n { (count) } }
+                }
+                @for (constituency, (ballots, _)) in protocol.cells.iter().filter(|(_, (ballots, _))| *ballots > 0) {
+                    tr {
+                        th scope="row" {
+                            (language.say("Ballots with hidden counts")) ": "
+                            (names::place(definition, Scope::Constituency(*constituency), language))
+                        }
+                        td.n { (ballots) }
+                    }
+                }
+            }
         }
     }
 }

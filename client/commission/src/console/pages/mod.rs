@@ -27,6 +27,8 @@ mod queue;
 mod result;
 mod station;
 mod tables;
+#[cfg(test)]
+mod tests;
 
 pub use board::render_board;
 

@@ -6,6 +6,7 @@ use super::super::steps::{list_steps, seal_blockers, seal_losses, seal_path, sea
 use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
 use super::{Routes, queue, result};
+use crate::warnings::seal_warnings;
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
@@ -109,6 +110,7 @@ async fn submit_seal(page: Page, Path((_, slug)): Path<(String, String)>, form: 
 pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
     let language = page.language;
     let losses = seal_losses(page.state(), stage, page.now_ms, language);
+    let warnings = seal_warnings(page.state(), stage, page.now_ms, language);
     let survivors =
         if stage >= Stage::Results { surviving_copies(page.state().acts(), page.now_ms) } else { Vec::new() };
     html! {
@@ -123,6 +125,12 @@ pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
             div.notice.bad id="losses" {
                 (language.say("Still missing or undecided:"))
                 ul { @for loss in &losses { li { (loss) } } }
+            }
+        }
+        @if !warnings.is_empty() {
+            div.notice.bad id="warnings" {
+                (language.say("Before you seal:"))
+                ul { @for warning in &warnings { li { (warning) } } }
             }
         }
         @for survivor in &survivors {

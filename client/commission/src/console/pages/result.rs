@@ -1,12 +1,16 @@
 //! The certain result, and how a legal act would change it. Both come from public figures only.
 
 use super::super::names;
+use super::fields::place_value;
 use super::page::Page;
+use crate::warnings::describe_doubt;
 use maud::{Markup, html};
+use std::collections::BTreeSet;
 use tamga_author::author::Draft;
-use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, Stage};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
-use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
+use tamga_ledger::tally::{CertainResult, Outcome, Remedy, certain_results_under};
 use tamga_verify::report::outcome_lines;
 
 /// Renders the current election result. Renders nothing until the Voting seal has been recorded.
@@ -18,6 +22,32 @@ pub(super) fn render_current(page: &Page) -> Markup {
             section id="result" {
                 h2 { (page.language.say("Result")) }
                 @for result in &results { (render_comparison(page, result, None)) }
+                (render_unconfirmed(page, &results))
+            }
+        }
+    }
+}
+
+/// Lists the units that a confirmation would resolve, each with a link to the form for that act.
+fn render_unconfirmed(page: &Page, results: &[CertainResult]) -> Markup {
+    const LISTED_MAX: usize = 100;
+    let language = page.language;
+    let causes = results.iter().flat_map(|result| &result.bound.causes);
+    let causes = causes.filter(|cause| cause.remedy == Remedy::Confirmation);
+    let units: BTreeSet<UnitId> = causes.flat_map(|cause| &cause.units).map(|one| one.unit).collect();
+    let may_confirm = page.territory().is_none() && page.state().seal(Stage::Archive).is_none();
+    html! {
+        @if may_confirm && !units.is_empty() {
+            ul id="unconfirmed" {
+                @for scope in units.iter().take(LISTED_MAX).copied().map(Scope::Unit) {
+                    li {
+                        (names::place(page.definition(), scope, language)) ": "
+                        a href=(page.url(&format!("/acts/new/confirm?place={}", place_value(scope)))) {
+                            (language.say("Confirm a protocol"))
+                        }
+                    }
+                }
+                @if units.len() > LISTED_MAX { li { "… (" (units.len()) ")" } }
             }
         }
     }
@@ -43,37 +73,49 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     let before = certain_results_under(state, &state.legal_at(effective_ms));
     let after = certain_results_under(state, &state.legal_with(&proposed, effective_ms));
     let changed: Vec<_> = before.iter().zip(&after).filter(|(before, after)| before != after).collect();
-    let capacity_note =
-        language.say("A change of a unit's limit may unblock or block its protocol. That effect is not shown here.");
-    let changes_capacity = proposed.iter().any(|one| is_about_capacity(page, &one.act));
+    let note = proposed.iter().find_map(|one| match original_effect(page, &one.act) {
+        ActEffect::RaiseCapacity { .. } => Some(
+            language
+                .say("A change of a unit's limit may unblock or block its protocol. That effect is not shown here."),
+        ),
+        ActEffect::Confirm { .. } => {
+            Some(language.say("A confirmation may decide whether a protocol counts. That effect is not shown here."))
+        }
+        _ => None,
+    });
     html! {
         section id="effect" {
             h2 { (language.say("Effect on the result")) }
-            @if changes_capacity {
-                p {
-                    (capacity_note)
-                }
+            @if let Some(note) = note {
+                p { (note) }
             } @else if changed.is_empty() { p { (language.say("The counts and the outcome stay the same.")) } }
             @for (before, after) in changed { (render_comparison(page, before, Some(after))) }
         }
     }
 }
 
-/// Returns whether an act raises a unit's capacity, or sets aside or restores an act that does.
-fn is_about_capacity(page: &Page, act: &LegalAct) -> bool {
+/// Returns the effect of an act or, if it cancels or suspends another, of the first act in that chain.
+fn original_effect<'a>(page: &'a Page, act: &'a LegalAct) -> &'a ActEffect {
     let mut effect = &act.effect;
     while let Some(earlier) = effect.about().and_then(|id| page.state().act(id)) {
         effect = &earlier.act.effect;
     }
-    matches!(effect, ActEffect::RaiseCapacity { .. })
+    effect
 }
 
 fn render_comparison(page: &Page, now: &CertainResult, after: Option<&CertainResult>) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let Some(constituency) = definition.constituency(now.constituency) else { return html! {} };
-    let outcome =
-        |result| html! { @for line in outcome_lines(constituency, result, language) { p.outcome { (line) } } };
+    let outcome = |result: &CertainResult| {
+        // Doubts get a warning of their own, so they are kept out of the plain lines.
+        let mut result = result.clone();
+        let doubts = std::mem::take(&mut result.doubts);
+        html! {
+            @for line in outcome_lines(constituency, &result, language) { p.outcome { (line) } }
+            @for doubt in &doubts { p.notice.bad.doubt { (describe_doubt(doubt, language)) } }
+        }
+    };
     html! {
         table.wide {
             caption { (names::title(&constituency.title, language)) }

@@ -1,17 +1,21 @@
 //! Describes a record in plain language, for its signers to read before they sign.
 
+use super::confirmation::describe_confirmed;
 use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
 use crate::support::preview::DraftOutlook;
 use serde::Serialize;
+use std::path::Path;
 use tamga_client::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
 use tamga_client::report::issuer_word;
 use tamga_client::verify::{VerifiedSource, definition};
+use tamga_commission::warnings::confirmation_notice;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys, RemovalReason,
     RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
+use tamga_platform::disk::Disk;
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
 
@@ -64,7 +68,9 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
             constituency
         ),
         ActEffect::Confirm { protocol } => {
-            say!(language, "confirms that protocol {protocol} of {place} agrees with the paper", protocol, place)
+            let effect =
+                say!(language, "confirms that protocol {protocol} of {place} agrees with the paper", protocol, place);
+            format!("{effect}\n  {}", confirmation_notice(language))
         }
     };
     let issuer = Issuer::from_number(act.issuer);
@@ -193,6 +199,9 @@ pub(crate) struct RecordSummary<'a> {
     /// The soft (advisory) control relations that the protocol breaks, which members must see before they sign.
     #[serde(skip_serializing_if = "Option::is_none")]
     soft_relations_broken: Option<&'a [BrokenRelation]>,
+    /// The description of the protocol that the record confirms.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmed_protocol: Option<String>,
     #[serde(flatten)]
     pub(super) outlook: Option<DraftOutlook>,
     /// The record's description in the requested language.
@@ -228,17 +237,25 @@ impl<'a> RecordSummary<'a> {
             names: signers.clone(),
             signers,
             soft_relations_broken: family.has_translated_json().then_some(soft),
+            confirmed_protocol: None,
             outlook: None,
             description,
         })
+    }
+
+    /// Adds the figures of the protocol that `draft` confirms, if it is a confirmation. `path` is the draft's file.
+    pub(super) fn with_confirmed(self, draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Self {
+        Self { confirmed_protocol: describe_confirmed(draft, path, disk, wording), ..self }
     }
 
     /// Formats the summary, with `done` as its last line.
     pub(super) fn text(&self, done: &str, language: Language) -> String {
         let soft: String =
             self.soft_relations_broken.unwrap_or_default().iter().map(|broken| format!("\n  ! {broken}")).collect();
+        let confirmed = self.confirmed_protocol.iter().flat_map(|text| text.lines());
+        let confirmed: String = confirmed.map(|line| format!("\n  | {line}")).collect();
         format!(
-            "{}{soft}\n  {} {}\n  {} {}\n  {} {}\n{done}",
+            "{}{soft}{confirmed}\n  {} {}\n  {} {}\n  {} {}\n{done}",
             self.description,
             language.say("election"),
             self.election,

@@ -172,6 +172,13 @@ pub(crate) enum ActKind {
         #[arg(long, value_name = "N")]
         ballots: u32,
     },
+    /// Confirm that a unit's hand protocol agrees with its ballots and its signed voter list. Two organisations sign
+    /// (rules version 5).
+    Confirm {
+        /// The record id of the protocol. Default: the hand protocol in force.
+        #[arg(long, value_name = "RECORD")]
+        protocol: Option<RecordId>,
+    },
 }
 
 #[derive(Debug, Args)]

@@ -8,6 +8,7 @@
 //! `draft` reads the ledger. `sign` works offline and prints what is being signed.
 
 pub(super) mod args;
+mod confirmation;
 pub(super) mod day_args;
 mod describe;
 pub(super) mod draft;
@@ -23,6 +24,7 @@ mod sign;
 mod signatures;
 pub(super) mod signing_args;
 mod submit;
+mod warning;
 
 use crate::support::error::CliResult;
 use crate::support::output::Output;

@@ -55,7 +55,7 @@ pub(super) fn propose(
     let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
     write_file(disk, out, draft.bytes())?;
     let wording = read_wording(opened, std::slice::from_ref(&draft), language);
-    let mut content = RecordSummary::new(family, &draft, soft, wording)?;
+    let mut content = RecordSummary::new(family, &draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
     content.names = signer_names(opened, &draft, labels);
     content.outlook = Some(outlook);
     if !signers.is_empty() {

@@ -40,7 +40,8 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
     let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content = ShowOutput { content: RecordSummary::new(CommandFamily::Record, &draft, &[], wording)?, signed };
+    let summary = RecordSummary::new(CommandFamily::Record, &draft, &[], wording)?;
+    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, wording), signed };
     let done = match signed {
         true => language.say("signed by all"),
         false => language.say("a draft, not signed yet"),
@@ -67,7 +68,8 @@ pub(super) fn sign_record(
     let draft = read_draft(disk, &arguments.draft)?;
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content = RecordSummary::new(family, &draft, &[], wording)?;
+    let content =
+        RecordSummary::new(family, &draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));

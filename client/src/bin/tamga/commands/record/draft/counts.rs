@@ -2,6 +2,7 @@
 //! national totals. This module manages the secret seed and part files.
 
 use crate::commands::record::day_args::{SeedArgs, TotalBasisName};
+use crate::commands::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{
     CliResult, Failure, draft_error, invalid_file, join_errors, library_error, unknown_constituency, usage_error,
@@ -21,11 +22,13 @@ use tamga_client::drafting::{
 };
 use tamga_client::report::is_single_office;
 use tamga_client::verify::VerifiedSource;
+use tamga_commission::warnings::describe_admission_refusal;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{Basis, TotalOpening};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
+use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
@@ -238,7 +241,16 @@ pub(super) fn open_own_count(
         return Err(draft_error(DraftError::UnusablePart { path, problem }));
     }
     let state = audit_after_embargo(opened, scope, output)?;
-    open_unit_count(&state, &part, &path).map_err(draft_error)
+    let opening = open_unit_count(&state, &part, &path).map_err(draft_error)?;
+    warn_of_withheld_counts(&state, unit, &opening.counts, output);
+    Ok(opening)
+}
+
+/// Warns if the nodes would turn a scanner's `counts` away, because they may lack a few of the unit's ballots.
+pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64], output: &Output) {
+    if !counts.is_empty() && state.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add)) {
+        print_warning(describe_admission_refusal(Refusal::SmallCell, output.language()), output);
+    }
 }
 
 /// Builds the record body that reveals the national total of a constituency's hidden cells.

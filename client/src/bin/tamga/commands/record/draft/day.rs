@@ -1,8 +1,8 @@
 //! Drafts the records that commissions, observers and custodians make on election day.
 
-use super::counts::{BatchFiles, draft_batch, open_own_count, open_total};
+use super::counts::{BatchFiles, draft_batch, open_own_count, open_total, warn_of_withheld_counts};
 use super::proofs::{draft_protocol_proofs, redraft_proofs};
-use super::protocol::{build_protocol, build_summary_table, explain_broken_protocol, find_form};
+use super::protocol::{build_protocol, build_summary_table, check_majority, explain_broken_protocol, find_form};
 use super::schedule::warn_of_early_close;
 use super::seal::draft_seal;
 use super::territory::draft_territory_table;
@@ -13,6 +13,8 @@ use crate::commands::record::family::CommandFamily;
 use crate::commands::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use crate::commands::record::propose::propose;
 use crate::commands::record::sets::{FollowUpRecords, propose_set};
+use crate::support::args::AuditCacheArgs;
+use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::embargo::is_held_by_embargo;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, localized_error, usage_error};
 use crate::support::files::hash_file;
@@ -184,6 +186,17 @@ impl DayDrafter<'_> {
         }
         let (body, openings) = build_protocol(arguments, self.scope, self.opened, &definition, self.disk)?;
         extras.openings = openings;
+        match (arguments.basis, self.scope) {
+            (BasisName::Hand | BasisName::Recount, Scope::Unit(unit)) => {
+                check_majority(self.opened.trust.election(), &definition, unit, self.signers.len())?;
+            }
+            // Before rules version 5, a node's preview does not show that it would turn these counts away.
+            (BasisName::Machine, Scope::Unit(unit)) if self.opened.trust.election().rules_version < 5 => {
+                let (audit, _) = resume_audit_with_earlier(self.opened, &AuditCacheArgs::default(), None, self.output)?;
+                warn_of_withheld_counts(&audit.state, unit, &body.counts, self.output);
+            }
+            _ => {}
+        }
         let form = find_form(&definition, &body.form, body.form_version)?;
         match check_protocol(form, &body) {
             Ok(broken) => extras.soft = broken,

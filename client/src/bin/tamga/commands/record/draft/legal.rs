@@ -1,15 +1,17 @@
 //! Drafts legal acts and the steps of cases.
 
 use super::schedule::{resolve_extension, warn_of_early_counts};
+use crate::commands::record::confirmation::prepare_confirmation;
 use crate::commands::record::duplicates::ensure_new;
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
 use crate::commands::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use crate::commands::record::propose::{propose, write_draft};
+use crate::commands::record::warning::print_warning;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
 use crate::support::ledger::{
-    read_published_record, read_recorded_acts, record_builder, require_rules_4, scope_from_args,
+    read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_rules_4, scope_from_args,
 };
 use crate::support::output::Output;
 use crate::support::preview::number_drafts;
@@ -20,14 +22,22 @@ use std::sync::Arc;
 use tamga_client::author::Draft;
 use tamga_client::drafting::{act_effective_ms, acts_to_record};
 use tamga_client::verify::VerifiedSource;
+use tamga_commission::warnings::late_recount_warning;
 use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, Kind, LegalAct, Stage, VotingSeal};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-fn build_effect(effect: &ActKind, scope: Scope, opened: &VerifiedSource<'_>) -> Result<ActEffect, Failure> {
+fn build_effect(
+    effect: &ActKind,
+    arguments: &ActCommonArgs,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<ActEffect, Failure> {
+    let scope = scope_from_args(&arguments.about);
     Ok(match effect {
         ActKind::Annul => ActEffect::Annul,
         ActKind::Cancel { act } => ActEffect::Cancel { act: *act },
@@ -47,7 +57,21 @@ fn build_effect(effect: &ActKind, scope: Scope, opened: &VerifiedSource<'_>) -> 
             require_rules_4(opened)?;
             ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
         }
+        ActKind::Confirm { protocol } => prepare_confirmation(*protocol, scope, &arguments.out, opened, disk, output)?,
     })
+}
+
+/// Warns if a recount that is ordered now can never be filed.
+fn warn_of_late_recount(opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
+    if opened.trust.election().rules_version >= 5 {
+        return Ok(());
+    }
+    let seals = read_accepted_records(opened, Kind::Seal, output)?;
+    let mut seals = seals.iter().filter_map(|one| VotingSeal::of_record(&one.record).ok());
+    if seals.any(|one| one.seal.stage == Stage::Results as u8) {
+        print_warning(late_recount_warning(output.language()), output);
+    }
+    Ok(())
 }
 
 pub(crate) fn draft_act(
@@ -62,7 +86,7 @@ pub(crate) fn draft_act(
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
-    let needs_two = matches!(effect, ActKind::RaiseCapacity { .. });
+    let needs_two = matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. });
     if needs_two {
         require_second_signer(&opened, &signers)?;
     }
@@ -80,7 +104,7 @@ pub(crate) fn draft_act(
         date: arguments.date.clone(),
         issuer: Issuer::from(arguments.issuer) as u8,
         issuer_number: arguments.issuer_number,
-        effect: build_effect(effect, scope, &opened)?,
+        effect: build_effect(effect, arguments, &opened, disk, output)?,
         effective_ms: match arguments.effective {
             Some(time) => act_effective_ms(opened.trust.election(), time, SystemClock.now_ms()).map_err(draft_error)?,
             None => 0,
@@ -90,6 +114,9 @@ pub(crate) fn draft_act(
     };
     if let ActEffect::Extend { until_ms } = act.effect {
         warn_of_early_counts(until_ms, &opened, output.language());
+    }
+    if act.effect == ActEffect::Recount {
+        warn_of_late_recount(&opened, output)?;
     }
     let acts = match arguments.duplicates.allow_duplicate {
         true => vec![act],

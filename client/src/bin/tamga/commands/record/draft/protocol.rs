@@ -2,7 +2,7 @@
 
 use super::counts::{read_seed, save_part};
 use crate::commands::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
-use crate::support::error::{Failure, draft_error, library_error, usage_error};
+use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
 use crate::support::ledger::{has_rules_4, require_definition, require_parts};
 use crate::support::signers::resolve_key_ids;
@@ -14,8 +14,8 @@ use tamga_client::protocols::Unlikely;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::{Form, Form as ProtocolForm, LineValue, Protocol, ProtocolBasis, SummaryTable};
-use tamga_ledger::record::Scope;
+use tamga_ledger::kinds::{Election, Form, Form as ProtocolForm, LineValue, Protocol, ProtocolBasis, SummaryTable};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_words::Language;
@@ -61,6 +61,35 @@ fn lines_from_args(figures: &FiguresArgs, form: &Form) -> Result<Vec<LineValue>,
     order_lines(form, &figures.lines).map_err(draft_error)
 }
 
+/// Fails if the `hidden` counts include enough ballots of the unit's `own` constituency to be shown. No observer's copy
+/// could be compared with such a protocol.
+fn check_may_hide(election: &Election, own: u32, hidden: &[(u32, Vec<u64>)]) -> CliResult {
+    let own_counts = hidden.iter().filter(|(number, _)| *number == own).flat_map(|(_, counts)| counts);
+    let ballots = own_counts.copied().fold(0, u64::saturating_add);
+    if ballots > 0 && ballots >= u64::from(election.cell_papers_min) {
+        return Err(usage_error!(
+            "cli.own_counts_hidden",
+            "the unit has enough ballots of its own constituency ({ballots}) to show their counts: give them with \
+             --counts, not --remote",
+            ballots
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if too few members are named to sign a hand protocol under rules version 5.
+pub(super) fn check_majority(election: &Election, definition: &Definition, unit: UnitId, signers: usize) -> CliResult {
+    let quorum = definition.protocol_quorum(election, unit.station);
+    if election.rules_version >= 5 && signers < quorum as usize {
+        return Err(usage_error!(
+            "cli.protocol_needs_majority",
+            "a hand protocol needs a majority of the station's seats: name at least {quorum} members with --by",
+            quorum
+        ));
+    }
+    Ok(())
+}
+
 /// Builds a protocol's body. Under rules version 4, it also returns the counts and blinding factors of the cells that
 /// need a cell proof.
 pub(crate) fn build_protocol(
@@ -83,6 +112,9 @@ pub(crate) fn build_protocol(
         BasisName::Transcribed => ProtocolBasis::Transcribed,
     };
     let shown = own.filter(|_| !own_counts.is_empty());
+    if let Some(own) = own.filter(|_| shown.is_none()) {
+        check_may_hide(opened.trust.election(), own, &arguments.remote)?;
+    }
     let (cells, openings) = if basis == ProtocolBasis::Machine {
         (Vec::new(), Vec::new())
     } else if has_rules_4(opened) {

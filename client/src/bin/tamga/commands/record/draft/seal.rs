@@ -8,6 +8,7 @@
 //! | Voting, rules version 2 | the units that never opened | the audited ledger |
 //! | Results | the digest of the tally | the audited ledger |
 
+use crate::commands::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::confirm::confirm;
 use crate::support::error::{Failure, draft_error, library_error, localized_error, usage_error};
@@ -22,6 +23,7 @@ use tamga_client::author::{Draft, Lack, lacking, sealed_in_words, stage_word};
 use tamga_client::drafting::{check_seal_allowed, describe_prerequisite, draft_stage_seal};
 use tamga_client::report::surviving_copies;
 use tamga_client::verify::VerifiedSource;
+use tamga_commission::warnings::{admission_refusal, describe_admission_refusal, seal_warnings};
 use tamga_keys::Key;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
@@ -79,6 +81,9 @@ pub(super) fn draft_seal(
     for survivor in &survivors {
         eprintln!("tamga: {}", describe_surviving_copy(survivor, language));
     }
+    for warning in seal_warnings(&state, stage, now_ms, language) {
+        print_warning(&warning, output);
+    }
     if !lost.is_empty() {
         let prefix = language.localize("WARNING: after the seal this can no longer be added");
         eprintln!("tamga: {prefix}:{}", format_prerequisites(&lost, language));
@@ -90,6 +95,9 @@ pub(super) fn draft_seal(
     let with_root = |root| draft_stage_seal(&builder, &state, stage, keys, root, now_ms).map_err(library_error);
     let probe = with_root(None)?;
     if stage != Stage::Voting {
+        if let Some(refusal) = admission_refusal(&state, &probe, now_ms) {
+            print_warning(describe_admission_refusal(refusal, language), output);
+        }
         return Ok(probe);
     }
     let mut root = fetch_admitted_root(&probe, key, opened, output);

@@ -1,0 +1,96 @@
+//! Tests what the pages tell a signer.
+
+use super::super::tests::{open_console, plan_with_seats};
+use super::page::Page;
+use super::{describe, result};
+use crate::service::Party;
+use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage};
+use tamga_ledger::record::Scope;
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, protocol_4};
+use tamga_test_election::{World, key, public, record_key, unit};
+use tamga_words::Language;
+use tempfile::TempDir;
+
+/// Returns the central commission's page, and the console's folder.
+pub(super) fn open_page(world: &World) -> (Page, TempDir) {
+    let folder = tempfile::tempdir().unwrap();
+    let console = open_console(folder.path(), world).unwrap();
+    let view = console.view();
+    (Page { console, view, language: Language::En, now_ms: world.time_ms, party: Some(Party::Central) }, folder)
+}
+
+/// Returns an election whose only station admitted 12 voters, and whose protocol has these `counts`.
+pub(super) fn counted(rules: u32, counts: &[u64]) -> World {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.founding.rules = rules;
+    plan.founding.stations.truncate(1);
+    let mut world = World::open_4(&plan, &[1]);
+    world.admit(1, 1, 0..12);
+    world.close_4(1, [12, 0]);
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.file_protocol(1, &protocol_4(1, counts, &[])).is_accepted());
+    world
+}
+
+/// Returns the description that the second signer of a record reads.
+fn describe_to_cosigner(world: &World, scope: Scope, body: &impl Body) -> String {
+    let (page, _folder) = open_page(world);
+    let draft = page.builder().draft(scope, &[1, 2].map(|number| public(&record_key(number))), body).unwrap();
+    describe::render(&page, &[draft]).unwrap().into_string()
+}
+
+fn render_result(world: &World) -> String {
+    let (page, _folder) = open_page(world);
+    result::render_current(&page).into_string()
+}
+
+#[test]
+fn the_result_offers_a_confirmation_whose_cosigner_sees_the_figures() {
+    let mut world = counted(5, &[19, 7, 0, 0, 0]);
+    assert!(render_result(&world).contains("/acts/new/confirm?place=1-1"));
+    let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+    let act = legal_act("1", Issuer::Central, ActEffect::Confirm { protocol });
+    let text = describe_to_cosigner(&world, Scope::Unit(unit(1)), &act);
+    for words in ["checked the ballots and the signed voter list", ">12<", ">19<", ">7<", ">26<"] {
+        assert!(text.contains(words), "{words}: {text}");
+    }
+    assert!(world.by_organisations(&[1, 2], Scope::Unit(unit(1)), &act).is_accepted());
+    assert!(!render_result(&world).contains("/acts/new/confirm"));
+}
+
+#[test]
+fn a_doubtful_outcome_of_version_4_has_a_warning_beside_it() {
+    assert_eq!(render_result(&counted(4, &[8, 6, 0, 0, 0])).matches("The outcome is in doubt").count(), 1);
+    assert!(!render_result(&counted(4, &[9, 3, 0, 0, 0])).contains("doubt"));
+}
+
+#[test]
+fn a_recount_order_after_the_results_seal_warns_before_version_5() {
+    let order = legal_act("1", Issuer::Court, ActEffect::Recount);
+    let warns = |world: &World| describe_to_cosigner(world, Scope::Station(1), &order).contains("can never be filed");
+    for rules in [4, 5] {
+        let mut world = counted(rules, &[9, 3, 0, 0, 0]);
+        assert!(!warns(&world));
+        assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
+        assert_eq!(warns(&world), rules == 4);
+    }
+}
+
+#[test]
+fn the_second_signer_is_warned_of_surplus_keys_and_of_a_missing_majority() {
+    let describe = |plan: &Plan4, members: u32, devices: u32| {
+        let world = World::enrolled_4(plan);
+        let member =
+            |number| world.grant(&key(900_000 + number), HolderClass::Member, Scope::Station(1), &member_kinds());
+        let device = |number| {
+            world.grant(&key(910_000 + number), HolderClass::Device, Scope::Unit(unit(1)), &[Kind::Identification])
+        };
+        let grants = (0..members).map(member).chain((0..devices).map(device)).collect();
+        describe_to_cosigner(&world, Scope::Election, &KeyRegistration { grants })
+    };
+    assert!(!describe(&plan_with_seats(5), 3, 0).contains("key-warnings"));
+    assert!(describe(&plan_with_seats(5), 4, 0).contains("member keys beyond its seats (5): 1"));
+    assert!(describe(&plan_with_seats(7), 1, 0).contains("3 of the required 4"));
+    assert!(describe(&plan_with_seats(3), 0, 1).contains("more device keys (2) than desks (1)"));
+    assert!(describe(&Plan4::new(), 2, 0).contains("already has member keys"));
+}
