@@ -51,14 +51,17 @@ fn the_election_of_2025_has_its_structure() {
 
 #[test]
 fn all_that_ships_is_sound_and_is_a_rehearsal() {
-    assert_eq!(shipped_elections().len(), 7);
+    assert_eq!(shipped_elections().len(), 11);
     for shipped in shipped_elections() {
         let election = ElectionFile::from_shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
         assert!(election.rehearsal, "{}", shipped.code);
         let (code, answer) = json_of(&["check", shipped.code]);
         assert_eq!((code, &answer["outcome"], &answer["rehearsal"]), (0, &json!("clean"), &json!(true)));
-        // The files in the folder match those embedded in the program.
-        let (code, same) = json_of(&["check", &format!("{DATA}{}/election.toml", shipped.code)]);
+        // A copy has every file, including those that two built-in elections share.
+        let folder = tempfile::tempdir().unwrap();
+        let copy = folder.path().join("election");
+        assert_eq!(json_of(&["copy", shipped.code, "--out", copy.to_str().unwrap()]).0, 0);
+        let (code, same) = json_of(&["check", copy.to_str().unwrap()]);
         assert_eq!((code, same), (0, answer));
         let text = String::from_utf8(tamga(&["election", "show", shipped.code]).stdout).unwrap();
         assert!(text.starts_with("REHEARSAL") && text.contains("-rehearsal version 1"), "{text}");

@@ -29,23 +29,23 @@ impl DefinitionSource for MainFile {
     }
 }
 
-fn shipped_text(code: &str) -> String {
+pub(crate) fn shipped_text(code: &str) -> String {
     String::from_utf8(shipped_election(code).unwrap().read("election.toml").unwrap()).unwrap()
 }
 
-fn real(text: &str) -> String {
+pub(crate) fn real(text: &str) -> String {
     let text = text.replace("rehearsal = true", "rehearsal = false").replace("\"rehearsal.", "\"");
     ["Машыгуу: ", "Учения: ", "Rehearsal: "].iter().fold(text, |text, mark| text.replace(mark, ""))
 }
 
-fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
+pub(crate) fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
     let (files, name) = DefinitionFolder::from_main_file(&OsDisk, &desk.path(folder).join("election.toml"));
     ElectionPlan::read(&files, &name).unwrap_or_else(|problems| panic!("{problems}"))
 }
 
 /// Replaces `from` with `to`, and expects exactly one error with these words, on the first line that contains `at`.
 #[track_caller]
-fn assert_one_error(text: &str, from: &str, to: &str, at: &str, words: &str) {
+pub(crate) fn assert_one_error(text: &str, from: &str, to: &str, at: &str, words: &str) {
     assert!(text.contains(from), "{from}");
     let text = text.replacen(from, to, 1);
     let problems = ElectionPlan::read(&MainFile(text.clone()), "e").unwrap_err();
@@ -94,7 +94,7 @@ fn the_reference_page_gives_the_source_of_every_choice() {
 fn each_mistake_gives_one_error_on_its_line() {
     let text = shipped_text(SMALL);
     let on_own_line = [
-        ("version = 4", "version = 5", "can be 3 to 4"),
+        ("version = 4", "version = 6", "can be 3 to 5"),
         ("visitors = \"everybody\"", "visitors = \"all\"", "\"other-constituencies\""),
         ("majority_base = \"line 4\"", "majority_base = \"line 44\"", "has no line 44"),
         ("majority_base = \"line 4\"", "majority_base = \"signatures\"", "a line such as"),
@@ -129,7 +129,7 @@ fn each_mistake_gives_one_error_on_its_line() {
 }
 
 #[track_caller]
-fn assert_prints(ran: &Ran, code: i32, words: &[&str]) {
+pub(crate) fn assert_prints(ran: &Ran, code: i32, words: &[&str]) {
     let has = |words: &&str| ran.out.contains(*words) || ran.err.contains(*words);
     assert!(ran.code == code && words.iter().all(has), "{}\n{}", ran.out, ran.err);
 }
@@ -207,7 +207,7 @@ fn an_import_reads_territories_scanners_and_the_order_of_registration() {
 }
 
 /// Writes a world's ledger into a folder of the desk, as `tamga download` would.
-fn save_ledger(desk: &Desk, world: &World, folder: &str) -> String {
+pub(crate) fn save_ledger(desk: &Desk, world: &World, folder: &str) -> String {
     let election = world.state.election_id();
     let trust = Trust::from_entry(&world.leaves[0].entry, &election).unwrap();
     let entries: Vec<_> = world.leaves.iter().map(|leaf| (leaf.entry.clone(), Vec::new())).collect();
@@ -229,7 +229,12 @@ fn first_round() -> (Plan4, World) {
 }
 
 fn first_round_with(against_all: AgainstAllOption) -> (Plan4, World) {
-    let mut plan = Plan4 { single_constituency: true, majority: true, mobile_boxes: vec![2], ..Plan4::new() };
+    first_round_of(Plan4::new(), against_all)
+}
+
+/// Like [`first_round`], with the rules version and the stations' limits of `plan`.
+pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Plan4, World) {
+    let mut plan = Plan4 { single_constituency: true, majority: true, mobile_boxes: vec![2], ..plan };
     plan.founding.opens_ms = kit::NOON_MS - 60_000;
     plan.founding.stations.truncate(2);
     plan.extra.without_scanner = vec![UnitId { station: 2, unit: 2 }];

@@ -13,8 +13,11 @@
 
 mod description;
 mod error;
+mod weaknesses;
 
 pub use error::CeremonyError;
+#[doc(hidden)]
+pub use weaknesses::describe_weaknesses;
 
 use super::definition;
 use super::error::AuthorError;
@@ -150,6 +153,9 @@ pub struct Review {
     pub organisations: Vec<(String, String)>,
     /// A plain-language description of the genesis draft in English, line by line.
     pub lines: Vec<String>,
+    /// The known weaknesses of a real election's rules version, in English. They are also at the top of `lines`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    weaknesses: Vec<String>,
     /// The description of the genesis draft in each language, in the order of [`Language::ALL`].
     #[serde(skip)]
     translated: [Vec<String>; 3],
@@ -209,6 +215,7 @@ pub fn review(
         lines: tamga_words::source_english(|english| {
             description::describe_draft(election, &definition, quorum, english)
         }),
+        weaknesses: tamga_words::source_english(|english| description::weaknesses(election, english)),
         translated: Language::ALL.map(|language| description::describe_draft(election, &definition, quorum, language)),
     })
 }

@@ -68,6 +68,8 @@ pub use plan::ElectionPlan;
 pub use second_round::{
     Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
 };
+#[doc(hidden)]
+pub use second_round::{imposed_keys, later_discrepancy};
 pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{DefinitionFolder, DefinitionSource};
 pub(crate) use version_4::is_rehearsal_form;

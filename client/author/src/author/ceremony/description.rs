@@ -1,5 +1,6 @@
 //! Describes a genesis draft in plain language.
 
+use super::{REAL_ORGANISATIONS_MIN, describe_weaknesses};
 use crate::author::time_in_words;
 use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
 use tamga_ledger::definition::{Definition, EmbargoRule};
@@ -41,6 +42,7 @@ pub(super) fn describe_draft(
         ),
         say!(language, "{quorum} of {all} organisations publish together; the first is the commission", quorum, all),
     ];
+    lines.splice(1..1, weaknesses(election, language));
     for organisation in &election.organisations {
         let name = match language {
             Language::Ky => &organisation.title.ky,
@@ -107,6 +109,11 @@ pub(super) fn describe_draft(
     lines
 }
 
+/// Describes the known weaknesses of the election's rules version. Returns no lines for a rehearsal.
+pub(super) fn weaknesses(election: &Election, language: Language) -> Vec<String> {
+    if election.real == 0 { Vec::new() } else { describe_weaknesses(election.rules_version, language) }
+}
+
 /// Describes the constituencies and names every candidate, in ballot order.
 fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> {
     let seats: u64 = definition.constituencies().iter().map(|one| u64::from(one.seats)).sum();
@@ -150,11 +157,19 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
             code = form.code
         ));
     }
-    if election.rules_version < 4 {
-        return lines;
+    // The list of candidates can push the top of the text off the screen.
+    if !weaknesses(election, language).is_empty() {
+        lines.push(language.say("WARNING: read the known weaknesses at the top of this text").to_owned());
     }
     let organisations = election.organisations.len();
-    if organisations < 3 {
+    if election.real != 0 && organisations < REAL_ORGANISATIONS_MIN {
+        lines.push(say!(
+            language,
+            "WARNING: a real election should have at least 4 organisations, and this one has {organisations}",
+            organisations
+        ));
+    }
+    if organisations < 3 && election.rules_version >= 4 {
         let warning = language.say("WARNING: voting cannot start without holders of shares from 3 organisations");
         lines.push(warning.to_owned());
     } else if quorum == organisations {

@@ -6,7 +6,7 @@
 //! | `clock` | converts the ledger's timestamps to local times on the new day |
 //! | `write` | formats the definition as text |
 //! | `version_4` | formats the legal choices and territories |
-//! | `keys` | before rules version 4, lists the keys that must be registered again |
+//! | `keys` | selects the keys that carry over, or lists those that must be registered again |
 //! | `verify` | compares a second round's definition with the first round's ledger |
 
 mod clock;
@@ -15,7 +15,8 @@ mod verify;
 mod version_4;
 pub(super) mod write;
 
-pub use verify::{Discrepancy, discrepancies};
+pub use keys::imposed_keys;
+pub use verify::{Discrepancy, discrepancies, later_discrepancy};
 pub(super) use version_4::write_territory;
 
 use super::follows::Follows;
@@ -224,7 +225,7 @@ fn add_carried_keys(
 ) -> Result<usize, SecondRoundError> {
     let file = |keys: &CarriedKeys| SecondRoundFile { name: CARRIED_KEYS_FILE.to_owned(), bytes: codec::encode(keys) };
     files.push(file(&CarriedKeys::new(follows.election, follows.size, Digest([0; 32]))));
-    let carried = state.keys_to_carry(read_plan(files)?.definition());
+    let carried = keys::select_carried(state, read_plan(files)?.definition());
     files.pop();
     files.push(file(&carried));
     Ok(carried.keys.len())

@@ -1,13 +1,17 @@
 //! Compares a second round's definition with a founder's own audit of the first round.
 
-use super::{advancing_candidates, follows_of};
+use super::keys::select_carried;
+use super::version_4::write_law;
+use super::{AdvancingCandidates, advancing_candidates, follows_of, stations_voting_again};
+use crate::author::NEW_ELECTIONS_RULES;
 use crate::election::ElectionPlan;
-use std::collections::BTreeMap;
-use tamga_ledger::definition::{CarriedKey, CarriedKeys};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::definition::{CarriedKey, CarriedKeys, Definition};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::Candidate;
+use tamga_ledger::kinds::{Candidate, Constituency, Election, Station};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::tally;
+use tamga_ledger::tally::{tally, tally_at};
 
 /// A way in which a second round's definition contradicts the first round's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
@@ -30,6 +34,18 @@ pub enum Discrepancy {
     /// The list of revoked keys differs from the first round's.
     #[error("the list of revoked keys differs from that of the first round")]
     RevokedKeys,
+    /// An act or a protocol after the checkpoint in `[follows]` has changed who advances, or made it uncertain.
+    #[error("the first round's result has changed since this definition was made: these candidates may not advance")]
+    Outdated,
+    /// A key of `[rules]` or `[law]` has another value than in the first round.
+    #[error("the setting {0} differs from the first round's")]
+    Setting(String),
+    /// A station was added or removed, or has another kind, constituency, territory, list of units or scanners.
+    #[error("station {0} was added, removed or changed since the first round")]
+    Station(u32),
+    /// A station has other seats, desks or ceiling than in the first round.
+    #[error("the limits of station {0} differ from the first round's")]
+    Limits(u32),
 }
 
 /// Lists the ways in which a second round's `plan` contradicts the first round. `first_round` is that round's audited
@@ -37,20 +53,117 @@ pub enum Discrepancy {
 #[must_use]
 pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
     let definition = plan.definition();
-    let carried = definition.carried_keys().map(|stated| (stated, first_round.keys_to_carry(definition)));
+    let carried = definition.carried_keys().map(|stated| (stated, select_carried(first_round, definition)));
     let is_same_root = carried.as_ref().is_none_or(|(stated, expected)| stated.blake3_root == expected.blake3_root);
     if plan.follows() != Some(&follows_of(first_round)) || !is_same_root {
         return vec![Discrepancy::Checkpoint];
     }
     let mut found = Vec::new();
     let advancing = advancing_candidates(first_round.definition(), &tally(first_round)).unwrap_or_default();
-    let expected = advancing.iter().map(|(_, candidates)| sorted_names(candidates.iter().copied()));
-    if !expected.eq(definition.constituencies().iter().map(|one| sorted_names(one.candidates.iter()))) {
+    if !has_candidates(definition, &advancing) {
         found.push(Discrepancy::Candidates);
+    } else if !keeps_registration_order(first_round.definition(), &advancing, definition) {
+        found.push(Discrepancy::Setting("registration".to_owned()));
     }
     if let Some((stated, expected)) = carried {
         found.extend(compare_keys(stated, &expected));
     }
+    if let Some(election) = first_round.election() {
+        found.extend(compare_rules(plan, election));
+        found.extend(compare_law(first_round.definition(), definition));
+        found.extend(compare_stations(election, first_round.definition(), &advancing, definition));
+    }
+    found
+}
+
+/// Checks that the same candidates advance `at_checkpoint` and in the first round's `latest` state, under the acts in
+/// force at `now_ms`. The drafter chooses the checkpoint in `[follows]`, so [`discrepancies`] alone would approve
+/// candidates who no longer advance.
+#[doc(hidden)]
+#[must_use]
+pub fn later_discrepancy(at_checkpoint: &State, latest: &State, now_ms: u64) -> Option<Discrepancy> {
+    let then = advancing_candidates(at_checkpoint.definition(), &tally(at_checkpoint));
+    let now = advancing_candidates(latest.definition(), &tally_at(latest, now_ms.max(latest.time_ms())));
+    (then.ok() != now.ok()).then_some(Discrepancy::Outdated)
+}
+
+fn has_candidates(second: &Definition, advancing: &AdvancingCandidates<'_>) -> bool {
+    let expected = advancing.iter().map(|(_, candidates)| sorted_names(candidates.iter().copied()));
+    expected.eq(second.constituencies().iter().map(|one| sorted_names(one.candidates.iter())))
+}
+
+/// Returns whether a tie would go to the same candidate in both rounds.
+fn keeps_registration_order(first: &Definition, advancing: &AdvancingCandidates<'_>, second: &Definition) -> bool {
+    let names_in_order = |definition: &Definition, known: &Constituency, candidates: &[&Candidate]| -> Vec<String> {
+        let order = definition.registration_order(known.number).unwrap_or_default().iter();
+        let ordered = order.filter_map(|position| candidates.iter().find(|one| one.position == *position));
+        ordered.map(|one| format!("{} / {}", one.name_ky, one.name_ru)).collect()
+    };
+    advancing.iter().zip(second.constituencies()).all(|((before, candidates), after)| {
+        let standing: Vec<&Candidate> = after.candidates.iter().collect();
+        names_in_order(first, before, candidates) == names_in_order(second, after, &standing)
+    })
+}
+
+fn compare_rules(plan: &ElectionPlan, first: &Election) -> Vec<Discrepancy> {
+    let rules = plan.file().rules;
+    let settings = [
+        ("version", plan.rules_version(), first.rules_version.max(NEW_ELECTIONS_RULES)),
+        ("member_quorum", rules.member_quorum, first.member_quorum),
+        ("cell_papers_min", rules.cell_papers_min, first.cell_papers_min),
+        ("offline_identifications_max", rules.offline_identifications_max, first.offline_identifications_max),
+    ];
+    let differing = settings.into_iter().filter(|(_, stated, expected)| stated != expected);
+    differing.map(|(key, ..)| Discrepancy::Setting(format!("rules.{key}"))).collect()
+}
+
+/// Compares the legal choices as `[law]` spells them. Their sources may be updated between the rounds.
+fn compare_law(first: &Definition, second: &Definition) -> Vec<Discrepancy> {
+    let spell = |definition: &Definition| {
+        let mut text = String::new();
+        write_law(&mut text, definition.choices());
+        text
+    };
+    let expected = spell(first);
+    let stated = spell(second);
+    let pairs = expected.lines().zip(stated.lines()).take_while(|(line, _)| !line.is_empty());
+    let differing = pairs.filter(|(expected, stated)| expected != stated);
+    let mut keys: BTreeSet<&str> = differing.filter_map(|(line, _)| line.split(' ').next()).collect();
+    // `write_law` spells the base of the majority in place of this one.
+    if second.has_choices() && second.choices().share_base != first.choices().majority_base {
+        keys.insert("share_base");
+    }
+    keys.into_iter().map(|key| Discrepancy::Setting(format!("law.{key}"))).collect()
+}
+
+/// Compares the stations and their limits. Titles and hours may change between the rounds.
+fn compare_stations(
+    election: &Election,
+    first: &Definition,
+    advancing: &AdvancingCandidates<'_>,
+    second: &Definition,
+) -> Vec<Discrepancy> {
+    let outline = |definition: &Definition, station: &Station| {
+        let number = station.number;
+        let with_scanner = |unit: &u32| (*unit, definition.has_scanner(UnitId { station: number, unit: *unit }));
+        let units: Vec<(u32, bool)> = station.units.iter().map(with_scanner).collect();
+        let territory = definition.territory_of(number).map(|territory| territory.title.ru.clone());
+        (station.station_kind, station.constituency, units, territory)
+    };
+    let renumbered = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
+    let expected = stations_voting_again(first.stations().values(), &renumbered);
+    let mut added: BTreeSet<u32> = second.stations().keys().copied().collect();
+    let mut found = Vec::new();
+    for before in &expected {
+        let number = before.number;
+        added.remove(&number);
+        if second.station(number).is_none_or(|after| outline(second, after) != outline(first, before)) {
+            found.push(Discrepancy::Station(number));
+        } else if second.limits_of(election, number) != first.limits_of(election, number) {
+            found.push(Discrepancy::Limits(number));
+        }
+    }
+    found.extend(added.into_iter().map(Discrepancy::Station));
     found
 }
 
@@ -76,4 +189,28 @@ fn compare_keys(stated: &CarriedKeys, expected: &CarriedKeys) -> Vec<Discrepancy
         found.push(Discrepancy::RevokedKeys);
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{ELECTION_FILE, GeneratedFiles, SecondRoundFile};
+    use super::*;
+    use crate::election::{DefinitionSource as _, shipped_election};
+
+    #[test]
+    fn a_changed_filing_order_is_noticed() {
+        let bytes = shipped_election("example-president-small-v5").unwrap().read(ELECTION_FILE).unwrap();
+        let text = String::from_utf8(bytes).unwrap();
+        let read = |text: &str| {
+            let files = [SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.as_bytes().to_vec() }];
+            ElectionPlan::read(&GeneratedFiles(&files), ELECTION_FILE).unwrap()
+        };
+        let plan = read(&text);
+        let first = plan.definition();
+        let advancing: AdvancingCandidates<'_> =
+            first.constituencies().iter().map(|known| (known, known.candidates.iter().collect())).collect();
+        assert!(keeps_registration_order(first, &advancing, first));
+        let changed = read(&text.replace("registration = 1", "registration = 9"));
+        assert!(!keeps_registration_order(first, &advancing, changed.definition()));
+    }
 }

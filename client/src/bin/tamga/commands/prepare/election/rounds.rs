@@ -14,15 +14,17 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_client::author::RecordBuilder;
-use tamga_client::election::discrepancies;
+use tamga_client::election::{Discrepancy, discrepancies, imposed_keys, later_discrepancy};
 use tamga_client::verify::{VerifiedSource, prove};
 use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::irregularities::KeyNote;
 use tamga_ledger::kinds::{CarriedRevocation, KeyRevocation};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The maximum number of discrepancies printed as text. JSON output has all of them.
 const SHOWN_MAX: usize = 20;
@@ -35,6 +37,23 @@ struct RoundComparison {
     discrepancies: Vec<String>,
     /// Carried keys that were revoked in the first round after the checkpoint on which the second round is based.
     revoked_since: Vec<KeyId>,
+    /// Carried keys that organisations gave a station without a majority of its members.
+    imposed_keys: Vec<KeyNote>,
+}
+
+/// Formats a warning about the imposed keys that carry over, with one line for each. It is empty if there are none.
+pub(super) fn format_imposed_keys(notes: &[KeyNote], language: Language) -> String {
+    if notes.is_empty() {
+        return String::new();
+    }
+    let warning = language.say(
+        "WARNING: organisations gave stations these keys without a majority of the members. In the second round they \
+         count as the stations' own, so check who holds them:",
+    );
+    let line = |KeyNote { station, key, leaf, .. }: &KeyNote| {
+        format!("\n  {}", say!(language, "station {station}: key {key}, entry {leaf}", station, key, leaf))
+    };
+    format!("\n{warning}{}", notes.iter().map(line).collect::<String>())
 }
 
 /// Audits the first round and compares a second round's definition with it.
@@ -67,12 +86,18 @@ pub(super) fn verify_second_round(
     }
     let carried = plan.definition().carried_keys().map_or(&[][..], |carried| &carried.keys);
     let is_revoked = |id: &KeyId| audit.state.key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
-    let found = discrepancies(&plan, audit.earlier.as_ref().unwrap_or(&audit.state));
+    let at_checkpoint = audit.earlier.as_ref().unwrap_or(&audit.state);
+    let mut found = discrepancies(&plan, at_checkpoint);
+    if !found.iter().any(|one| matches!(one, Discrepancy::Checkpoint | Discrepancy::Candidates)) {
+        found.splice(0..0, later_discrepancy(at_checkpoint, &audit.state, SystemClock.now_ms()));
+    }
+    let imposed = plan.definition().carried_keys().map(|carried| imposed_keys(at_checkpoint, carried));
     let content = RoundComparison {
         size,
         carried_keys: carried.len(),
         discrepancies: found.iter().map(ToString::to_string).collect(),
         revoked_since: carried.iter().map(|key| key.key.id()).filter(is_revoked).collect(),
+        imposed_keys: imposed.unwrap_or_default(),
     };
     if !found.is_empty() {
         return Err(output.report_refutation(NAME, &content, || {
@@ -98,7 +123,7 @@ pub(super) fn verify_second_round(
                 keys = content.revoked_since.len()
             );
         }
-        text
+        text + &format_imposed_keys(&content.imposed_keys, language)
     });
     Ok(())
 }

@@ -2,15 +2,18 @@
 
 use super::NAME;
 use super::args::SecondRoundArgs;
+use super::rounds::format_imposed_keys;
 use crate::support::audit::require_audit;
-use crate::support::definition::MAIN_FILE;
+use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, library_error, usage_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::output::Output;
 use crate::support::source::{open_source, scratch_space};
+use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::election::{SecondRound, SecondRoundDecree, second_round};
+use tamga_client::election::{SecondRound, SecondRoundDecree, imposed_keys, second_round};
 use tamga_client::verify::VerifiedSource;
+use tamga_ledger::irregularities::KeyNote;
 use tamga_ledger::kinds::Election;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
@@ -20,6 +23,14 @@ use tamga_words::{Language, say};
 const DECREE_BYTES_MAX: u64 = 64 << 20;
 /// The name of the decree's file in the new folder, without its extension.
 const DECREE_FILE: &str = "decree";
+
+#[derive(Serialize)]
+struct SecondRoundOutput<'a> {
+    #[serde(flatten)]
+    round: &'a SecondRound,
+    /// Carried keys that organisations gave a station without a majority of its members.
+    imposed_keys: Vec<KeyNote>,
+}
 
 pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let main = arguments.out.join(MAIN_FILE);
@@ -50,7 +61,13 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     for file in &result.files {
         write_file(disk, &arguments.out.join(&file.name), &file.bytes)?;
     }
-    output.print(NAME, "written", &result, || format_second_round(&result, arguments, election, language));
+    let plan = read_plan(NAME, &main, &**disk, output)?;
+    let imposed = plan.definition().carried_keys().map(|carried| imposed_keys(&state, carried));
+    let content = SecondRoundOutput { round: &result, imposed_keys: imposed.unwrap_or_default() };
+    output.print(NAME, "written", &content, || {
+        format_second_round(&result, arguments, election, language)
+            + &format_imposed_keys(&content.imposed_keys, language)
+    });
     Ok(())
 }
 

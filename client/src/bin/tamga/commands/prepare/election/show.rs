@@ -3,6 +3,7 @@
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use tamga_client::author::ceremony::describe_weaknesses;
 use tamga_client::document::Problem;
 use tamga_client::election::{
     ElectionPlan, Follows, NotOnBallot, PollingHours, Rules, describe_choices, describe_extras,
@@ -53,6 +54,9 @@ pub(super) struct DefinitionSummary<'a> {
     /// The usual limits (station 0) and each station's own, under rules version 5.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     station_limits: &'a [StationLimits],
+    /// The known weaknesses of a real election's rules version, in English.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    weaknesses: Vec<String>,
     /// Warnings about things that are valid but probably unintended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Problem>,
@@ -71,6 +75,11 @@ fn has_disputed_day(plan: &ElectionPlan) -> bool {
         DISPUTED_DAYS.iter().any(|day| local.starts_with(day))
     };
     plan.definition().needs_majority() && plan.follows().is_none() && plan.voting().iter().any(is_disputed)
+}
+
+/// Describes the known weaknesses of a rules version. Returns no lines for a rehearsal.
+fn weaknesses(rules_version: u32, is_rehearsal: bool, language: Language) -> Vec<String> {
+    if is_rehearsal { Vec::new() } else { describe_weaknesses(rules_version, language) }
 }
 
 impl<'a> DefinitionSummary<'a> {
@@ -107,6 +116,9 @@ impl<'a> DefinitionSummary<'a> {
             parts: election.parts,
             majority: plan.definition().needs_majority(),
             follows: plan.follows().copied(),
+            weaknesses: tamga_words::source_english(|english| {
+                weaknesses(plan.rules_version(), election.rehearsal, english)
+            }),
             notices: plan.notices().to_vec(),
             confirm_day: has_disputed_day(plan),
         }
@@ -148,6 +160,8 @@ impl<'a> DefinitionSummary<'a> {
             forms,
             parts
         );
+        let standing = [vec![standing.to_owned()], weaknesses(self.rules_version, self.rehearsal, language)];
+        let standing = standing.concat().join("\n");
         let mut text = format!("{standing}\n{}\n{}\n{}\n{numbers}", title.ky, title.ru, title.en);
         if self.law.is_some() {
             text += &say!(language, "\n  rules version {version}", version = self.rules_version);

@@ -1,0 +1,198 @@
+//! Founding under rules version 5: stations' limits, warnings about earlier versions, and the second round.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use crate::legal_choices::{
+    assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text,
+};
+use serde_json::{Value, json};
+use tamga_client::election::ElectionPlan;
+use tamga_ledger::definition::{AgainstAllOption, StationLimits, TieRule};
+use tamga_ledger::ids::KeyId;
+use tamga_ledger::kinds::{ActEffect, HolderClass, Issuer, KeyRegistration, Kind};
+use tamga_ledger::record::Scope;
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, replacement};
+use tamga_test_election::{World, id, key, unit};
+
+const SMALL: &str = "example-president-small-v5";
+
+fn parse_json(ran: &Ran) -> Value {
+    serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{ran:?}"))
+}
+
+#[test]
+fn national_elections_of_version_5_keep_their_stations_and_break_ties_by_filing_order() {
+    for (code, earlier) in [("kg-2025-parliament-v5", "kg-2025-11-30"), ("kg-2027-president-v5", "kg-2027-president")] {
+        let plan = ElectionPlan::from_shipped(code).unwrap();
+        let earlier = ElectionPlan::from_shipped(earlier).unwrap();
+        let definition = plan.definition();
+        assert_eq!((plan.rules_version(), plan.notices()), (5, &[][..]), "{code}");
+        assert_eq!(definition.stations(), earlier.definition().stations());
+        assert_eq!(definition.constituencies(), earlier.definition().constituencies());
+        assert_eq!(definition.choices().ties, TieRule::EarlierRegistration);
+        assert_eq!(definition.station_limits(), [StationLimits::new(0, 5, 1, 3_000)]);
+        assert!(earlier.definition().station_limits().is_empty());
+    }
+}
+
+#[test]
+fn a_station_overrides_the_usual_limits_and_founders_read_both() {
+    let desk = Desk::new();
+    desk.write(
+        "e/election.toml",
+        &shipped_text(SMALL).replace("number = 5001\n", "number = 5001\nseats = 9\ndesks = 2\n"),
+    );
+    let limits = [StationLimits::new(0, 5, 1, 3_000), StationLimits::new(5_001, 9, 2, 3_000)];
+    assert_eq!(read_folder(&desk, "e").definition().station_limits(), limits);
+    assert_eq!(parse_json(&desk.tamga(&["--json", "election", "check", "e"]))["station_limits"], json!(limits));
+    let words = [
+        "rules version 5",
+        "Usual limits of a station: seats: 5 (a majority is 3); desks per unit: 1; ceiling on a unit's voters: 3000",
+        "Stations 5001 have their own limits: seats: 9 (a majority is 5); desks per unit: 2",
+    ];
+    assert_prints(&desk.tamga(&["election", "show", "e"]), 0, &words);
+    assert_prints(&desk.ceremony("draft", &["--election", "e"]), 0, &words);
+    assert_prints(&desk.ceremony("draft", &["--election", "e", "--rules", "4"]), 2, &["needs rules version 5"]);
+}
+
+#[test]
+fn a_file_without_limits_is_still_founded_under_version_5() {
+    let desk = Desk::new();
+    desk.write("e/election.toml", &shipped_text("example-small-v4").replace("version = 4\n", "version = 5\n"));
+    let words = ["rules version 5", "seats: 3 (a majority is 2); desks per unit: 1; ceiling on a unit's voters: none"];
+    assert_prints(&desk.ceremony("draft", &["--election", "e"]), 0, &words);
+}
+
+#[test]
+fn each_wrong_limit_gives_one_error_on_its_line() {
+    let text = shipped_text(SMALL);
+    for (from, to, words) in [
+        ("seats = 5", "seats = 2", "member_quorum is 3"),
+        ("seats = 5", "seats = 64", "1 to 63"),
+        ("desks = 1", "desks = 0", "1 to 64"),
+        ("voters_max = 3000", "voters_max = \"many\"", "whole number"),
+    ] {
+        assert_one_error(&text, from, to, to, words);
+    }
+    assert_one_error(&text, "number = 5001\n", "number = 5001\nseats = 2\n", "seats = 2", "could never sign");
+    assert_one_error(&text, "version = 5", "version = 4", "seats = 5", "seats needs version = 5");
+    assert_one_error(&real(&text), "seats = 5", "#", "[rules]", "rules.seats is missing");
+}
+
+#[test]
+fn a_real_election_of_an_earlier_version_starts_with_its_weaknesses() {
+    const MOVES_VOTES: &str = "The commission can move votes";
+    let desk = Desk::new();
+    desk.write("old/election.toml", &real(&shipped_text("example-small")));
+    let drafted = desk.ceremony("draft", &["--election", "old"]);
+    assert_prints(&drafted, 0, &["should have at least 4 organisations", "any one of them can stop publication"]);
+    let id = parse_json(&desk.ceremony("show", &["--election", "old", "--json"]))["election_id"].clone();
+    let key = desk.keys("cec");
+    let sign = ["--election", "old", "--key", &key, "--id", id.as_str().unwrap(), "--out", "share.json"];
+    let shown = desk.ceremony("show", &["--election", "old"]);
+    for ran in [drafted, shown, desk.ceremony("sign", &sign), desk.tamga(&["election", "check", "old"])] {
+        let top: Vec<&str> = ran.out.lines().take(3).collect();
+        assert!(top[1].contains("version 3 has known weaknesses") && top[2].contains(MOVES_VOTES), "{ran:?}");
+    }
+    let shown = desk.ceremony("show", &["--election", "old", "--json", "--lang", "ru"]);
+    for ran in [shown, desk.tamga(&["--json", "election", "check", "old"])] {
+        assert!(parse_json(&ran)["weaknesses"][1].as_str().unwrap().contains(MOVES_VOTES), "{ran:?}");
+    }
+
+    desk.write("fourth/election.toml", &real(&shipped_text("example-small-v4")));
+    let fourth = desk.tamga(&["election", "check", "fourth"]).out;
+    assert!(fourth.contains("can never be filed") && !fourth.contains(MOVES_VOTES), "{fourth}");
+    desk.write("fifth/election.toml", &real(&shipped_text("example-small-v5")));
+    for unwarned in ["fifth", "example-small"] {
+        let ran = desk.tamga(&["election", "check", unwarned]);
+        assert!(ran.code == 0 && !ran.out.contains("weaknesses"), "{ran:?}");
+    }
+}
+
+/// Returns a counted first round of version 5, whose station 2 has limits of its own.
+fn first_round() -> World {
+    let mut plan = Plan4::new();
+    plan.founding.rules = 5;
+    plan.extra.station_limits = vec![StationLimits::new(0, 3, 1, 100), StationLimits::new(2, 3, 2, 0)];
+    first_round_of(plan, AgainstAllOption::OnBallot).1
+}
+
+/// Writes the first round's ledger to `first` and the second round's definition to `second`.
+fn make_second_round(desk: &Desk, first: &World) -> Ran {
+    let id = save_ledger(desk, first, "first");
+    desk.tamga(&["election", "second-round", "first", "--genesis", &id, "--day", "2025-12-14", "--out", "second"])
+}
+
+fn verify(desk: &Desk, first: &World, ledger: &str) -> Ran {
+    let id = first.state.election_id().to_string();
+    desk.tamga(&["election", "verify-second-round", ledger, "second", "--genesis", &id])
+}
+
+fn register(world: &mut World, number: u32, class: HolderClass, scope: Scope) -> KeyId {
+    let kinds = if class == HolderClass::Member { member_kinds() } else { vec![Kind::Identification] };
+    let grants = vec![world.grant(&key(number), class, scope, &kinds)];
+    assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+    id(&key(number))
+}
+
+#[test]
+fn the_second_round_keeps_the_limits_leaves_surplus_keys_behind_and_lists_imposed_ones() {
+    let mut world = first_round();
+    let seated = register(&mut world, 900_001, HolderClass::Member, Scope::Station(1));
+    let unseated = register(&mut world, 900_002, HolderClass::Member, Scope::Station(1));
+    let second_desk = register(&mut world, 900_003, HolderClass::Device, Scope::Unit(unit(2)));
+    register(&mut world, 900_004, HolderClass::Device, Scope::Unit(unit(2)));
+    for (old, new) in [(key(900_004), key(900_005)), (members(2)[0].clone(), key(900_006))] {
+        let body = replacement(&world, &old, &new);
+        assert!(world.by_organisations(&[1, 2], Scope::Station(2), &body).is_accepted());
+    }
+    let third_desk = id(&key(900_005));
+    let imposed = id(&key(900_006));
+
+    let desk = Desk::new();
+    let warning = ["WARNING: organisations gave", &format!("station 2: key {imposed}")[..]].map(str::to_owned);
+    let warning = warning.each_ref().map(String::as_str);
+    assert_prints(&make_second_round(&desk, &world), 0, &warning);
+    assert_prints(&verify(&desk, &world, "first"), 0, &warning);
+    let plan = read_folder(&desk, "second");
+    assert_eq!(plan.rules_version(), 5);
+    assert_eq!(plan.definition().station_limits(), world.state.definition().station_limits());
+    let carried = &plan.definition().carried_keys().unwrap().keys;
+    let is_carried = |id: KeyId| carried.iter().any(|one| one.key.id() == id);
+    assert_eq!([seated, second_desk, imposed, unseated, third_desk].map(is_carried), [true, true, true, false, false]);
+}
+
+#[test]
+fn verification_refutes_runners_up_whom_a_later_act_has_changed() {
+    let desk = Desk::new();
+    let mut world = first_round();
+    assert_prints(&make_second_round(&desk, &world), 0, &[]);
+    let withdrawal = legal_act("1", Issuer::Candidate, ActEffect::Withdraw { position: 3 });
+    assert!(world.by_organisations(&[1], Scope::Constituency(1), &withdrawal).is_accepted());
+    save_ledger(&desk, &world, "later");
+    assert_prints(&verify(&desk, &world, "first"), 0, &["agrees with your audit"]);
+    assert_prints(&verify(&desk, &world, "later"), 1, &["result has changed", "DO NOT SIGN"]);
+}
+
+#[test]
+fn verification_refutes_changed_stations_quorum_limits_and_choices() {
+    let desk = Desk::new();
+    let world = first_round();
+    assert_prints(&make_second_round(&desk, &world), 0, &[]);
+    let text = std::fs::read_to_string(desk.path("second/election.toml")).unwrap();
+    let added = "[[stations]]\nnumber = 7\nkind = \"remote\"\ntitle = \"7\"\nterritory = 1\n\n[[stations]]";
+    for (from, to, words) in [
+        ("member_quorum = 2", "member_quorum = 1", "rules.member_quorum differs"),
+        ("desks = 2", "desks = 3", "limits of station 2 differ"),
+        ("voters_max = 100", "voters_max = 0", "limits of station 1 differ"),
+        ("visitors = \"everybody\"", "visitors = \"nobody\"", "law.visitors differs"),
+        ("share_base = \"all-ballots\"", "share_base = \"roll\"", "law.share_base differs"),
+        ("mobile_units = 1", "mobile_units = 2", "station 2 was added, removed or changed"),
+        ("[[stations]]", added, "station 7 was added"),
+    ] {
+        assert!(text.contains(from), "{from}");
+        desk.write("second/election.toml", &text.replacen(from, to, 1));
+        assert_prints(&verify(&desk, &world, "first"), 1, &[words, "Discrepancies: 1"]);
+    }
+}

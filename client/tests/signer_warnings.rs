@@ -1,0 +1,148 @@
+//! What `tamga record` tells the signers of confirmations, seals, recount orders and protocols.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use crate::legal_choices::{assert_prints, save_ledger};
+use tamga_client::author::Draft;
+use tamga_ledger::kinds::{ActEffect, Body as _, Issuer, LegalAct, Stage};
+use tamga_ledger::record::Scope;
+use tamga_platform::disk::OsDisk;
+use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
+use tamga_test_election::{World, public, record_key, unit};
+
+const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
+const BY_TWO: &str = "--by org1 --by org2";
+/// A time in the year 2100, at which an act is still pending when the test runs.
+const FAR_FUTURE_MS: u64 = 4_102_444_800_000;
+
+/// Returns an election whose only station admitted 12 voters, and whose protocol has these `counts`.
+fn counted(rules: u32, counts: &[u64]) -> World {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.founding.rules = rules;
+    plan.founding.stations.truncate(1);
+    let mut world = World::open_4(&plan, &[1]);
+    world.admit(1, 1, 0..12);
+    world.close_4(1, [12, 0]);
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.file_protocol(1, &protocol_4(1, counts, &[])).is_accepted());
+    world
+}
+
+/// Runs `tamga record draft WHAT` on a fresh copy of the ledger, and writes `draft.cbor`.
+fn draft(desk: &Desk, world: &World, what: &str) -> Ran {
+    let ledger = format!("ledger-{}", world.leaves.len());
+    if !desk.path(&ledger).exists() {
+        save_ledger(desk, world, &ledger);
+    }
+    desk.write("act.pdf", "an act");
+    let command = format!("record draft {what} {ledger} --genesis {} --out draft.cbor", world.state.election_id());
+    desk.tamga(&command.split(' ').collect::<Vec<_>>())
+}
+
+fn record_act(world: &mut World, scope: Scope, act: &LegalAct) {
+    assert!(world.by_organisations(&[1], scope, act).is_accepted());
+}
+
+#[test]
+fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offline_signer() {
+    let desk = Desk::new();
+    let mut world = counted(5, &[19, 7, 0, 0, 0]);
+    assert!(world.state.block_reason(unit(1)).is_some());
+    let confirm = format!("act confirm --station 1 --unit 1 {ACT}");
+    assert_prints(&draft(&desk, &world, &confirm), 2, &["a second organisation must sign"]);
+    let words = ["checked the ballots and the signed voter list", "\n  | ", "19"];
+    assert_prints(&draft(&desk, &world, &format!("{confirm} {BY_TWO}")), 0, &words);
+
+    std::fs::create_dir(desk.path("keys")).unwrap();
+    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &record_key(2), None).unwrap();
+    let sign = || desk.tamga(&["record", "sign", "draft.cbor", "--key", "keys/record.key"]);
+    let signed = sign();
+    assert_prints(&signed, 0, &words);
+    assert!(!signed.out.contains("cannot be shown"), "{signed:?}");
+
+    let drafted = Draft::from_bytes(&std::fs::read(desk.path("draft.cbor")).unwrap()).unwrap();
+    let act = LegalAct::from_bytes(&drafted.record().body).unwrap();
+    let ActEffect::Confirm { protocol } = act.effect else { panic!("{act:?}") };
+    let saved = desk.path(&format!("protocol-{}.cbor", &protocol.to_string()[..16]));
+    let mut forged = Draft::from_bytes(&std::fs::read(&saved).unwrap()).unwrap().record().clone();
+    forged.body = protocol_4(1, &[6, 6, 0, 0, 0], &[]).to_bytes();
+    std::fs::write(&saved, forged.to_bytes()).unwrap();
+    assert_prints(&sign(), 0, &["figures cannot be shown"]);
+
+    assert!(world.by_organisations(&[1, 2], drafted.record().scope, &act).is_accepted());
+    assert_eq!(world.state.block_reason(unit(1)), None);
+    let earlier = counted(4, &[9, 3, 0, 0, 0]);
+    assert_prints(&draft(&Desk::new(), &earlier, &format!("{confirm} {BY_TWO}")), 2, &["needs rules version 5"]);
+}
+
+#[test]
+fn the_results_seal_warns_of_the_paper_audit_doubts_and_the_end_of_recounts() {
+    const FINAL: &str = "No recount can be filed after this seal";
+    let seal = format!("seal results --yes {BY_TWO}");
+    // Two ballots more than voters are within the allowance, and decide the majority.
+    let warnings = ["no paper audit has been planned", "The outcome is in doubt", FINAL];
+    assert_prints(&draft(&Desk::new(), &counted(4, &[8, 6, 0, 0, 0]), &seal), 0, &warnings);
+
+    let mut world = counted(5, &[9, 3, 0, 0, 0]);
+    record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
+    let fifth = draft(&Desk::new(), &world, &seal);
+    assert_prints(&fifth, 0, &["no paper audit has been planned", "recount: 1/1"]);
+    assert!(!fifth.err.contains(FINAL) && !fifth.err.contains("in doubt"), "{fifth:?}");
+}
+
+#[test]
+fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wait_for() {
+    let desk = Desk::new();
+    let seal = format!("seal archive --yes {BY_TWO}");
+    let mut world = counted(4, &[9, 3, 0, 0, 0]);
+    assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    let warnings = ["changed since the Results seal", "recount: 1/1", "Act 2 only takes effect", "turn this seal away"];
+    let calm = draft(&desk, &world, &seal);
+    assert!(calm.code == 0 && !warnings.iter().any(|warning| calm.err.contains(warning)), "{calm:?}");
+
+    record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
+    let pending = LegalAct { effective_ms: FAR_FUTURE_MS, ..legal_act("2", Issuer::Central, ActEffect::Annul) };
+    record_act(&mut world, Scope::Station(1), &pending);
+    assert_prints(&draft(&desk, &world, &seal), 0, &warnings);
+}
+
+#[test]
+fn a_recount_order_warns_only_if_the_recount_can_never_be_filed() {
+    for (rules, is_sealed, warns) in [(4, false, false), (4, true, true), (5, true, false)] {
+        let mut world = counted(rules, &[9, 3, 0, 0, 0]);
+        assert!(!is_sealed || world.seal_by(&[1, 2], Stage::Results).is_accepted());
+        let ran = draft(&Desk::new(), &world, &format!("act recount --station 1 {ACT}"));
+        assert_eq!((ran.code, ran.err.contains("can never be filed")), (0, warns), "{rules} {is_sealed} {ran:?}");
+    }
+}
+
+/// Returns the arguments that draft a protocol of unit 1/1 by this many members.
+fn protocol_by(signers: usize, figures: &str) -> String {
+    let by: Vec<String> = members(1).iter().take(signers).map(|key| format!("--by {}", public(key))).collect();
+    format!("protocol --station 1 --unit 1 {} {figures}", by.join(" "))
+}
+
+#[test]
+fn a_protocol_is_not_drafted_with_a_large_hidden_own_cell_or_without_a_majority() {
+    const SHOWN: &str = "--lines 30,12,0,12 --counts 9,3,0,0,0";
+    for rules in [4, 5] {
+        let desk = Desk::new();
+        let world = counted(rules, &[9, 3, 0, 0, 0]);
+        let hidden = draft(&desk, &world, &protocol_by(2, "--lines 30,0,0,0 --remote 1=7,3,0,0,0"));
+        assert_prints(&hidden, 2, &["give them with --counts"]);
+        assert_prints(&draft(&desk, &world, &protocol_by(2, SHOWN)), 0, &[]);
+        if rules == 5 {
+            assert_prints(&draft(&desk, &world, &protocol_by(1, SHOWN)), 2, &["name at least 2 members"]);
+        }
+    }
+}
+
+#[test]
+fn a_machine_protocol_that_lacks_a_few_ballots_says_that_nodes_turn_it_away() {
+    let machine = protocol_by(2, "--basis machine --lines 30,12,0,12 --counts 12,0,0,0,0");
+    for (hand, warns) in [(12, false), (13, true)] {
+        let ran = draft(&Desk::new(), &counted(4, &[hand, 0, 0, 0, 0]), &machine);
+        assert_eq!((ran.code, ran.err.contains("turn a scanner's counts away")), (0, warns), "{ran:?}");
+    }
+}
