@@ -1,4 +1,4 @@
-//! An election under rules version 4, from its founding to opened totals, with the commands of the manual.
+//! An election under rules version 5, from its founding to opened totals, with the commands of the manual.
 //!
 //! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
 //! quorum of the other organisations closes a unit, and seals all later stages, without the commission.
@@ -71,25 +71,27 @@ async fn add_court(reader: &mut Reader) {
     }
 }
 
-/// Lets a quorum act for the commission one second after the polls close.
-fn shorten_deadlines(reader: &Reader) {
+/// Lets a quorum act for the commission one second after the polls close, and adds a fifth station. A total needs three
+/// stations whose counts are unknown, and the story discloses those of stations 1 and 2.
+fn adjust_definition(reader: &Reader) {
     let path = reader.desk().join("founding/election/election.toml");
     let text = std::fs::read_to_string(&path).unwrap();
     let text = text.replace("closing_grace = \"2 hours\"", "closing_grace = \"1 second\"");
+    let text = text + "\n[[stations]]\nnumber = 5\nkind = \"abroad\"\nterritory = 3\ntitle = \"Сеул\"\n";
     std::fs::write(&path, text.replace("result = \"20 days\"", "result = \"none\"")).unwrap();
 }
 
-/// Founds `example-small-v4` as docs/guides/founding.md says, but with four organisations, and pins it.
+/// Founds the rehearsal as docs/guides/founding.md says, but with four organisations, and pins it.
 async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
-    let election = format!("example-small-v4 --closes {:02}:{:02}", minutes / 60, minutes % 60);
+    let election = format!("example-small-v5 --closes {:02}:{:02}", minutes / 60, minutes % 60);
     reader.use_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     reader.use_free_ports("127.0.0.1:", &["7004"]);
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
     let mut id = String::new();
     for mut step in reader.steps("docs/guides/founding.md", "A rehearsal on one machine") {
-        step.command = step.command.replace("example-small", &election);
+        step.command = step.command.replace("example-small-v5", &election);
         if step.command.starts_with("tamga ceremony sign") {
             step.command.push_str(" court/organisation/record.key");
         }
@@ -98,7 +100,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
             add_court(reader).await;
             ORGANISATIONS.iter().for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
         } else if step.command.starts_with("tamga election copy") {
-            shorten_deadlines(reader);
+            adjust_definition(reader);
         } else if step.command.starts_with("tamga ceremony draft") {
             let line = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
             id = line.unwrap_or_else(|| panic!("{printed}")).replace(' ', "");
@@ -128,6 +130,10 @@ async fn enrol(reader: &mut Reader) {
         "tamga key new --clear --class member --station 3 --out chair3 secretary3",
         "tamga record draft keys kg-2025 chair3.request secretary3.request --by district --by university \
          --out keys.cbor --submit-with district/record.key university/record.key",
+        "tamga key new --clear --class member --station 4 --out chair4 secretary4",
+        "tamga key new --clear --class member --station 5 --out chair5 secretary5",
+        "tamga record draft keys kg-2025 {chair,secretary}{4,5}.request --by cec --by university --out keys.cbor \
+         --submit-with commission/record.key university/record.key",
         "tamga record draft setup no-scanner kg-2025 --station 3 --unit 1 --by district --out setup.cbor \
          --submit-with district/record.key",
         "printf 'pin,station\\n10101199000001,1\\n10303199000003,2\\n20404199000004,3\\n' > voters.csv",
@@ -151,9 +157,10 @@ async fn appoint_holders(reader: &mut Reader) {
     run(reader, SEAL).await;
 }
 
-/// Runs `tamga record draft WHAT` for a unit, signed and submitted by the members of station 1 or 3.
+/// Runs `tamga record draft WHAT` for a unit, signed and submitted by the members of its station.
 async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str) -> ProgramOutput {
-    let [chair, secretary] = if station == 1 { ["chair", "secretary"] } else { ["chair3", "secretary3"] };
+    let [chair, secretary] =
+        ["chair", "secretary"].map(|role| if station == 1 { role.to_owned() } else { format!("{role}{station}") });
     let signers = format!("--by {chair} --by {secretary} --submit-with {chair}/record.key {secretary}/record.key");
     run(
         reader,
@@ -199,7 +206,7 @@ async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> Str
     id
 }
 
-/// Closes the stations, and records their protocols: station 1 from the page, 3 in one command, and 2 transcribed.
+/// Closes the stations, and records their protocols: station 1 from the page, 2 transcribed, the rest in one command.
 async fn count(reader: &mut Reader, closes_ms: u64) {
     for station in [1, 3] {
         by_members(reader, (station, 1), "open --list-total 1").await;
@@ -226,6 +233,9 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     replace_commission(reader, "seal voting --yes").await;
     for _ in 0..2 {
         assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
+    }
+    for station in [4, 5] {
+        by_members(reader, (station, 1), "protocol --lines 0,0,1,0,1,0,0,1,0,0 --remote 2=0,1,0,0").await;
     }
     let unconfirmed = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(unconfirmed.err.contains("protocol missing or blocked: 3/1"), "{unconfirmed:?}");
@@ -282,9 +292,11 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
         run_step(reader, step).await;
     }
     let status = run(reader, "tamga holders status kg-2025 --json").await.json();
-    assert_eq!(status["totals"][0]["counts"], serde_json::json!([3, 1, 0, 1]), "{status:#}");
+    assert_eq!(status["totals"][0]["counts"], serde_json::json!([3, 3, 0, 1]), "{status:#}");
 
     reader.follow(DAY, "Raising a capacity").await;
+    let confirmed = reader.follow(DAY, "Confirming a protocol").await.remove(0).out;
+    assert!(confirmed.contains("the signed voter list") && confirmed.contains("\n  | "), "{confirmed}");
     let tables = reader.follow(DAY, "Territorial tables").await.pop().unwrap().out;
     assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT MATCH"), "{tables}");
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;

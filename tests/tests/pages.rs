@@ -73,8 +73,8 @@ async fn somebody_tests_an_auditor_with_planted_errors() {
     reader.follow("docs/guides/test-an-auditor.md", "").await;
 }
 
-/// Goes from an empty folder to the first open station using only the page: at most 15 commands, 3 handwritten files,
-/// and the id typed once.
+/// Goes from an empty folder to the first open station using only the page: at most 18 commands, 3 handwritten files,
+/// and the id typed once. Three of the commands appoint the holders.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
     let page = "docs/guides/founding.md";
@@ -83,7 +83,7 @@ async fn somebody_who_has_never_seen_it_founds_a_rehearsal() {
     let steps = reader.steps(page, "A rehearsal on one machine");
     let by_hand = steps.iter().filter(|step| step.command.contains("<<") || step.command.contains("$EDITOR")).count();
     let typed: usize = steps.iter().map(|step| step.command.matches("DIGEST").count()).sum();
-    assert!(steps.len() <= 15 && by_hand <= 3 && typed == 1, "{}, {by_hand}, {typed}: {steps:#?}", steps.len());
+    assert!(steps.len() <= 18 && by_hand <= 3 && typed == 1, "{}, {by_hand}, {typed}: {steps:#?}", steps.len());
     let drafted = steps.iter().position(|step| step.command.starts_with("tamga ceremony draft")).unwrap();
     let mut printed = String::new();
     for step in &steps[..=drafted] {

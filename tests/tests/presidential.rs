@@ -36,19 +36,21 @@ struct Station {
     counts: &'static [usize],
 }
 
-/// Stations 5001 and 5002 have too few ballots to show their counts, and station 9001 is abroad.
-const STATIONS: [Station; 4] = [
+/// Stations 5001 to 5003 have too few ballots to show their counts, and station 9001 is abroad.
+const STATIONS: [Station; 5] = [
     Station { number: 1001, listed: 13, local: 11, visitors: &[(9001, 9)], counts: &[5, 4, 2, 0, 1] },
     Station { number: 5001, listed: 7, local: 6, visitors: &[], counts: &[2, 3, 1, 0, 0] },
     Station { number: 5002, listed: 5, local: 5, visitors: &[], counts: &[3, 1, 1, 0, 0] },
     Station { number: 9001, listed: 9, local: 8, visitors: &[(1001, 12), (5001, 7)], counts: &[4, 4, 1, 1, 0] },
+    Station { number: 5003, listed: 3, local: 3, visitors: &[], counts: &[1, 1, 1, 0, 0] },
 ];
 /// The same voters return for the second round, and the first round's runner-up wins.
-const SECOND_ROUND: [Station; 4] = [
+const SECOND_ROUND: [Station; 5] = [
     Station { counts: &[5, 6, 0, 1], ..STATIONS[0] },
     Station { counts: &[2, 4, 0, 0], ..STATIONS[1] },
     Station { counts: &[3, 2, 0, 0], ..STATIONS[2] },
     Station { counts: &[4, 5, 1, 0], ..STATIONS[3] },
+    Station { counts: &[1, 2, 0, 0], ..STATIONS[4] },
 ];
 
 fn personal_number((station, number): Voter) -> String {
@@ -374,9 +376,9 @@ async fn establish_result(guide: &mut Guide) {
     let results = guide.run("tamga results ROUND --json").await.json();
     let result = &results["certain"]["constituencies"][0];
     assert_eq!(result["outcome"], "second-round", "{result:#}");
-    assert_eq!(result["counts"], json!([14, 12, 5, 1, 1]), "{result:#}");
-    assert_eq!(result["remote_counts"], json!([5, 4, 2, 0, 0]), "{result:#}");
-    assert_eq!((&result["turnout"]["voters"], &result["turnout"]["roll"]), (&json!(33), &json!(34)), "{result:#}");
+    assert_eq!(result["counts"], json!([15, 13, 6, 1, 1]), "{result:#}");
+    assert_eq!(result["remote_counts"], json!([6, 5, 3, 0, 0]), "{result:#}");
+    assert_eq!((&result["turnout"]["voters"], &result["turnout"]["roll"]), (&json!(36), &json!(37)), "{result:#}");
 }
 
 async fn establish_second_result(guide: &mut Guide) {
@@ -392,8 +394,8 @@ async fn establish_second_result(guide: &mut Guide) {
     let results = guide.run("tamga results ROUND --json").await.json();
     let result = &results["certain"]["constituencies"][0];
     assert_eq!(result["outcome"], "elected", "{result:#}");
-    assert_eq!(result["counts"], json!([14, 17, 1, 1]), "{result:#}");
-    assert_eq!(result["remote_counts"], json!([5, 6, 0, 0]), "{result:#}");
+    assert_eq!(result["counts"], json!([15, 19, 1, 1]), "{result:#}");
+    assert_eq!(result["remote_counts"], json!([6, 8, 0, 0]), "{result:#}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -410,6 +412,7 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     define(guide, closes_ms).await;
     guide.follow_as_each_organisation("Each organisation creates its keys").await;
     let signed = found(guide, "round-1").await;
+    assert!(signed.contains("rules version 5") && !signed.contains("weaknesses"), "{signed}");
     assert!(signed.contains("Исаков Данияр") && signed.contains("kg-president-rehearsal"), "{signed}");
     enrol(guide).await;
     vote(guide, &STATIONS).await;
