@@ -19,7 +19,7 @@ use tamga_ledger::verdict::Verdict;
 
 /// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
 /// `late-protocol` are tested separately below.
-const GROUPS: [(&str, &[&str]); 22] = [
+const GROUPS: [(&str, &[&str]); 23] = [
     (
         "second-attempt",
         &[
@@ -112,6 +112,7 @@ const GROUPS: [(&str, &[&str]); 22] = [
         ],
     ),
     ("keys-revoked", &["a device's key revoked"]),
+    ("surplus-keys", &["a device", "registry, devices, scanners, members"]),
     (
         "act-flagged",
         &[
@@ -189,6 +190,8 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
         "a device is replaced",
         "a copy was refused",
         "a device's key revoked",
+        "a device",
+        "registry, devices, scanners, members",
     ];
     assert_eq!(output, reported.into_iter().collect());
 }

@@ -99,6 +99,9 @@ pub(crate) struct Station {
     pub(crate) machine: Option<SecondCount>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) copy: Option<ObserverCopy>,
+    /// Whether a copy could not be compared because its protocol hides counts that are large enough to be shown.
+    #[serde(skip)]
+    pub(crate) has_uncompared_copy: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) identifications: Option<Identifications>,
 }
@@ -118,8 +121,7 @@ pub(crate) enum ObserverCopy {
     Usable(SecondCount),
     /// A count on the observer's copy of the protocol is illegible, or two such copies disagree.
     Unusable,
-    /// The counts on the observer's copy were discarded, because they cover too few ballots for the ledger to publish
-    /// them.
+    /// The counts on the observer's copy were discarded, because the ledger does not publish them.
     Hidden,
 }
 

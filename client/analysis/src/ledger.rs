@@ -10,6 +10,7 @@ use crate::desks::DeskActivity;
 use std::collections::BTreeMap;
 use tamga_author::election::import::TypedProtocol;
 use tamga_ledger::definition::{Definition, Territory};
+use tamga_ledger::irregularities::{UnitNote, notes_of};
 use tamga_ledger::kinds::{self, Basis, Title};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Legal, State, StationRoll, UnitState};
@@ -93,6 +94,9 @@ impl<'a> LedgerDataset<'a> {
             status: self.status(&in_force),
             voters: self.state.roll(number).map(StationRoll::total).map(u64::from),
             copy: self.read_copies(&units),
+            has_uncompared_copy: units
+                .iter()
+                .any(|unit| self.copies.contains_key(unit) && self.hides_large_cell(*unit)),
             identifications: self.count_identifications(&units),
             ..Station::default()
         };
@@ -128,6 +132,10 @@ impl<'a> LedgerDataset<'a> {
         } else {
             Status::Counted
         }
+    }
+
+    fn hides_large_cell(&self, unit: UnitId) -> bool {
+        notes_of(self.state, unit).iter().any(|note| matches!(note, UnitNote::CountsHidden { .. }))
     }
 
     fn count_identifications(&self, units: &[UnitId]) -> Option<Identifications> {

@@ -27,6 +27,8 @@ pub(crate) struct QuickCount {
     pub(crate) unusable: Vec<String>,
     /// The stations whose counts are secret. The observers' copies of their protocols were discarded.
     pub(crate) hidden: Vec<String>,
+    /// The stations with a copy that could not be compared, because the protocol hides counts that it should show.
+    pub(crate) uncompared: Vec<String>,
     /// The estimates for each constituency for which observers supplied at least one copy of a protocol.
     pub(crate) constituencies: Vec<ConstituencyEstimate>,
     /// The stations where the observer's copy differs from the official protocol, largest difference first.
@@ -110,7 +112,9 @@ impl QuickCount {
         };
         let unusable = with_copy(ObserverCopy::Unusable);
         let hidden = with_copy(ObserverCopy::Hidden);
-        Ok(Some(Self { sample, unusable, hidden, constituencies, named }))
+        let uncompared = dataset.stations.iter().filter(|station| station.has_uncompared_copy);
+        let uncompared = uncompared.map(|station| station.id.clone()).collect();
+        Ok(Some(Self { sample, unusable, hidden, uncompared, constituencies, named }))
     }
 }
 

@@ -138,6 +138,10 @@ impl Analysis {
                 lines.push(format!("  {label}: {}", estimate(share, language)));
             }
         }
+        if let Some(count) = self.quick_count.as_ref().filter(|count| !count.uncompared.is_empty()) {
+            let what = language.say("Copies NOT compared, because the protocol hides counts that it should show");
+            lines.push(format!("{what}: {}", count.uncompared.join(", ")));
+        }
         let named = self.named_counts();
         lines.extend((!named.is_empty()).then(|| format!("{}:", language.say("Stations worth a visit"))));
         lines.extend(named.into_iter().map(|(topic, count)| format!("  {}: {count}", topic.title(language))));

@@ -94,9 +94,10 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     let (code, printed) = compared(&[[1, 2, 1, 0, 0, 0], [4, 0, 0, 0, 1, 0], [2, 1, 1, 0, 0, 1]], &[]);
     assert_eq!(
         (code, &printed["compared"], &printed["without_protocol"][0]),
-        (0, &2.into(), &"2/1".into()),
+        (0, &1.into(), &"2/1".into()),
         "{printed:#}"
     );
+    assert_eq!(printed["votes_hidden"], serde_json::json!(["4/1"]));
     assert_eq!(printed["unused_columns"][0], "Заметки");
     let list = path("differences.csv").display().to_string();
     let (code, printed) = compared(&[[1, 1, 2, 0, 0, 0], [4, 0, 0, 0, 3, 0]], &["--out", &list, "--lang", "ru"]);

@@ -109,6 +109,10 @@ impl<'a> Sections<'a> {
             (language.say("Not drawn, and left out"), sample.map_or(&[][..], |sample| &sample.outside)),
             (language.say("Illegible or conflicting copies"), &count.unusable),
             (language.say("Copies of hidden counts, left out"), &count.hidden),
+            (
+                language.say("Copies NOT compared, because the protocol hides counts that it should show"),
+                &count.uncompared,
+            ),
         ];
         html! {
             @if let [only] = count.constituencies.as_slice() { (self.render_estimate(only, language)) }

@@ -79,7 +79,10 @@ impl Influence {
             scenarios.each_ref().map(|results| find(results.as_deref()?, own).cloned());
         let differs = |other: &&CertainResult| present.is_some_and(|present| !has_same_outcome(other, present));
         let changed: Vec<&CertainResult> = if_annulled.iter().chain(&if_reinstated).filter(differs).collect();
-        let holds_in_any_recount = if_recounted.as_ref().filter(differs).is_none();
+        // A station that makes the outcome doubtful may hold more ballots than the capacity that a recount assumes.
+        let doubts = present.into_iter().flat_map(|present| &present.doubts);
+        let is_doubted = doubts.flat_map(|cause| &cause.units).any(|one| one.unit.station == station);
+        let holds_in_any_recount = !is_doubted && if_recounted.as_ref().filter(differs).is_none();
         let is_voting = now.iter().any(|result| result.outcome == Outcome::Voting);
         let answer = if is_voting || present.is_some_and(|present| !is_exact(present)) {
             Answer::Undecided

@@ -6,13 +6,14 @@
 
 use super::facts::{CountEntry, subject_constituency, subject_units};
 use super::influence::Influence;
+use crate::report::notes::{ScannerHold, hides_large_cell};
 use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Basis;
+use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
@@ -23,7 +24,7 @@ use tamga_ledger::tally::{CertainResult, certain_result};
 pub struct LedgerFindings {
     /// The number of audited entries.
     pub(super) size: u64,
-    /// The time of the last audited entry. This time determines which legal acts are in force.
+    /// The time of the last audited entry. Until the Archive seal, this time determines which legal acts are in force.
     pub(super) time_ms: u64,
     /// The entries that the court bundle omits, even though they concern its subject and are covered by its checkpoint.
     pub(super) omitted_entries: Vec<u64>,
@@ -49,6 +50,15 @@ pub struct LedgerFindings {
     /// the result.
     #[serde(skip)]
     pub(super) blocked: BTreeSet<UnitId>,
+    /// The court bundle's units that hide counts which are large enough to be shown.
+    #[serde(skip)]
+    pub(super) needlessly_hidden: BTreeSet<UnitId>,
+    /// The court bundle's units whose scanner counts are held back.
+    #[serde(skip)]
+    pub(super) scanner_holds: BTreeMap<UnitId, ScannerHold>,
+    /// Whether the Archive seal is recorded, after which no act takes effect.
+    #[serde(skip)]
+    pub(super) is_archived: bool,
     /// The full election definition, from the ledger. The copy in a court bundle may be incomplete.
     #[serde(skip)]
     pub(super) definition: Definition,
@@ -109,6 +119,9 @@ impl LedgerFindings {
             },
             acts,
             counts,
+            needlessly_hidden: units.iter().copied().filter(|unit| hides_large_cell(state, *unit)).collect(),
+            scanner_holds: units.iter().filter_map(|unit| Some((*unit, ScannerHold::find(state, *unit)?))).collect(),
+            is_archived: state.seal(Stage::Archive).is_some(),
             blocked: units.into_iter().filter(is_blocked).collect(),
             definition: Definition::clone(definition),
         })

@@ -8,7 +8,7 @@
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
-use crate::report::{WORKBOOK_FILE, majority_in_words, outcome_lines};
+use crate::report::{WORKBOOK_FILE, doubt_lines, majority_in_words, outcome_lines};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_ledger::definition::Definition;
@@ -194,6 +194,13 @@ impl PlainPage<'_> {
             let lines = outcome_lines(known, result, self.language);
             return lines.iter().map(|line| line.trim_matches([' ', '-', '.', ':'])).collect::<Vec<_>>().join(". ");
         }
+        let advisory = self.certain.and_then(|certain| certain.constituency(row.constituency));
+        let doubts = advisory.map(|result| doubt_lines(result, self.language)).unwrap_or_default();
+        let seats = self.tallied_seats(known, row);
+        if doubts.is_empty() { seats } else { format!("{seats}. {}", doubts.join(" ")) }
+    }
+
+    fn tallied_seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
         match &row.seats {
             _ if row.standing.second_round.is_some() => {
                 majority_in_words(known, row, self.language).unwrap_or_default()

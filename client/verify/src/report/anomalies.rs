@@ -3,6 +3,8 @@
 //!
 //! The report makes no accusations. Each line cites the entries that it is based on, so that the reader can check them.
 
+mod unflagged;
+
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::entry::{Entry, Payload};
@@ -14,6 +16,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use unflagged::UnflaggedFinder;
 
 /// The time allowed for submitting a hand protocol before it is reported as late. It runs from the station's closing
 /// time or the end of the embargo, whichever is later.
@@ -78,6 +81,20 @@ pub enum AnomalyKind {
     OtherFlagged,
     /// An entry is dated before the previous one. The finding's `detail` is the difference, in milliseconds.
     TimeSetBack,
+    /// A hand protocol hides counts that are large enough to be shown. `detail` is the number of ballots.
+    CountsHidden,
+    /// The line that is the base of the majority is above the unit's voters or below its ballots. `detail` is the line.
+    LineImplausible,
+    /// An identification took its unit above the ceiling on voters. `detail` is the unit's final number of voters.
+    AboveCeiling,
+    /// A copy differs from a hand protocol that was filed after it. `detail` is that protocol's leaf.
+    EarlierCopyDiffers,
+    /// A station received keys beyond its seats or machines. `detail` is their number.
+    SurplusKeys,
+    /// A station's keys were replaced. `detail` is their number.
+    KeysReplaced,
+    /// A correction has no signer in common with the hand protocol that it replaces.
+    OtherSigners,
 }
 
 impl AnomalyKind {
@@ -210,12 +227,18 @@ pub fn anomalies<E: AsRef<[u8]>>(
     let legal = state.legal();
     let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
+    let mut finder = UnflaggedFinder::new(state);
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
         let back_ms = std::mem::replace(&mut previous_ms, entry.time_ms).saturating_sub(entry.time_ms);
         let step_back = (back_ms > 0).then_some((AnomalyKind::TimeSetBack, "time-set-back", back_ms));
-        for (anomaly, code, detail) in entry_anomalies((state, &legal), &entry).into_iter().chain(step_back) {
-            let scope = record_of(&entry).map(|record| record.scope);
+        let record = record_of(&entry);
+        let own_scope = record.as_ref().map(|record| record.scope);
+        let found = entry_anomalies((state, &legal), &entry, record.as_ref()).into_iter().chain(step_back);
+        let found = found.map(|(anomaly, code, detail)| (anomaly, code, detail, own_scope));
+        let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
+        let unflagged = unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope)));
+        for (anomaly, code, detail, scope) in found.chain(unflagged) {
             let group =
                 groups.entry(anomaly).or_insert_with(|| AnomalyGroup { anomaly, count: 0, findings: Vec::new() });
             group.count += 1;
@@ -275,10 +298,13 @@ fn line(voter: &OnTwoRolls) -> String {
 }
 
 /// Returns the kind, code and detail of each irregularity in one entry.
-fn entry_anomalies(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'static str, u64)> {
-    let record = record_of(entry);
+fn entry_anomalies(
+    known: (&State, &Legal),
+    entry: &Entry,
+    record: Option<&Record>,
+) -> Vec<(AnomalyKind, &'static str, u64)> {
     let number = match &entry.payload {
-        Payload::Full(_) => record.as_ref().map_or(0, |record| record.kind),
+        Payload::Full(_) => record.map_or(0, |record| record.kind),
         Payload::Stub(stub) => stub.kind,
     };
     let Some(kind) = Kind::from_number(number) else { return Vec::new() };
@@ -290,7 +316,7 @@ fn entry_anomalies(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, 
                 let Some(code) = FlagCode::from_number(flag.code) else { continue };
                 found.push((AnomalyKind::from_flag(code), code.slug(), flag.detail));
             }
-            if let Some(record) = &record {
+            if let Some(record) = record {
                 found.extend(record_anomaly(known, entry.time_ms, kind, record));
             }
         }

@@ -248,6 +248,7 @@ impl TableBuilder<'_> {
             // Since rules version 4 it repeats the share, so people do not need it.
             columns.push(if is_official { column.for_programs() } else { column });
         }
+        columns.extend(self.doubt_column());
         let mut rows = Vec::new();
         for (row, view) in self.results.tally.constituencies.iter().zip(&self.results.constituencies) {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
@@ -279,6 +280,7 @@ impl TableBuilder<'_> {
                     None => tally_standing(row, position),
                 });
                 cells.extend(deciding_shares.as_ref().map(|shares| share_cell(shares, place)));
+                cells.extend(self.doubt_cell(row.constituency));
                 rows.push(cells);
             }
         }
@@ -287,7 +289,12 @@ impl TableBuilder<'_> {
 
     fn constituencies(&self) -> Sheet {
         let language = self.language;
-        let columns = vec![
+        // Since rules version 4, the column holds every ballot that may be wrongly counted, remote or not.
+        let uncertain = match self.is_official() {
+            true => language.say("Ballots that may be wrongly counted"),
+            false => language.say("Uncertain remote ballots"),
+        };
+        let mut columns = vec![
             self.constituency_name_column(),
             self.constituency_column(),
             Column::new("hand_units", language.say("Units counted by hand")),
@@ -295,13 +302,14 @@ impl TableBuilder<'_> {
             Column::new("units", language.say("Total units")),
             Column::new("hand_elsewhere_opened", language.say("Hand count includes remote votes")),
             Column::new("machine_elsewhere_opened", language.say("Machine count includes remote votes")),
-            Column::new("hand_elsewhere_uncertain", language.say("Uncertain remote ballots")),
+            Column::new("hand_elsewhere_uncertain", uncertain),
             Column::new("against_all", language.say("Against all")),
             Column::new("invalid", language.say("Invalid ballots")),
             Column::new("outcome", language.say("Outcome")),
             Column::new("annulled_units", language.say("Annulled units")),
             Column::new("took_part", language.say("Ballots counted by hand")),
         ];
+        columns.extend(self.doubt_column());
         let rows = self.results.tally.constituencies.iter().map(|row| {
             let mut last = row.hand.counts.iter().rev().copied();
             let invalid = last.next();
@@ -309,7 +317,7 @@ impl TableBuilder<'_> {
             let (code, words) = outcome(row, language);
             let official = self.official(row.constituency);
             let words = official.map_or(words, |result| tamga_words::results::outcome(result.outcome.slug(), language));
-            vec![
+            let mut cells = vec![
                 self.constituency(row.constituency),
                 row.constituency.into(),
                 row.hand.coverage.n.into(),
@@ -323,7 +331,9 @@ impl TableBuilder<'_> {
                 Cell::Code(code.to_owned(), words.to_owned()),
                 row.standing.annulled_units.len().into(),
                 row.took_part().into(),
-            ]
+            ];
+            cells.extend(self.doubt_cell(row.constituency));
+            cells
         });
         let title =
             if is_single_office(self.definition) { language.say("Results") } else { language.say("Constituencies") };

@@ -39,6 +39,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "elect" => language.say("declares who is elected"),
         "succeed" => language.say("transfers a seat"),
         "raise-capacity" => language.say("raises the limit on ballots"),
+        "confirm" => language.say("confirms a protocol"),
         other => other,
     }
 }

@@ -9,6 +9,7 @@
 //! | `export` | results as tables with documented columns |
 //! | `majority` | explains why a seat that needs a majority was or was not awarded |
 //! | `nist` | results in the NIST SP 1500-100 format |
+//! | `notes`, `corrections` | unusual figures, keys and signers that no verdict flags |
 //! | `outcome` | the certain winners, and the units that keep the other seats open |
 //! | `programs` | the program that each node claims to run |
 //! | `receipt` | a verified receipt as a page |
@@ -19,11 +20,14 @@
 mod act_copies;
 mod anomalies;
 pub mod audit;
+mod corrections;
 mod custody;
 mod export;
 mod labels;
 mod majority;
 mod nist;
+#[doc(hidden)]
+pub mod notes;
 mod outcome;
 mod programs;
 mod receipt;
@@ -37,8 +41,8 @@ pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tabl
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
-pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
+pub(crate) use outcome::{doubt_lines, winner_lines};
 pub use programs::{Program, programs};
 pub use receipt::{receipt_page, render_receipt};
 pub use sheet::text_page;

@@ -86,7 +86,7 @@ pub fn nist_report(
 
 /// Like [`nist_report`], but uses the certain result if the ledger has rules version 4 or later. In that case the
 /// report lists each winner whose seat is certain, and explains why any other seats are undecided. The report also
-/// includes the territories.
+/// includes the territories. Under every version, its notes warn of doubtful outcomes.
 #[must_use]
 pub fn nist_report_with(
     results: &ResultsView,
@@ -96,8 +96,7 @@ pub fn nist_report_with(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
-    let certain = Some(certain).filter(|certain| certain.is_official());
-    build_report(results, certain, definition, election, stamp, made_ms)
+    build_report(results, Some(certain), definition, election, stamp, made_ms)
 }
 
 fn build_report(
@@ -108,6 +107,8 @@ fn build_report(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
+    let explained = certain.filter(|certain| certain.is_official() || certain.has_doubts());
+    let certain = certain.filter(|certain| certain.is_official());
     let date = voting_day(definition);
     let generated = instant(made_ms);
     let official = |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
@@ -133,7 +134,7 @@ fn build_report(
         "Computed from checkpoint of {} entries, SHA-256 root {}, of election {}. Verify with: tamga audit",
         stamp.size, stamp.sha256, stamp.election
     )];
-    notes.extend(certain.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
+    notes.extend(explained.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
     let mut places = reporting_units(results, definition);
     places.extend(territories.iter().filter_map(|result| territory_unit(result, definition)));
     typed_object(

@@ -4,7 +4,7 @@ use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome};
+use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome, Remedy};
 use tamga_words::{results as words, say};
 
 /// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
@@ -20,11 +20,14 @@ pub fn is_single_office(definition: &Definition) -> bool {
 #[must_use]
 pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
     let mut lines = winner_lines(known, result, language);
+    lines.extend(doubt_lines(result, language));
     if result.remote_unproven {
         let warning = language.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers");
         lines.push(warning.to_owned());
     }
-    if result.is_decided() && !result.bound.causes.is_empty() {
+    if result.is_decided() && only_needs_confirmation(result) {
+        lines.push(language.say("Unconfirmed figures cannot change this outcome:").to_owned());
+    } else if result.is_decided() && !result.bound.causes.is_empty() {
         lines.push(language.say("Uncounted ballots cannot change this outcome:").to_owned());
     }
     for cause in &result.bound.causes {
@@ -34,6 +37,24 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
         }
     }
     lines
+}
+
+/// Returns the warning that belongs beside a doubtful outcome, followed by its causes. Returns no lines if there are no
+/// doubts.
+pub(crate) fn doubt_lines(result: &CertainResult, language: Language) -> Vec<String> {
+    if result.doubts.is_empty() {
+        return Vec::new();
+    }
+    let warning = language
+        .say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate");
+    let causes = result.doubts.iter().map(|cause| format!("- {}", describe_cause(cause, language)));
+    std::iter::once(format!("{warning}:")).chain(causes).collect()
+}
+
+/// Returns whether a confirmation would resolve everything that is uncertain about a result.
+fn only_needs_confirmation(result: &CertainResult) -> bool {
+    let causes = &result.bound.causes;
+    !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
 }
 
 /// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
@@ -57,7 +78,7 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
             continue;
         }
         let label = format!("{} {}", language.say("Constituency"), result.constituency);
-        let is_brief = result.is_decided() && !result.remote_unproven;
+        let is_brief = result.is_decided() && !result.remote_unproven && result.doubts.is_empty();
         let describe = if is_brief { winner_lines } else { outcome_lines };
         let mut own = describe(known, result, language).into_iter();
         lines.extend(own.next().map(|first| format!("{label}. {first}")));
@@ -85,6 +106,9 @@ pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, languag
             return vec![language.say("Nobody is elected: no candidate who can win has any votes").to_owned()];
         }
         Outcome::Elected | Outcome::SecondRound => return vec![format!("{outcome}: {}", names(named))],
+        Outcome::Undecided if only_needs_confirmation(result) => {
+            lines.push(language.say("Not decided: unconfirmed figures could change the outcome").to_owned());
+        }
         _ => lines.push(outcome.to_owned()),
     }
     if result.second_round {

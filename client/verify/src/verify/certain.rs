@@ -29,6 +29,13 @@ impl CertainView {
         self.constituencies.iter().any(|result| !result.advisory)
     }
 
+    /// Returns whether any constituency's outcome needs a warning.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_doubts(&self) -> bool {
+        self.constituencies.iter().any(|result| !result.doubts.is_empty())
+    }
+
     /// Looks up a constituency's certain result, whether it is official or only advisory.
     #[must_use]
     pub fn constituency(&self, number: u32) -> Option<&CertainResult> {

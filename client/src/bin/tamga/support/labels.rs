@@ -96,6 +96,13 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'st
         AnomalyKind::RollFlagged => language.say("late or duplicate additions to rolls"),
         AnomalyKind::UnitFlagged => language.say("units declared closed, reopened or never opened"),
         AnomalyKind::TimeSetBack => language.say("steps back in the ledger's time"),
+        AnomalyKind::CountsHidden => language.say("protocols that hide counts which they should show"),
+        AnomalyKind::LineImplausible => language.say("protocols whose number of voters differs from the ledger's"),
+        AnomalyKind::AboveCeiling => language.say("units above their ceiling on voters"),
+        AnomalyKind::EarlierCopyDiffers => language.say("copies that differ from a later protocol"),
+        AnomalyKind::SurplusKeys => language.say("surplus keys"),
+        AnomalyKind::KeysReplaced => language.say("replacement of keys"),
+        AnomalyKind::OtherSigners => language.say("corrections by entirely different signers"),
         AnomalyKind::OtherRefused => language.say("other rejected records"),
         AnomalyKind::OtherFlagged => language.say("other flags"),
     }

@@ -67,6 +67,13 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
             let blocked = language.say("The hand protocol fails a check and is left out of the result.");
             text += &format!(" {}", from_ledger(blocked));
         }
+        if facts.ledger.is_some_and(|ledger| ledger.needlessly_hidden.contains(&unit)) {
+            let hidden = format!("{}.", tamga_words::results::reason("counts-hidden", language));
+            text += &format!(" {}", from_ledger(&hidden));
+        }
+        if let Some(hold) = facts.ledger.and_then(|ledger| ledger.scanner_holds.get(&unit)) {
+            text += &format!(" {}", from_ledger(hold.describe(language)));
+        }
         lines.push((weight, format!("{} {unit}. {text}", language.say("Unit"))));
     }
     lines.sort_by_key(|(weight, _)| Reverse(*weight));

@@ -99,6 +99,7 @@ fn status(act: &RecordedAct, ledger: &LedgerFindings, language: Language) -> Str
             say!(language, "Not in force: suspended by act {number}.", number = later.number)
         }
         Some(later) => say!(language, "Not in force: cancelled by act {number}.", number = later.number),
+        None if ledger.is_archived => language.say("Not in force: the election was archived first.").to_owned(),
         None => language.say("Not in force yet.").to_owned(),
     }
 }

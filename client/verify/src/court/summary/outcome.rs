@@ -4,7 +4,7 @@ use super::{Section, abbreviate, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::influence::{Answer, Influence, has_same_outcome};
 use crate::evidence::Language;
-use crate::report::{advisory_note, winner_lines};
+use crate::report::{advisory_note, doubt_lines, winner_lines};
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{CertainResult, Outcome};
@@ -24,6 +24,8 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines = Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, language).to_owned()));
     if let Some((known, result)) = facts.constituency().zip(ledger.result.as_ref()) {
         lines.push(say!(language, "As it stands. {result}.", result = describe_result(known, result, language)));
+        let doubts = doubt_lines(result, language);
+        lines.extend((!doubts.is_empty()).then(|| doubts.join(" ")));
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
             lines.extend(scenarios(known, result, influence, language));
         }

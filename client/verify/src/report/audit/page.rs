@@ -2,6 +2,7 @@
 
 use super::describe::{check_name, class_name, sentence, step_back_sentence};
 use crate::evidence::Language;
+use crate::report::notes::LedgerNotes;
 use crate::report::programs::{Program, programs};
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
 use crate::report::summary_lines;
@@ -51,18 +52,35 @@ pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
 /// version), and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], &[], language))
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
 }
 
 /// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
 #[must_use]
 pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
+    page_with_notes(about, state, certain, None)
+}
+
+/// Like [`page_with_result`], with the notes about the ledger.
+#[doc(hidden)]
+#[must_use]
+pub fn page_with_notes(
+    about: &AuditPage<'_>,
+    state: &State,
+    certain: &CertainView,
+    notes: Option<&LedgerNotes>,
+) -> String {
     let programs = programs(state);
     let paper_audit = tamga_paper_audit::status(state).filter(|_| about.report.ok);
     sheet(&about.title.ky, |language| {
         let result = if about.report.ok { summary_lines(certain, state.definition(), language) } else { Vec::new() };
         let paper = paper_audit.as_ref().map(|status| super::paper_audit_summary(status, state.definition(), language));
-        section(about, &programs, state.steps_back(), &result, &paper.unwrap_or_default(), language)
+        let texts = [
+            (language.say("Result"), result),
+            (language.say("Paper audit"), paper.unwrap_or_default()),
+            (language.say("Worth checking"), notes.map(|notes| notes.lines(language)).unwrap_or_default()),
+        ];
+        section(about, &programs, state.steps_back(), &texts, language)
     })
 }
 
@@ -95,8 +113,7 @@ fn section(
     about: &AuditPage<'_>,
     programs: &[Program],
     steps_back: &[StepBack],
-    result: &[String],
-    paper_audit: &[String],
+    texts: &[(&str, Vec<String>)],
     language: Language,
 ) -> Markup {
     let report = about.report;
@@ -115,13 +132,9 @@ fn section(
         h2 { (language.say("What was found")) }
         (findings(report, language))
         @for step in steps_back { p { (step_back_sentence(step, language)) } }
-        @if !result.is_empty() {
-            h2 { (language.say("Result")) }
-            p.text { (result.join("\n")) }
-        }
-        @if !paper_audit.is_empty() {
-            h2 { (language.say("Paper audit")) }
-            p.text { (paper_audit.join("\n")) }
+        @for (title, lines) in texts.iter().filter(|(_, lines)| !lines.is_empty()) {
+            h2 { (title) }
+            p.text { (lines.join("\n")) }
         }
         h2 { (language.say("What was checked")) }
         @let names = ["№", language.say("Class"), language.say("Check"), language.say("Findings")];

@@ -3,7 +3,7 @@
 use super::{TableBuilder, share_cell};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
-use tamga_ledger::tally::{CertainResult, ElectedCandidate, TerritoryResult};
+use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
 use tamga_words::{Language, results as words};
 
@@ -14,17 +14,35 @@ fn labelled_cell(slug: &str, word: fn(&str, Language) -> &str, language: Languag
 
 impl TableBuilder<'_> {
     /// Builds the tables for the certain result and, if the election has any, for the territories. Under rules versions
-    /// 1 to 3 the certain result is only advisory, so its tables are omitted unless there are uncounted ballots.
+    /// 1 to 3 the certain result is only advisory, so its tables are omitted unless there are uncounted ballots or
+    /// doubts.
     pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
         let mut tables = Vec::new();
-        if certain.constituencies.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {
-            tables.push(("outcomes.csv", self.build_outcomes(&certain.constituencies)));
-            tables.push(("uncounted.csv", self.build_uncounted(&certain.constituencies)));
+        let results = &certain.constituencies;
+        if certain.has_doubts() || results.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {
+            tables.push(("outcomes.csv", self.build_outcomes(results)));
+            let title = self.language.say("Uncounted ballots");
+            tables.push(("uncounted.csv", self.build_causes(title, results, |result| &result.bound.causes)));
+        }
+        if certain.has_doubts() {
+            let title = self.language.say("Doubtful outcome");
+            tables.push(("doubts.csv", self.build_causes(title, results, |result| &result.doubts)));
         }
         if !certain.territories.is_empty() {
             tables.push(("territories.csv", self.build_territories(&certain.territories)));
         }
         tables
+    }
+
+    /// Returns the column that warns of doubtful outcomes. A table only has it if some outcome is doubtful.
+    pub(super) fn doubt_column(&self) -> Option<Column> {
+        self.certain?.has_doubts().then(|| Column::new("doubtful", self.language.say("Doubtful outcome")))
+    }
+
+    /// Returns a constituency's cell in the [`doubt_column`](Self::doubt_column), if there is one.
+    pub(super) fn doubt_cell(&self, constituency: u32) -> Option<Cell> {
+        let certain = self.certain.filter(|certain| certain.has_doubts())?;
+        Some(certain.constituency(constituency).is_some_and(|result| !result.doubts.is_empty()).into())
     }
 
     /// Builds a table cell that lists candidates: by ballot position in machine-readable output, and by name in
@@ -38,7 +56,7 @@ impl TableBuilder<'_> {
 
     fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {
         let language = self.language;
-        let columns = vec![
+        let mut columns = vec![
             self.constituency_name_column(),
             self.constituency_column(),
             Column::new("advisory", language.say("Advisory only")),
@@ -55,9 +73,10 @@ impl TableBuilder<'_> {
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
         ];
+        columns.extend(self.doubt_column());
         let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
         let rows = results.iter().map(|result| {
-            vec![
+            let mut cells = vec![
                 self.constituency(result.constituency),
                 result.constituency.into(),
                 result.advisory.into(),
@@ -73,12 +92,14 @@ impl TableBuilder<'_> {
                 result.base.value.into(),
                 result.turnout.voters.into(),
                 result.turnout.hundredths.map(Cell::Share).into(),
-            ]
+            ];
+            cells.extend(self.doubt_cell(result.constituency));
+            cells
         });
         self.sheet(language.say("Outcomes"), columns, rows)
     }
 
-    fn build_uncounted(&self, results: &[CertainResult]) -> Sheet {
+    fn build_causes(&self, title: &str, results: &[CertainResult], causes: fn(&CertainResult) -> &Vec<Cause>) -> Sheet {
         let language = self.language;
         let columns = vec![
             Column::from(language.say("Station name")).name().for_people(),
@@ -92,7 +113,7 @@ impl TableBuilder<'_> {
         ];
         let mut rows = Vec::new();
         for result in results {
-            for cause in &result.bound.causes {
+            for cause in causes(result) {
                 rows.extend(cause.units.iter().map(|one| {
                     vec![
                         self.station(one.unit.station),
@@ -107,7 +128,7 @@ impl TableBuilder<'_> {
                 }));
             }
         }
-        self.sheet(language.say("Uncounted ballots"), columns, rows)
+        self.sheet(title, columns, rows)
     }
 
     /// Builds one row per territory, constituency and ballot position. A territory whose stations show no counts gets

@@ -15,10 +15,13 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::{phase_word, role_word};
+use tamga_client::report::notes::{ScannerHold, describe_note};
 use tamga_client::report::{
     ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
 };
 use tamga_client::verify::VerifiedSource;
+use tamga_ledger::irregularities::{UnitNote, notes_of};
+use tamga_ledger::kinds::CountersignFinding;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Collision;
 use tamga_ledger::summary::paper_address;
@@ -32,6 +35,12 @@ struct UnitOutput {
     report: UnitReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<UnitCountingDetails>,
+    /// The notes about figures that are worth checking, although no verdict flags them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<UnitNote>,
+    /// Why the scanner's counts are held back, if they are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    held_scanner: Option<ScannerHold>,
     #[serde(skip)]
     is_single_office: bool,
 }
@@ -50,7 +59,14 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
         report.protocols.iter_mut().for_each(|version| version.qr = paper_address(site, &version.code));
     }
     let details = UnitCountingDetails::from_state(&state, unit);
-    let content = UnitOutput { checkpoint, report, details, is_single_office: is_single_office(state.definition()) };
+    let content = UnitOutput {
+        checkpoint,
+        report,
+        details,
+        notes: notes_of(&state, unit),
+        held_scanner: ScannerHold::find(&state, unit),
+        is_single_office: is_single_office(state.definition()),
+    };
     output.print_verified(NAME, &content, || format_unit(&content, language));
     Ok(())
 }
@@ -62,7 +78,7 @@ fn format_flags(flags: &[u16], language: Language) -> String {
 }
 
 fn format_unit(content: &UnitOutput, language: Language) -> String {
-    let UnitOutput { checkpoint, report, details, is_single_office } = content;
+    let UnitOutput { checkpoint, report, details, notes, held_scanner, is_single_office } = content;
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
     let out = match report.box_out {
         true => language.say(", the mobile box is out"),
@@ -114,12 +130,19 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
     }
     report.protocols.iter().for_each(|version| text += &format_protocol(version, *is_single_office, language));
     details.iter().for_each(|details| text += &details.text(*is_single_office, language));
+    let notes = notes.iter().map(|note| describe_note(*note, language));
+    for line in notes.chain(held_scanner.map(|hold| hold.describe(language).to_owned())) {
+        let _ = writeln!(text, "  {line}");
+    }
     for countersign in &report.countersigned {
         let about = match countersign.protocol {
             Some(protocol) => format!("{leaf} {protocol}"),
             None => language.say("no protocol in force").to_owned(),
         };
         let differing = match countersign.differing {
+            0 if countersign.finding == CountersignFinding::Copy && !countersign.compared => {
+                format!("  {}", language.say("Copy not compared"))
+            }
             0 => String::new(),
             figures => format!("  {}: {figures}", language.say("figures that DIFFER")),
         };

@@ -1,4 +1,5 @@
-//! The part of `tamga unit` that rules version 4 adds: how the unit counts, and whether its hidden cells are proven.
+//! The part of `tamga unit` that rules versions 4 and 5 add: how the unit counts, why its protocol is blocked, and
+//! whether its hidden cells are proven.
 
 use serde::Serialize;
 use tamga_ledger::record::UnitId;
@@ -13,6 +14,12 @@ pub(crate) struct UnitCountingDetails {
     is_unused: bool,
     /// The first constituency for which the protocol has more ballots than the unit's capacity.
     above_capacity: Option<AboveCapacity>,
+    /// Why the hand protocol is blocked, if it is.
+    blocked: Option<BlockReason>,
+    /// Whether two organisations have confirmed the hand protocol.
+    is_confirmed: bool,
+    #[serde(skip)]
+    can_be_confirmed: bool,
     hidden_cells: Vec<HiddenCellView>,
 }
 
@@ -37,7 +44,8 @@ impl UnitCountingDetails {
             let cell = state.hidden_cell_in_force(unit, known.number)?;
             Some(HiddenCellView { constituency: known.number, ballots: cell.ballots, status: cell.status })
         });
-        let above_capacity = match state.block_reason(unit) {
+        let blocked = state.block_reason(unit);
+        let above_capacity = match blocked {
             Some(BlockReason::AboveCapacity { constituency, ballots, capacity }) => {
                 Some(AboveCapacity { constituency, ballots, capacity })
             }
@@ -48,6 +56,9 @@ impl UnitCountingDetails {
             scanner_failed: state.scanner_failed(unit),
             is_unused: state.is_unused(unit),
             above_capacity,
+            blocked,
+            is_confirmed: state.is_confirmed(unit),
+            can_be_confirmed: state.rules() >= 5 && blocked.is_some_and(|reason| reason != BlockReason::HardRelation),
             hidden_cells: hidden_cells.collect(),
         })
     }
@@ -57,6 +68,13 @@ impl UnitCountingDetails {
             (!self.has_scanner, language.say("has no ballot scanner and counts by hand only")),
             (self.scanner_failed, language.say("its ballot scanner has failed")),
             (self.is_unused, language.say("was not used and has no ballots")),
+            (self.is_confirmed, language.say("Two organisations have checked the paper and confirmed this protocol.")),
+            (
+                self.blocked == Some(BlockReason::ImposedKeys),
+                language.say(
+                    "This protocol is not counted: its majority depends on keys that organisations gave the station.",
+                ),
+            ),
         ];
         let mut lines: Vec<String> =
             facts.iter().filter(|(applies, _)| *applies).map(|(_, text)| (*text).to_owned()).collect();
@@ -78,6 +96,17 @@ impl UnitCountingDetails {
                     capacity
                 ),
             });
+        }
+        if let Some(BlockReason::AboveCeiling { voters, ceiling }) = self.blocked {
+            lines.push(say!(
+                language,
+                "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
+                voters,
+                ceiling
+            ));
+        }
+        if self.can_be_confirmed {
+            lines.push(tamga_words::results::remedy("confirmation", language).to_owned());
         }
         for HiddenCellView { constituency, ballots, status } in &self.hidden_cells {
             let status = match status {

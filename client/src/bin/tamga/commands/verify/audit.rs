@@ -15,8 +15,9 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::report::audit::{
-    AuditPage, not_proven, page_with_result, paper_audit_summary, program_word, sentence, step_back_sentence,
+    AuditPage, not_proven, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
+use tamga_client::report::notes::LedgerNotes;
 use tamga_client::report::{Program, programs, summary_lines};
 use tamga_client::verify::{CertainView, VerifiedSource, VerifyError};
 use tamga_ledger::audit::Report;
@@ -50,6 +51,9 @@ struct AuditOutput {
     /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
     #[serde(skip_serializing_if = "Option::is_none")]
     paper_audit: Option<AuditStatus>,
+    /// The notes about figures and keys that break no rule. Absent unless the audit passed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notes: Option<LedgerNotes>,
     audit: Value,
 }
 
@@ -87,6 +91,7 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let report = &audited.report;
     let programs = programs(&audited.state);
     let certain = CertainView::new(&audited.state);
+    let notes = report.ok.then(|| LedgerNotes::new(&audited.state, &opened));
     if let Some(path) = &arguments.html {
         let election = checkpoint.election.to_string();
         let about = AuditPage {
@@ -100,14 +105,20 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        write_file(disk, path, page_with_result(&about, &audited.state, &certain).as_bytes())?;
+        write_file(disk, path, page_with_notes(&about, &audited.state, &certain, notes.as_ref()).as_bytes())?;
     }
     let definition = audited.state.definition();
     let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
     let paper_audit = tamga_paper_audit::status(&audited.state).filter(|_| report.ok);
     let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, output.language()));
-    let sections =
-        [(output.language().say("Result"), result), (output.language().say("Paper audit"), paper.unwrap_or_default())];
+    let sections = [
+        (output.language().say("Result"), result),
+        (output.language().say("Paper audit"), paper.unwrap_or_default()),
+        (
+            output.language().say("Worth checking"),
+            notes.as_ref().map(|notes| notes.lines(output.language())).unwrap_or_default(),
+        ),
+    ];
     let content = AuditOutput {
         checkpoint,
         confidential: audited.confidential,
@@ -117,6 +128,7 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
         steps_back: audited.state.steps_back().to_vec(),
         certain: if report.ok { certain.constituencies } else { Vec::new() },
         paper_audit,
+        notes,
         audit: report_to_json(report),
     };
     let text = || format_audit(&content, report, &sections, arguments.findings, output.language());

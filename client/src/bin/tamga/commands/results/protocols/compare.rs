@@ -12,9 +12,11 @@ use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::election::import::{RowFault, TypedProtocol};
+use tamga_client::report::notes::hides_large_cell;
 use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::definition::Definition;
@@ -45,6 +47,11 @@ struct ComparisonOutput {
     differing: Vec<DifferingCopy>,
     /// The units for which an observer has a copy of the protocol but the ledger has no protocol.
     without_protocol: Vec<String>,
+    /// The units whose protocol hides the votes that the observer's copy has. Such a copy only counts as compared if
+    /// its other figures differ.
+    votes_hidden: Vec<String>,
+    /// The units in `votes_hidden` that have enough ballots to show their votes.
+    counts_hidden: Vec<String>,
     #[serde(flatten)]
     left_out: SkippedRows,
 }
@@ -121,6 +128,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();
+    let mut votes_hidden = BTreeSet::new();
     let mut compared = 0;
     let mut with_votes = 0;
     for copy in &typed.protocols {
@@ -132,8 +140,14 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
             continue;
         };
         let has_votes = copy.counts.iter().any(Option::is_some);
-        compared += usize::from(has_votes || !copy.lines.is_empty());
-        with_votes += usize::from(has_votes);
+        let protocol = state.unit(copy.unit).and_then(|unit| unit.protocol(Basis::Hand));
+        if has_votes && protocol.is_some_and(|protocol| protocol.counts.is_empty()) {
+            votes_hidden.insert(copy.unit);
+            compared += usize::from(!one.figures.is_empty());
+        } else {
+            compared += usize::from(has_votes || !copy.lines.is_empty());
+            with_votes += usize::from(has_votes);
+        }
         if !one.figures.is_empty() {
             differing.push(one);
         }
@@ -147,14 +161,26 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     }
     differing.sort_by_key(|one| Reverse(one.rank()));
     let illegible = typed.illegible;
-    let content =
-        ComparisonOutput { checkpoint, compared, with_votes, illegible, differing, without_protocol, left_out };
+    let large = votes_hidden.iter().filter(|unit| hides_large_cell(&state, **unit));
+    let counts_hidden = large.map(ToString::to_string).collect();
+    let votes_hidden = votes_hidden.iter().map(ToString::to_string).collect();
+    let content = ComparisonOutput {
+        checkpoint,
+        compared,
+        with_votes,
+        illegible,
+        differing,
+        without_protocol,
+        votes_hidden,
+        counts_hidden,
+        left_out,
+    };
     if let Some(file) = file {
         file.write(&[content.table(definition, form, output.language())], disk)?;
     }
     let (outcome, done) = match (compared, content.differing.len()) {
-        (0, _) => ("unchecked", Err(Failure::Reported(FailureKind::Unchecked))),
-        (_, 0) => ("clean", Ok(())),
+        (1.., 0) if content.counts_hidden.is_empty() => ("clean", Ok(())),
+        (0, _) | (_, 0) => ("unchecked", Err(Failure::Reported(FailureKind::Unchecked))),
         _ => ("findings", Err(Failure::Reported(FailureKind::Refuted))),
     };
     output.print(NAME, outcome, &content, || content.text(definition, form, output.language()));
@@ -314,6 +340,13 @@ impl ComparisonOutput {
         if !self.without_protocol.is_empty() {
             let what = language.say("no protocol in the ledger yet");
             let _ = writeln!(text, "{what}: {}", self.without_protocol.join(", "));
+        }
+        let hidden = [
+            (language.say("Votes NOT compared, because the protocol hides them"), &self.votes_hidden),
+            (tamga_words::results::reason("counts-hidden", language), &self.counts_hidden),
+        ];
+        for (what, units) in hidden.iter().filter(|(_, units)| !units.is_empty()) {
+            let _ = writeln!(text, "{what}: {}", units.join(", "));
         }
         text += &self.left_out.text(language);
         text

@@ -1,13 +1,15 @@
 //! Prints one constituency: its counts, its winners, and what could still change them.
 
-use super::{format_coverage, format_missing_units, join_list};
+use super::{HeldScanner, format_coverage, format_missing_units, join_list};
 use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
 use std::fmt::Write as _;
+use tamga_client::report::notes::ScannerHold;
 use tamga_client::report::{advisory_note, is_single_office, majority_in_words, outcome_lines};
 use tamga_client::verify::ConstituencyView;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
+use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
 };
@@ -36,12 +38,13 @@ pub(super) struct ConstituencySection<'a> {
     pub(super) row: &'a ConstituencyResult,
     pub(super) view: &'a ConstituencyView,
     pub(super) certain: &'a CertainResult,
+    pub(super) held_scanners: &'a [HeldScanner],
     pub(super) language: Language,
 }
 
 impl ConstituencySection<'_> {
     pub(super) fn text(&self) -> String {
-        let Self { definition, known, row, view, certain, language } = *self;
+        let Self { definition, known, row, view, certain, held_scanners, language } = *self;
         let mut lines = vec![constituency_heading(known, definition, language)];
         let reported = |result: &BasisResult| match certain.advisory {
             true => format_basis(result, language),
@@ -51,14 +54,27 @@ impl ConstituencySection<'_> {
         let lacking = format_missing_units(&view.missing_by_hand, "; ", language);
         lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), reported(&row.hand)));
         let machine = reported(&row.machine);
-        let lacking = format_missing_units(&view.missing_by_machine, "; ", language);
+        let hold_of = |unit: &UnitId| {
+            let place = held_scanners.binary_search_by_key(unit, |held| held.unit).ok()?;
+            held_scanners.get(place).map(|held| held.reason)
+        };
+        let units_with = |hold: Option<ScannerHold>| -> Vec<UnitId> {
+            view.missing_by_machine.iter().copied().filter(|unit| hold_of(unit) == hold).collect()
+        };
+        let lacking = format_missing_units(&units_with(None), "; ", language);
         let preliminary = language.say("preliminary");
         lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
+        for hold in [ScannerHold::Withheld, ScannerHold::Waiting] {
+            let units = units_with(Some(hold));
+            if !units.is_empty() {
+                lines.push(format!("{:<10} {}: {}", "", abbreviate_list(&units), hold.describe(language)));
+            }
+        }
         lines.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
         format!("{}\n\n{}", lines.join("\n  "), format_seat_holders(row, view, certain, language))
     }
 
-    /// Formats the result under rules version 4.
+    /// Formats the result since rules version 4.
     fn certain_lines(&self) -> Vec<String> {
         let Self { definition, known, certain, language, .. } = *self;
         let mut lines = vec![turnout_line(&certain.turnout, language)];
@@ -95,7 +111,7 @@ impl ConstituencySection<'_> {
 
     /// Formats a constituency's result under rules versions 1 to 3, followed by its advisory result.
     fn tally_lines(&self) -> Vec<String> {
-        let Self { definition, known, row, view, certain, language } = *self;
+        let Self { definition, known, row, view, certain, language, .. } = *self;
         let (shares, base) = shares_with_base(row, view, definition, language);
         let mut lines = Vec::from_iter(matches!(shares, Shares::Shown { .. }).then_some(base));
         let elected = match &row.seats {
@@ -107,8 +123,9 @@ impl ConstituencySection<'_> {
         if definition.needs_majority() && row.recounts().is_empty() {
             lines.extend(majority_in_words(known, row, language));
         }
-        // Without uncounted ballots or an unproven total, the advisory result only repeats the tally.
-        if certain.outcome != Outcome::Voting && (certain.remote_unproven || !certain.bound.causes.is_empty()) {
+        // Without uncounted ballots, doubts or an unproven total, the advisory result only repeats the tally.
+        let is_uncertain = certain.remote_unproven || !certain.bound.causes.is_empty() || !certain.doubts.is_empty();
+        if certain.outcome != Outcome::Voting && is_uncertain {
             lines.push(advisory_note(language).to_owned());
             lines.extend(outcome_lines(known, certain, language).iter().map(|line| format!("  {line}")));
         }

@@ -17,6 +17,7 @@ use constituency::ConstituencySection;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
+use tamga_client::report::notes::{ScannerHold, hides_large_cell};
 use tamga_client::report::{
     Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, is_single_office, issuer_word,
     surviving_copies, withheld_word, withheld_word_v4,
@@ -44,6 +45,18 @@ struct ResultsOutput {
     deciding_shares: Vec<DecidingShares>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     surviving_copies: Vec<SurvivingCopy>,
+    /// The units whose scanner counts are held back for secrecy, in ascending order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    held_scanners: Vec<HeldScanner>,
+    /// The units that hide counts which are large enough to be shown, in ascending order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    counts_hidden: Vec<UnitId>,
+}
+
+#[derive(Serialize)]
+struct HeldScanner {
+    unit: UnitId,
+    reason: ScannerHold,
 }
 
 /// The vote shares used to determine whether a candidate has the required majority.
@@ -114,8 +127,21 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
             DecidingShares { constituency: row.constituency, took_part, shares }
         })
         .collect();
-    let surviving_copies = surviving_copies(state.acts(), state.time_ms());
-    let content = ResultsOutput { checkpoint, size, results, certain, deciding_shares, surviving_copies };
+    let surviving_copies = surviving_copies(state.acts(), state.legal_time_ms(state.time_ms()));
+    let units = || results.units.iter().map(|one| one.unit);
+    let held_scanners =
+        units().filter_map(|unit| Some(HeldScanner { unit, reason: ScannerHold::find(&state, unit)? })).collect();
+    let counts_hidden = units().filter(|unit| hides_large_cell(&state, *unit)).collect();
+    let content = ResultsOutput {
+        checkpoint,
+        size,
+        results,
+        certain,
+        deciding_shares,
+        surviving_copies,
+        held_scanners,
+        counts_hidden,
+    };
     if let Some(file) = file {
         let stamp = Stamp {
             election: content.checkpoint.election.to_string(),
@@ -162,7 +188,7 @@ fn format_results(
     arguments: &ResultsArgs,
     language: Language,
 ) -> String {
-    let ResultsOutput { checkpoint, size, results, certain, surviving_copies, .. } = content;
+    let ResultsOutput { checkpoint, size, results, certain, surviving_copies, held_scanners, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
     let mut text = format!("{}  {final_or_not}\n  {}\n", headline(true, language), checkpoint.describe(language));
     if *size != checkpoint.size {
@@ -170,7 +196,7 @@ fn format_results(
     }
     if let Some(number) = arguments.territory {
         let details = format_territory(&certain.territories, number, definition, language);
-        return format!("{text}\n{details}{}", format_units(results, certain, language));
+        return format!("{text}\n{details}{}", format_units(content, language));
     }
     let on_roll = language.say("voters on the roll");
     let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
@@ -214,11 +240,11 @@ fn format_results(
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         let number = row.constituency;
         if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
-            text += &ConstituencySection { definition, known, row, view, certain, language }.text();
+            text += &ConstituencySection { definition, known, row, view, certain, held_scanners, language }.text();
         }
     }
     if arguments.constituency.is_some() {
-        text += &format_units(results, certain, language);
+        text += &format_units(content, language);
     } else {
         text += &format_territory_overview(&certain.territories, 0, definition, language);
     }
@@ -276,7 +302,8 @@ fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 }
 
 /// Formats each unit's counts for its own constituency.
-fn format_units(results: &ResultsView, certain: &CertainView, language: Language) -> String {
+fn format_units(content: &ResultsOutput, language: Language) -> String {
+    let ResultsOutput { results, certain, held_scanners, counts_hidden, .. } = content;
     let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
     let own = language.say("Units (local ballots)");
     let mut text = format!("{own}\n");
@@ -288,9 +315,15 @@ fn format_units(results: &ResultsView, certain: &CertainView, language: Language
         };
         let annulled =
             if unit.annulled_by.is_empty() { String::new() } else { format!("  {}", language.say("ANNULLED")) };
-        let why = unit
+        let mut why = unit
             .withheld
             .map_or_else(String::new, |why| format!("  {}: {}", language.say("withheld"), explain(why, language)));
+        if counts_hidden.binary_search(&unit.unit).is_ok() {
+            let _ = write!(why, "  {}.", tamga_words::results::reason("counts-hidden", language));
+        }
+        if let Some(held) = held_scanners.iter().find(|held| held.unit == unit.unit) {
+            let _ = write!(why, "  {}", held.reason.describe(language));
+        }
         let hand = format_counts(&unit.hand);
         let machine = format_counts(&unit.machine);
         let _ =

@@ -1,0 +1,132 @@
+//! Ties the ledger's notes about units and keys to entries, and finds what only a reader of all entries can see.
+
+use super::AnomalyKind;
+use crate::report::corrections::{are_disjoint, signing_members};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, unit_notes};
+use tamga_ledger::kinds::{Basis, Body as _, Countersign, CountersignFinding, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_ledger::verdict::{FlagCode, Verdict};
+
+/// An irregularity that no verdict flags. A record about the whole election can register a station's keys, so `scope`
+/// may differ from the record's.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Unflagged {
+    pub(super) anomaly: AnomalyKind,
+    pub(super) code: &'static str,
+    pub(super) detail: u64,
+    pub(super) scope: Scope,
+}
+
+/// Finds the irregularities that no verdict flags. It must see the entries in ledger order.
+pub(super) struct UnflaggedFinder<'a> {
+    state: &'a State,
+    /// The irregularities that the final state already ties to an entry, by leaf.
+    known: BTreeMap<u64, Vec<Unflagged>>,
+    /// How many more voters each unit that ends up above its ceiling may admit, and how many it admits in the end.
+    ceilings: BTreeMap<UnitId, (u64, u64)>,
+    /// The members who signed each unit's latest hand protocol.
+    signers: BTreeMap<UnitId, Option<Vec<KeyId>>>,
+    machine_protocols: BTreeSet<RecordId>,
+}
+
+impl<'a> UnflaggedFinder<'a> {
+    /// Creates a finder. `state` is the state after the last entry.
+    pub(super) fn new(state: &'a State) -> Self {
+        let mut known: BTreeMap<u64, Vec<Unflagged>> = BTreeMap::new();
+        let mut ceilings = BTreeMap::new();
+        for (unit, note) in unit_notes(state) {
+            let (anomaly, code, detail) = match note {
+                UnitNote::CountsHidden { ballots } => (AnomalyKind::CountsHidden, "counts-hidden", ballots),
+                UnitNote::LineImplausible { line, .. } => (AnomalyKind::LineImplausible, "line-implausible", line),
+                UnitNote::AboveCeiling { voters, ceiling } => {
+                    ceilings.insert(unit, (ceiling, voters));
+                    continue;
+                }
+                // The copies are compared from their entries, which works under every rules version.
+                UnitNote::EarlierCopyDiffers { .. } => continue,
+            };
+            if let Some(protocol) = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)) {
+                let found = Unflagged { anomaly, code, detail, scope: Scope::Unit(unit) };
+                known.entry(protocol.leaf).or_default().push(found);
+            }
+        }
+        for note in key_notes(state) {
+            let (anomaly, code) = match note.irregularity {
+                KeyIrregularity::Surplus => (AnomalyKind::SurplusKeys, "surplus-keys"),
+                KeyIrregularity::Replacement => (AnomalyKind::KeysReplaced, "replaced-keys"),
+                KeyIrregularity::Imposed => (AnomalyKind::KeysReplaced, "imposed-keys"),
+            };
+            let scope = Scope::Station(note.station);
+            let of_entry = known.entry(note.leaf).or_default();
+            match of_entry.last_mut().filter(|last| last.scope == scope && last.code == code) {
+                Some(last) => last.detail += 1,
+                None => of_entry.push(Unflagged { anomaly, code, detail: 1, scope }),
+            }
+        }
+        Self { state, known, ceilings, signers: BTreeMap::new(), machine_protocols: BTreeSet::new() }
+    }
+
+    /// Returns the irregularities of the next entry, whose record is `record`.
+    pub(super) fn check(&mut self, leaf: u64, entry: &Entry, record: &Record) -> Vec<Unflagged> {
+        let mut found = self.known.remove(&leaf).unwrap_or_default();
+        let (Verdict::Accepted(flags), Scope::Unit(unit)) = (&entry.verdict, record.scope) else { return found };
+        let is_conflict = flags.iter().any(|flag| flag.code == FlagCode::OfflineCollision.number());
+        let one = match Kind::from_number(record.kind) {
+            Some(Kind::Identification) if !is_conflict => {
+                self.count_voter(unit).map(|voters| (AnomalyKind::AboveCeiling, "above-ceiling", voters))
+            }
+            Some(Kind::Protocol) => {
+                self.has_other_signers(unit, entry, record).then_some((AnomalyKind::OtherSigners, "other-signers", 0))
+            }
+            Some(Kind::Countersign) => self
+                .find_contradicted_protocol(leaf, unit, record)
+                .map(|protocol| (AnomalyKind::EarlierCopyDiffers, "earlier-copy-differs", protocol)),
+            _ => None,
+        };
+        found.extend(one.map(|(anomaly, code, detail)| Unflagged { anomaly, code, detail, scope: record.scope }));
+        found
+    }
+
+    /// Counts an admitted voter. For the first voter above the unit's ceiling, returns the unit's final total.
+    fn count_voter(&mut self, unit: UnitId) -> Option<u64> {
+        let (left, _) = self.ceilings.get_mut(&unit)?;
+        if *left > 0 {
+            *left -= 1;
+            return None;
+        }
+        self.ceilings.remove(&unit).map(|(_, voters)| voters)
+    }
+
+    /// Remembers a protocol, and returns whether it has no signer in common with the hand protocol that it replaces.
+    fn has_other_signers(&mut self, unit: UnitId, entry: &Entry, record: &Record) -> bool {
+        if Protocol::from_bytes(&record.body).is_ok_and(|body| body.basis == ProtocolBasis::Machine as u8) {
+            self.machine_protocols.insert(entry.record_id());
+            return false;
+        }
+        let members = signing_members(record);
+        let earlier = self.signers.insert(unit, members.clone()).flatten();
+        earlier.zip(members).is_some_and(|(earlier, later)| are_disjoint(&earlier, &later))
+    }
+
+    /// Returns the leaf of the hand protocol in force, if it was filed after this copy and has other counts.
+    fn find_contradicted_protocol(&self, leaf: u64, unit: UnitId, record: &Record) -> Option<u64> {
+        let protocol = self.state.unit(unit)?.protocol(Basis::Hand).filter(|protocol| protocol.leaf > leaf)?;
+        let copy = Countersign::from_bytes(&record.body).ok()?;
+        let is_of_machine = copy.target.0.is_some_and(|target| self.machine_protocols.contains(&target));
+        if copy.finding != CountersignFinding::Copy as u8 || copy.counts.is_empty() || is_of_machine {
+            return None;
+        }
+        let differs = if protocol.counts.is_empty() {
+            // Of hidden counts, only the sum can be compared.
+            let home = self.state.definition().shown_constituency(unit.station);
+            self.state.hand_ballots(unit, home) != Some(copy.counts.iter().copied().fold(0, u64::saturating_add))
+        } else {
+            copy.counts != protocol.counts
+        };
+        differs.then_some(protocol.leaf)
+    }
+}
