@@ -6,9 +6,11 @@ mod confirmation;
 mod evening;
 mod interrupted;
 mod registry;
+mod scanner_secrecy;
 mod sealing;
 mod town;
 mod version_4;
+mod version_5;
 
 use crate::common::pages::{Browser, http, serve, signatures};
 use crate::common::{EMBARGO_MS, ORGANISATIONS, ROLL, genesis_plan, key, unit};

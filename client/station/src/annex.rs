@@ -6,6 +6,7 @@
 use crate::cases::FiledCase;
 use crate::encrypted_file::FileContent;
 use crate::scanner::ScannerCount;
+use crate::scanner_secrecy::Withholding;
 use crate::{Desk, DeskError, ReportOutcome};
 use minicbor::{Decode, Encode};
 use std::io;
@@ -111,18 +112,24 @@ impl Desk {
     pub(crate) async fn send_tracked_records(&self) -> Result<(), DeskError> {
         let annex = self.annex().content().clone();
         let held_back = annex.scanner.opening.as_ref().filter(|_| !self.may_open_scanner_count()).map(|held| held.id);
-        let due: Vec<_> = annex.records().filter(|one| one.is_pending() && Some(one.id) != held_back).collect();
-        for record in due {
+        let pending: Vec<_> = annex.records().filter(|one| one.is_pending()).collect();
+        for record in pending {
+            let is_held_back = Some(record.id) == held_back;
             let queued = self.device().stages().into_iter().find(|waiting| waiting.record == record.id);
             match queued.map(|waiting| waiting.stage) {
-                None => self.send_tracked(record).await?,
+                None if !is_held_back => self.send_tracked(record).await?,
+                // The counts were queued while the connection was down, and the hand count has since shown a gap.
+                Some(DeliveryStage::NotSent) if is_held_back && self.scanner_withholding().is_some() => {
+                    self.device().withdraw(&record.id)?;
+                }
                 Some(DeliveryStage::Refused { code, text }) => {
                     self.device().withdraw(&record.id)?;
-                    if code != Refusal::Embargo.slug() {
+                    let is_withheld = code == Refusal::SmallCell.slug() && self.withhold_refused_opening(&record.id)?;
+                    if code != Refusal::Embargo.slug() && !is_withheld {
                         self.reject_tracked(&record.id, text)?;
                     }
                 }
-                Some(_) => {}
+                _ => {}
             }
         }
         Ok(())
@@ -133,6 +140,7 @@ impl Desk {
     pub(crate) fn apply_tracked_verdict(&self, id: &RecordId, judged: &Judgement) -> io::Result<()> {
         match &judged.verdict {
             Verdict::Accepted(_) => self.update_tracked(id, |record| record.leaf = Some(judged.leaf.get())),
+            Verdict::Refused(Refusal::SmallCell) if self.withhold_refused_opening(id)? => Ok(()),
             Verdict::Refused(refusal) => self.reject_tracked(id, refusal.text().to_owned()),
         }
     }
@@ -150,9 +158,12 @@ impl Desk {
     }
 
     /// Counts the records in the annex (extra state stored next to the station journal) that have no verdict and are
-    /// not queued for delivery.
+    /// not queued for delivery. Scanner counts that will not be published are not counted.
     pub(crate) fn tracked_not_sent(&self) -> usize {
         let queued = self.device().waiting();
-        self.annex().content().records().filter(|record| record.is_pending() && !queued.contains(&record.id)).count()
+        let is_withheld = self.scanner_withholding() == Some(Withholding::WhileProtocolStands);
+        let annex = self.annex();
+        let unsent = annex.content().records().filter(|record| record.is_pending() && !queued.contains(&record.id));
+        unsent.filter(|record| !(is_withheld && annex.content().scanner.is_opening(&record.id))).count()
     }
 }

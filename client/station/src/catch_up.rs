@@ -90,8 +90,9 @@ impl Desk {
                     let receipt = self.device().client().receipt_of_leaf(leaf, RECEIPT_WITHIN).await;
                     let receipt = receipt.map_err(tamga_device::DeliveryError::from)?.receipt;
                     self.observe_node_time(&receipt);
-                    self.ledger_has_protocol
-                        .fetch_or(is_hand_protocol(receipt.entry(), self.unit()), Ordering::Relaxed);
+                    if let Some(protocol) = read_hand_protocol(receipt.entry(), self.unit()) {
+                        self.note_hand_protocol(leaf.get(), &protocol);
+                    }
                     self.journal()
                         .update(|day| day.apply_entry(receipt.record_id(), receipt.entry(), leaf, self.unit()))?;
                 }
@@ -193,14 +194,14 @@ impl Desk {
     }
 }
 
-/// Returns whether the entry is an accepted protocol of the unit's hand count.
-fn is_hand_protocol(entry: &Entry, unit: UnitId) -> bool {
-    let Payload::Full(signed) = &entry.payload else { return false };
-    let Ok(record) = signed.parse() else { return false };
-    entry.verdict.is_accepted()
-        && record.kind == Kind::Protocol as u16
-        && record.scope == Scope::Unit(unit)
-        && Protocol::from_bytes(&record.body).is_ok_and(|protocol| protocol.basis != ProtocolBasis::Machine as u8)
+/// Returns the entry's protocol, if it is an accepted protocol of the unit's hand count.
+fn read_hand_protocol(entry: &Entry, unit: UnitId) -> Option<Protocol> {
+    let Payload::Full(signed) = &entry.payload else { return None };
+    let record = signed.parse().ok()?;
+    if !entry.verdict.is_accepted() || record.kind != Kind::Protocol as u16 || record.scope != Scope::Unit(unit) {
+        return None;
+    }
+    Protocol::from_bytes(&record.body).ok().filter(|protocol| protocol.basis != ProtocolBasis::Machine as u8)
 }
 
 impl Day {

@@ -1,7 +1,7 @@
 //! Works out what remains to be done before the station's machine may be switched off.
 
+use crate::scanner_secrecy::Withholding;
 use crate::{Count, Day, Desk, DeskError, ProofStatus};
-use std::sync::atomic::Ordering;
 use tamga_ledger::ids::RecordId;
 
 /// A task on the station's end-of-day checklist.
@@ -27,7 +27,7 @@ impl Desk {
         let day = self.day();
         let count = day.count.clone().unwrap_or_default();
         let is_begun_here = count.has_begun() || count.corrects.is_some();
-        let is_filed_elsewhere = !is_begun_here && self.ledger_has_protocol.load(Ordering::Relaxed);
+        let is_filed_elsewhere = !is_begun_here && self.hand_ballots_in_ledger().is_some();
         let mut tasks = Vec::new();
         if self.has_scanner() {
             tasks.push((EveningTask::SendScannerCounts, self.is_scanner_done(&day)));
@@ -49,7 +49,9 @@ impl Desk {
     fn is_scanner_done(&self, day: &Day) -> bool {
         let scanner = self.scanner_count();
         if scanner.is_signed() {
-            return scanner.is_recorded() && scanner.opening.is_none_or(|opening| !opening.is_pending());
+            let is_withheld = self.scanner_withholding() == Some(Withholding::WhileProtocolStands);
+            return scanner.is_recorded()
+                && (is_withheld || scanner.opening.is_none_or(|opening| !opening.is_pending()));
         }
         day.has_scanner_failed(self.unit()) || self.last_known_batches().is_some_and(|batches| batches.is_complete)
     }

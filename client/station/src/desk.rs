@@ -21,6 +21,7 @@ use super::encrypted_file::EncryptedFile;
 use super::error::DeskError;
 use super::journal::{Day, StationJournal, Visit, VisitState};
 use super::ledger_facts::LedgerFacts;
+use super::scanner_secrecy::HandBallots;
 use super::voter_list::OfflineVoterList;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
@@ -127,8 +128,8 @@ pub struct Desk {
     pub(crate) facts: Mutex<LedgerFacts>,
     /// The most recent summary of the unit's ballot batches received from a node.
     pub(crate) batches: Mutex<Option<RecordedBatches>>,
-    /// Whether a hand protocol of this unit has been seen in the ledger, wherever it was signed.
-    pub(crate) ledger_has_protocol: AtomicBool,
+    /// The unit's newest hand protocol that has been seen in the ledger, wherever it was signed.
+    pub(crate) ledger_protocol: Mutex<Option<HandBallots>>,
 }
 
 impl std::fmt::Debug for Desk {
@@ -178,7 +179,7 @@ impl Desk {
             has_read_ledger: AtomicBool::new(false),
             facts: Mutex::default(),
             batches: Mutex::default(),
-            ledger_has_protocol: AtomicBool::new(false),
+            ledger_protocol: Mutex::default(),
         })
     }
 
@@ -208,6 +209,11 @@ impl Desk {
     /// Whether the election has rules version 4 or later.
     pub(crate) fn has_rules_4(&self) -> bool {
         self.election().rules_version >= 4
+    }
+
+    /// Returns how many members must sign a hand protocol, a key replacement or the report of an unused mobile box.
+    pub(crate) fn protocol_quorum(&self) -> usize {
+        self.definition.protocol_quorum(self.election(), self.unit.station) as usize
     }
 
     /// Whether voters may vote at any station. If so, a visitor may come from this station's own constituency.

@@ -49,6 +49,7 @@
 //! | `annex` | the members' records that are not reports or protocols, from signing to verdict |
 //! | `encrypted_file` | the file format of the journal and its annex |
 //! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
+//! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
 //! | `cases` | complaints, incidents, dissenting opinions and disputed admissions |
 //! | `checklist` | what remains to be done before the machine may be switched off |
 //! | `ballots` | tracks who has received a ballot, and who left without one |
@@ -86,6 +87,7 @@ mod known_lines;
 mod ledger_facts;
 pub mod pages;
 mod scanner;
+mod scanner_secrecy;
 mod sequence_numbers;
 mod setup;
 mod sheet;

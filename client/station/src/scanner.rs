@@ -5,13 +5,14 @@
 //! ```
 //!
 //! The batch only commits to the counts. The opening reveals those of the unit's own constituency, unless there are so
-//! few ballots that it would reveal votes.
+//! few ballots that it would reveal votes. It is also withheld if it may lack a few ballots (`scanner_secrecy`).
 
 use crate::annex::TrackedRecord;
 use crate::{Desk, DeskError};
 use minicbor::{Decode, Encode};
 use std::io;
 use tamga_author::counting::{BatchBuilder, CountingError, CountsByConstituency, UnitSeed};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{BallotBatch, CELL_BALLOTS_MAX, TotalOpening};
 use tamga_ledger::sign::Signer;
 use tamga_platform::entropy::random_bytes;
@@ -31,6 +32,9 @@ pub(crate) struct ScannerCount {
     pub(crate) batch: Option<TrackedRecord>,
     #[n(3)]
     pub(crate) opening: Option<TrackedRecord>,
+    /// If the opening was refused as too revealing, the leaf of the hand protocol then in force, or 0 for none.
+    #[n(4)]
+    pub(crate) refused_at: Option<u64>,
 }
 
 impl ScannerCount {
@@ -42,6 +46,11 @@ impl ScannerCount {
     /// Whether the ledger has accepted the batch.
     pub(crate) fn is_recorded(&self) -> bool {
         self.batch.as_ref().is_some_and(|batch| batch.leaf.is_some())
+    }
+
+    /// Whether `record` is the record that reveals the counts.
+    pub(crate) fn is_opening(&self, record: &RecordId) -> bool {
+        self.opening.as_ref().is_some_and(|opening| opening.id == *record)
     }
 
     /// Returns why the batch or its opening was rejected, in English.
@@ -104,7 +113,7 @@ impl Desk {
         if annex.content().scanner.is_signed() {
             return Err(ScannerError::NotExpected);
         }
-        let entered = ScannerCount { counts: Some(counts), seed, batch: None, opening: None };
+        let entered = ScannerCount { counts: Some(counts), seed, ..ScannerCount::default() };
         Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
     }
 
@@ -151,8 +160,9 @@ impl Desk {
     }
 
     /// Whether the record that reveals the scanner's counts may be sent yet. Like a protocol, it must wait until the
-    /// embargo ends.
+    /// embargo ends. It must also be safe to publish.
     pub(crate) fn may_open_scanner_count(&self) -> bool {
-        self.scanner_count().is_recorded() && self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms()
+        let is_due = self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms();
+        is_due && self.scanner_count().is_recorded() && self.scanner_withholding().is_none()
     }
 }

@@ -12,10 +12,10 @@ use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Basis, Phase};
 use tempfile::TempDir;
 
-const SCANNER: &str = "/en/scanner";
-const SWITCH_OFF: &str = "You may switch off";
+pub(crate) const SCANNER: &str = "/en/scanner";
+pub(crate) const SWITCH_OFF: &str = "You may switch off";
 /// The scanner's counts for the ballots of [`FIGURES`].
-const TYPED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
+pub(crate) const TYPED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
 
 async fn station_with_scanner() -> (Town, Browser, TempDir) {
     let town = town(true, LegalChoices::default()).await;
@@ -32,7 +32,7 @@ async fn close(browser: &Browser, page: &str) -> String {
     browser.post("/en/day", &format!("{COUNTERS}&scanned=4&scanner_counts={version}&box2=unused{SIGNED}")).await
 }
 
-async fn wait_for(browser: &Browser, text: &str) {
+pub(crate) async fn wait_for(browser: &Browser, text: &str) {
     let mut page = String::new();
     for _ in 0..600 {
         page = browser.get("/en/finish").await;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tamga_client::author::open_phase;
 use tamga_client::holder::HolderKeys;
 use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
-use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, VisitorCounts, Visitors};
+use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, StationLimits, VisitorCounts, Visitors};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, RotationReason};
 use tamga_ledger::record::UnitId;
@@ -27,7 +27,12 @@ const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003",
 
 /// Returns a town whose station 1 has a mobile box. With [`VisitorCounts::Joined`] there is only one constituency.
 pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
-    let setting = Setting { rules: 4, ..Setting::default() };
+    Town::from_world(world(4, has_scanner, choices, Vec::new())).await
+}
+
+/// Returns the world of such a [`town`] before its roll is sealed, under rules version 4 or 5.
+pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
+    let setting = Setting { rules, ..Setting::default() };
     let mut plan = definition(setting);
     plan.stations[0].units.push(BOX.unit);
     if choices.visitor_counts == VisitorCounts::Joined {
@@ -36,6 +41,7 @@ pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
     }
     let mut extra = ExtraParts::default();
     extra.choices = Some(choices);
+    extra.station_limits = limits;
     extra.without_scanner = if has_scanner { vec![BOX] } else { vec![unit(1), BOX] };
     let (mut parts, _) = plan.into_parts().unwrap();
     parts.extend(extra.to_parts(parts.len() as u32));
@@ -46,7 +52,7 @@ pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
     let scanner = [public_key(&key("scanner 1")).id()];
     let draft = world.scribe.revoke_keys(&[public_key(&commission)], &scanner, RotationReason::Compromised);
     assert!(world.submit(draft.unwrap().sign(&[&commission]).unwrap()).is_accepted());
-    Town::from_world(world).await
+    world
 }
 
 fn appoint_holders(world: &mut World) {

@@ -147,6 +147,9 @@ impl Desk {
                     self.refresh_facts().await;
                     return Ok(ReportOutcome::Kept);
                 }
+                if refusal.code == Refusal::SmallCell.slug() && self.withhold_refused_opening(&record)? {
+                    return Ok(ReportOutcome::Kept);
+                }
                 Ok(ReportOutcome::NotTaken(refusal.text))
             }
         }

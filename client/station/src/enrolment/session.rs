@@ -7,6 +7,7 @@ use super::folder::{Folder, Member, Registration, Settings};
 use super::messages::{Seat, SignedMessage, Welcome};
 use super::request::EnrolmentRequest;
 use crate::connection::TlsIdentity;
+use crate::pages::seats::StationSeats;
 use crate::{OfflineVoterList, StationCard, VoterListError, VoterListFile};
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
@@ -97,6 +98,17 @@ impl Session {
         self.election.as_ref().map_or(QUORUM_ASSUMED, |election| election.trust.election().member_quorum as usize)
     }
 
+    /// Returns the station's seats, or `None` before rules version 5 or while the election is unknown.
+    pub(super) fn seats(&self) -> Option<StationSeats> {
+        let election = self.election.as_ref()?;
+        StationSeats::new(election.trust.election(), &election.definition, self.settings.unit.station)
+    }
+
+    /// Returns the number of members who have created a key, whether or not it is registered yet.
+    pub(super) fn members_with_keys(&self) -> usize {
+        self.settings.members.iter().filter_map(Member::newest_key).count()
+    }
+
     pub(super) fn is_rehearsal(&self) -> bool {
         self.election.as_ref().is_some_and(|election| election.trust.election().real != 1)
     }
@@ -122,7 +134,7 @@ impl Session {
 
     /// Marks the enrolment request as ready, so that it can be sent to the service or saved as a file.
     pub(super) fn send(&mut self) -> Result<(), EnrolmentError> {
-        if self.settings.members.iter().filter_map(Member::newest_key).count() < self.quorum() {
+        if self.members_with_keys() < self.quorum() {
             return Err(Rejection::NoQuorum { quorum: self.quorum() as u32 }.into());
         }
         self.update(|settings| settings.revision = settings.revision.max(1))

@@ -8,6 +8,7 @@ use super::reports::{
     describe_outcome, phase_name, render_admitted_correction, render_counts_to_sign, render_report_forms, setup,
     sign_report, visitors_label,
 };
+use super::seats::StationSeats;
 use crate::{Conflict, Day, MemberReport, ReportOutcome, format_time_of_day};
 use axum::Router;
 use axum::extract::State;
@@ -100,6 +101,12 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
 }
 
 fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
+    let desk = site.desk();
+    let seats = StationSeats::new(desk.election(), desk.definition(), desk.unit().station);
+    // Refused scanner counts are withheld, and nobody needs to act on that.
+    let scanner = desk.scanner_count();
+    let mut waiting = desk.waiting();
+    waiting.retain(|one| !scanner.is_opening(&one.record));
     html! {
         @if let Some(right_ms) = site.desk().right_time_ms() {
             p.waits {
@@ -113,6 +120,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
             }
         }
         (render_extended_embargo(site, language))
+        @if let Some(seats) = seats { (seats.render_warning(site.members().len(), language)) }
         @if let Some(text) = elsewhere_notice(day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {
@@ -121,7 +129,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
             }
         }
         @for conflict in &day.conflicts { p.conflict { (describe_conflict(conflict, language)) } }
-        @for reason in refusals(site.desk().waiting()).into_iter().chain(site.desk().protocol_refusal()) {
+        @for reason in refusals(waiting).into_iter().chain(site.desk().protocol_refusal()) {
             p.conflict {
                 (say!(
                     language,

@@ -45,6 +45,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                 }
             }
             (render_extended_embargo(site, language))
+            (scanner::render_withholding(site, language))
             ul.checklist {
                 @for (task, is_done) in tasks {
                     li.done[is_done].todo[!is_done] {

@@ -122,48 +122,63 @@ async fn check_passphrase(
 
 /// Renders a checkbox and a passphrase field for each member. `form_id` distinguishes the forms on a page.
 pub(super) fn render_signature_fields(site: &PageState, language: Language, form_id: &str, sent: &FormData) -> Markup {
+    render_fields_for(site, site.plan.quorum, language, form_id, sent)
+}
+
+/// Like [`render_signature_fields`], for a record that `quorum` members must sign.
+pub(super) fn render_fields_for(
+    site: &PageState,
+    quorum: usize,
+    language: Language,
+    form_id: &str,
+    sent: &FormData,
+) -> Markup {
     let rows = html! {
         p.hint { (language.say("Each member who signs types their own passphrase beside their name.")) }
         @for (index, member) in site.members().iter().enumerate() {
             @let name = format!("passphrase{index}");
             @let label = say!(language, "Passphrase for {name}", name = member.name);
             div.signer data-member=(index) data-check=(url(language, "/check-passphrase")) {
-                (checkbox(index, member, index < site.plan.quorum, sent).id(&format!("signs{index}-{form_id}")))
+                (checkbox(index, member, index < quorum, sent).id(&format!("signs{index}-{form_id}")))
                 (FormField::password(&name, &label).id(&format!("{name}-{form_id}")).state(sent))
             }
         }
     };
-    render_group(site, &rows, sent, language)
+    render_group(quorum, &rows, sent, language)
 }
 
-/// Renders a checkbox for each member, to choose who will sign.
+/// Renders a checkbox for each member, to choose who will sign the protocol.
 pub(super) fn render_signer_choice(site: &PageState, language: Language, sent: &FormData) -> Markup {
     let rows =
         html! { @for (index, member) in site.members().iter().enumerate() { (checkbox(index, member, true, sent)) } };
-    render_group(site, &rows, sent, language)
+    render_group(site.protocol_quorum(), &rows, sent, language)
 }
 
 fn checkbox<'a>(index: usize, member: &SigningMember, is_ticked: bool, sent: &'a FormData) -> FormField<'a> {
     FormField::checkbox(&format!("signs{index}"), &member.name).value(if is_ticked { "yes" } else { "" }).state(sent)
 }
 
-fn render_group(site: &PageState, rows: &Markup, sent: &FormData, language: Language) -> Markup {
+fn render_group(quorum: usize, rows: &Markup, sent: &FormData, language: Language) -> Markup {
     html! {
         fieldset {
-            legend { (say!(language, "At least {quorum} members must sign", quorum = site.plan.quorum)) }
+            legend { (say!(language, "At least {quorum} members must sign", quorum)) }
             @if let Some(error) = sent.error(QUORUM) { p.error tabindex="-1" autofocus { (error) } }
             (rows)
         }
     }
 }
 
-/// Returns the members who are signing, with their indexes. Rejects the form if they do not form a quorum.
-fn chosen_signers(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<(usize, SigningMember)>> {
+/// Returns the members who are signing, with their indexes. Rejects the form if they are fewer than `quorum`.
+fn chosen_signers(
+    site: &PageState,
+    quorum: usize,
+    form: &mut FormData,
+    language: Language,
+) -> Option<Vec<(usize, SigningMember)>> {
     // A member who has typed a passphrase means to sign, even without a tick.
     let signs =
         |index: usize| form.has(&format!("signs{index}")) || !form.text(&format!("passphrase{index}")).is_empty();
     let signers: Vec<_> = site.members().into_iter().enumerate().filter(|(index, _)| signs(*index)).collect();
-    let quorum = site.plan.quorum;
     if signers.len() < quorum {
         form.reject(QUORUM, say!(language, "At least {quorum} members must sign.", quorum));
         return None;
@@ -171,9 +186,9 @@ fn chosen_signers(site: &PageState, form: &mut FormData, language: Language) -> 
     Some(signers)
 }
 
-/// Returns the public keys of the chosen signers. If that fails, adds errors to the form and returns `None`.
+/// Returns the public keys of the protocol's signers. If that fails, adds errors to the form and returns `None`.
 pub(super) fn chosen_keys(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<PublicKey>> {
-    let signers = chosen_signers(site, form, language)?;
+    let signers = chosen_signers(site, site.protocol_quorum(), form, language)?;
     let read = |(index, member): (usize, SigningMember)| {
         let key = site.public_key(&member);
         key.map_err(|error| form.reject(&format!("signs{index}"), language.translate_error(&error))).ok()
@@ -183,7 +198,17 @@ pub(super) fn chosen_keys(site: &PageState, form: &mut FormData, language: Langu
 
 /// Unlocks the chosen signers' keys, in member order. If that fails, adds errors to the form and returns `None`.
 pub(super) fn unlock(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<(MemberRole, Key)>> {
-    let signers = chosen_signers(site, form, language)?;
+    unlock_at_least(site, site.plan.quorum, form, language)
+}
+
+/// Like [`unlock`], for a record that `quorum` members must sign.
+pub(super) fn unlock_at_least(
+    site: &PageState,
+    quorum: usize,
+    form: &mut FormData,
+    language: Language,
+) -> Option<Vec<(MemberRole, Key)>> {
+    let signers = chosen_signers(site, quorum, form, language)?;
     let unlock = |(index, member): (usize, SigningMember)| {
         Some((site.role(index, &member), site.unlock_one(&member, form, &format!("passphrase{index}"), language)?))
     };

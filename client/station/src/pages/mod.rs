@@ -16,6 +16,7 @@
 //! | `finish` | the checklist that ends the day |
 //! | `paper` | printable lists and forms, in case the machines fail |
 //! | `members` | signing with the members' own key files and passphrases |
+//! | `seats` | the station's seats, and warnings about too few or too many keys |
 //! | `device` | the local API for identification devices and ballot scanners |
 //!
 //! To add a page, create a file with a `routes` function, and add a line to [`StationPages::mount`] and to
@@ -36,6 +37,7 @@ mod paper;
 mod protocol;
 mod reports;
 mod scanner;
+pub(crate) mod seats;
 
 #[doc(hidden)]
 pub use crate::compat::pages::*;
@@ -111,6 +113,11 @@ struct Notices {
 impl PageState {
     fn desk(&self) -> &Desk {
         &self.plan.desk
+    }
+
+    /// Returns how many members must sign a hand protocol, a key replacement or the report of an unused mobile box.
+    fn protocol_quorum(&self) -> usize {
+        self.desk().protocol_quorum().max(self.plan.quorum)
     }
 
     fn notices(&self) -> MutexGuard<'_, Notices> {
@@ -202,6 +209,22 @@ impl StationPages {
     /// a passphrase is wrong or too few members sign, adds errors to `form` and returns `None`.
     pub fn unlock_signers(&self, form: &mut FormData, language: Language) -> Option<Vec<Key>> {
         Some(members::unlock(&self.0, form, language)?.into_iter().map(|(_, key)| key).collect())
+    }
+
+    /// Returns how many members must sign a hand protocol or a key replacement.
+    pub(crate) fn protocol_quorum(&self) -> usize {
+        self.0.protocol_quorum()
+    }
+
+    /// Like [`render_signatures`](Self::render_signatures), for a record that needs as many signers as a protocol.
+    pub(crate) fn render_majority_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Markup {
+        members::render_fields_for(&self.0, self.protocol_quorum(), language, form_id, form)
+    }
+
+    /// Like [`unlock_signers`](Self::unlock_signers), for a record that needs as many signers as a protocol.
+    pub(crate) fn unlock_majority(&self, form: &mut FormData, language: Language) -> Option<Vec<Key>> {
+        let keys = members::unlock_at_least(&self.0, self.protocol_quorum(), form, language)?;
+        Some(keys.into_iter().map(|(_, key)| key).collect())
     }
 
     /// Makes `server` serve these pages, the pages in `extra` and the device API. The caller must also run

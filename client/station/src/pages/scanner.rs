@@ -5,6 +5,7 @@ use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redire
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::scanner::ScannerCount;
+use crate::scanner_secrecy::Withholding;
 use crate::{Field, Figures};
 use axum::Router;
 use axum::extract::State;
@@ -32,6 +33,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
         h1 { (language.say("The scanner's counts")) }
         (form.render_errors(language))
         @if let Some(reason) = count.rejection() { (error_notice(&describe_rejection(reason, language))) }
+        (render_withholding(site, language))
         @if count.counts.is_some() && (is_expected || count.is_signed()) {
             div.columns {
                 div { (render_counts(site, &count, language)) }
@@ -62,6 +64,21 @@ fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
         language.say("The members have reported that the scanner failed. Only the hand count is needed.")
     } else {
         language.say("The scanner sends its counts to the ledger itself.")
+    }
+}
+
+/// Renders the reason why the scanner's counts are not published, if they are withheld.
+pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup {
+    match site.desk().scanner_withholding() {
+        None => html! {},
+        Some(Withholding::UntilHandProtocol) => notice(
+            language
+                .say("The scanner may have missed ballots, so its counts wait until the protocol is in the ledger."),
+        ),
+        Some(Withholding::WhileProtocolStands) => notice(language.say(
+            "The scanner's counts are not published, because comparing them with the hand count could reveal how a \
+             few people voted.",
+        )),
     }
 }
 

@@ -61,6 +61,10 @@ pub(super) fn render(app: &App, desk: &StationPages, language: Language, form: &
             h1 { (language.say("Members")) }
             (form.render_errors(language))
             @if form.get(REPLACED).is_some() { (notice(language.say("The key has been replaced. The new passphrase works from now on."))) }
+            @if let Some(seats) = session.seats() {
+                (seats.render(language))
+                (seats.render_warning(session.members_with_keys(), language))
+            }
             table #members {
                 tr {
                     @for heading in [language.say("Full name"), language.say("Role"), language.say("Key fingerprint"), language.say("Action")] {
@@ -113,7 +117,7 @@ fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Sessi
 /// Whether the remaining members can replace this member's key without the commission.
 fn can_sign_here(desk: &StationPages, session: &Session, index: usize) -> bool {
     let has_key = session.settings.members.get(index).is_some_and(|member| member.current.is_some());
-    has_key && desk.desk().has_rules_4() && desk.members().len() > desk.quorum()
+    has_key && desk.desk().has_rules_4() && desk.members().len() > desk.protocol_quorum()
 }
 
 async fn show_new_key(
@@ -124,7 +128,7 @@ async fn show_new_key(
     let Some((desk, session, index)) = open_member(&app, &index) else { return redirect(language, MEMBERS_PATH) };
     // Tick a quorum that does not include the member whose key is replaced.
     let position = session.settings.members[..index].iter().filter(|member| member.current.is_some()).count();
-    let others = (0..desk.members().len()).filter(|signer| *signer != position).take(desk.quorum());
+    let others = (0..desk.members().len()).filter(|signer| *signer != position).take(desk.protocol_quorum());
     let mut form: FormData = others.map(|signer| (format!("signs{signer}"), "yes".to_owned())).collect();
     form.set(&format!("signs{position}"), "");
     render_new_key(desk, &session, index, language, &form)
@@ -158,7 +162,7 @@ fn render_new_key(
                 }
                 div {
                     @if can_sign {
-                        (desk.render_signatures(language, "replace", form))
+                        (desk.render_majority_signatures(language, "replace", form))
                         button #sign-replacement { (language.say("Sign the replacement")) }
                     }
                     p { (language.say("If the other members cannot sign, the commission and a second organisation approve the new key.")) }
@@ -186,7 +190,7 @@ async fn create_key(
     }
     let mut signers = None;
     if !form.has(ASK_COMMISSION) && can_sign_here(desk, &session, index) && !form.has_errors() {
-        signers = desk.unlock_signers(&mut form, language);
+        signers = desk.unlock_majority(&mut form, language);
         if signers.iter().flatten().any(|key| Some(key.signer().public_key()) == old.map(|old| old.public.key)) {
             form.reject("", language.say("The member whose key is replaced cannot sign the replacement."));
         }

@@ -136,10 +136,14 @@ pub(super) fn render(app: &App, session: &Session, language: Language, form: &Fo
         return render_election(app, session, language, form);
     }
     let members = &session.settings.members;
-    let keys = members.iter().filter(|member| member.newest_key().is_some()).count();
+    let keys = session.members_with_keys();
     html! {
         h1 { (language.say("Create the members' keys")) }
         (form.render_errors(language))
+        @if let Some(seats) = session.seats() {
+            (seats.render(language))
+            @if session.next_member().is_none() { (seats.render_warning(keys, language)) }
+        }
         div.columns.enrolment {
             div {
                 @if let Some(index) = session.next_member() {

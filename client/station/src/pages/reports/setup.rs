@@ -31,17 +31,31 @@ pub(in crate::pages) fn title(unit: u32, setup: Setup, language: Language) -> St
 /// Renders the form fields that ask whether the scanner failed and whether each mobile box was used.
 pub(super) fn render_questions(site: &PageState, language: Language, sent: &FormData) -> Markup {
     let failed = language.say("The ballot scanner has failed and has no counts for the whole day.");
-    let answers = [
+    let mut answers = vec![
         ("used".to_owned(), language.say("Yes, it has its own protocol").to_owned()),
         (UNUSED.to_owned(), language.say("No, it was never opened").to_owned()),
     ];
+    if site.desk().election().rules_version >= 5 {
+        // The polls must close even if the members who are present cannot make up a majority of the seats.
+        answers.push(("later".to_owned(), language.say("No, but too few members are here to sign that").to_owned()));
+    }
+    let quorum = site.protocol_quorum();
     html! {
         @if site.desk().can_report_scanner_failure() { (FormField::checkbox(SCANNER_FAILED, failed).state(sent)) }
         @for unit in site.desk().mobile_boxes() {
             @let question = say!(language, "Was mobile box {unit} used today?", unit = unit.unit);
-            (FormField::radios(&box_field(unit), &question, answers.to_vec()).state(sent))
+            (FormField::radios(&box_field(unit), &question, answers.clone()).state(sent))
+        }
+        @if quorum > site.plan.quorum && !site.desk().mobile_boxes().is_empty() {
+            p.hint { (say!(language, "Signatures needed to report an unused mobile box: {quorum}.", quorum)) }
         }
     }
+}
+
+/// Returns how many members must sign a form. Reporting an unused mobile box takes as many as a protocol.
+pub(super) fn required_signers(site: &PageState, form: &FormData) -> usize {
+    let has_unused = site.desk().mobile_boxes().into_iter().any(|unit| form.text(&box_field(unit)) == UNUSED);
+    if has_unused { site.protocol_quorum() } else { site.plan.quorum }
 }
 
 /// Rejects the form if it does not say whether each mobile box was used.
@@ -106,7 +120,9 @@ pub(in crate::pages) async fn sign_form(
     form: &mut FormData,
     language: Language,
 ) -> Result<(), String> {
-    let Some(keys) = members::unlock(site, form, language) else { return Ok(()) };
+    let Some(keys) = members::unlock_at_least(site, required_signers(site, form), form, language) else {
+        return Ok(());
+    };
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
     sign_answers(site, form, &signers, language).await
 }

@@ -4,7 +4,7 @@
 //! signed.
 
 use super::closing::ClosingRecords;
-use super::{EARLY, can_follow, counters, describe_outcome, phase_name, warn};
+use super::{EARLY, can_follow, counters, describe_outcome, phase_name, setup, warn};
 use crate::pages::PageState;
 use crate::pages::kit::FormData;
 use crate::pages::members::{self, MemberRole};
@@ -40,7 +40,7 @@ pub(in crate::pages) async fn sign_report(
     if form.has_errors() {
         return None;
     }
-    let keys = members::unlock(site, form, language)?;
+    let keys = members::unlock_at_least(site, setup::required_signers(site, form), form, language)?;
     if kind == Phase::Open {
         body.roles = roles(&keys);
     }

@@ -1,0 +1,87 @@
+//! A station keeps its scanner's counts to itself while they may lack a few ballots. The mock node applies only the
+//! rules, so under version 4 it would accept any counts that the station sent.
+
+use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
+use super::town::Town;
+use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
+use super::version_5::seal_voting;
+use super::{Browser, FIGURES, pages};
+use crate::common::pages::field_value;
+use crate::common::{EMBARGO_MS, unit};
+use tamga_ledger::definition::LegalChoices;
+use tamga_ledger::verdict::{Refusal, Verdict};
+use tempfile::TempDir;
+
+const WAITS: &str = "wait until the protocol is in the ledger";
+const WITHHELD: &str = "counts are not published";
+/// The scanner's counts without the invalid ballot of [`FIGURES`].
+const ONE_MISSED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=0&f2-2=1";
+
+/// Admits four voters, enters the scanner's counts of `scanned` ballots, and closes the polls.
+async fn closed_station(rules: u32, counts: &str, scanned: u32) -> (Town, Browser, TempDir) {
+    let town = Town::from_world(world(rules, true, LegalChoices::default(), Vec::new())).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    vote(&town, &desk).await;
+    let (host, folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    browser.post(SCANNER, &format!("{counts}&total={scanned}")).await;
+    let day = browser.get("/en/day").await;
+    let version = field_value(&day, "scanner_counts");
+    let closing = format!("{COUNTERS}&scanned={scanned}&scanner_counts={version}&box2=unused&different=yes{SIGNED}");
+    let page = browser.post("/en/day", &closing).await;
+    assert!(page.contains("The polls are closed."), "{page}");
+    (town, browser, folder)
+}
+
+fn opened_counts(town: &Town) -> Option<Vec<u64>> {
+    state(town).unit(unit(1)).unwrap().own_opening.clone()
+}
+
+#[tokio::test]
+async fn counts_that_lack_one_ballot_are_never_sent_and_leave_no_open_task() {
+    let (town, browser, _folder) = closed_station(4, ONE_MISSED, 3).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    assert!(browser.get(SCANNER).await.contains(WAITS));
+    browser.protocol(FIGURES).await;
+    wait_for(&browser, SWITCH_OFF).await;
+    let page = browser.get("/en/finish").await;
+    assert!(page.contains(WITHHELD) && page.contains("Everything signed so far is in the ledger"), "{page}");
+    assert_eq!(opened_counts(&town), None);
+}
+
+#[tokio::test]
+async fn counts_are_sent_after_the_hand_count_shows_that_a_voter_took_the_ballot_away() {
+    let (town, browser, _folder) = closed_station(5, ONE_MISSED, 3).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    assert!(browser.get("/en/finish").await.contains(WAITS));
+    browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;
+    wait_for(&browser, SWITCH_OFF).await;
+    assert_eq!(opened_counts(&town), Some(vec![1, 1, 0, 0, 0]));
+    assert!(irregular(&town).iter().all(Verdict::is_accepted), "{:?}", irregular(&town));
+}
+
+#[tokio::test]
+async fn one_ballot_more_in_the_hand_count_withholds_counts_that_match_the_voters() {
+    let (town, browser, _folder) = closed_station(4, TYPED, 4).await;
+    assert!(!browser.get(SCANNER).await.contains(WAITS));
+    browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=3").replace("f1-2=0", "f1-2=1")).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    wait_for(&browser, SWITCH_OFF).await;
+    assert!(browser.get(SCANNER).await.contains(WITHHELD));
+    assert_eq!(opened_counts(&town), None);
+}
+
+#[tokio::test]
+async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
+    let (town, browser, _folder) = closed_station(5, ONE_MISSED, 3).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    seal_voting(&mut town.world.lock().unwrap());
+    // The protocol is above the unit's capacity, so the ledger falls back on the voters, of whom one is missing.
+    browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
+    wait_for(&browser, WITHHELD).await;
+    assert!(irregular(&town).contains(&Verdict::Refused(Refusal::SmallCell)), "{:?}", irregular(&town));
+    wait_for(&browser, SWITCH_OFF).await;
+    let page = browser.get("/en/finish").await;
+    assert!(!page.contains("counts were rejected"), "{page}");
+}

@@ -1,0 +1,116 @@
+//! A station that follows its pages under rules version 5.
+
+use super::evening::{SWITCH_OFF, wait_for};
+use super::town::Town;
+use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
+use super::{Browser, FIGURES, PROTOCOL};
+use crate::common::pages::{serve, signatures};
+use crate::common::{EMBARGO_MS, World, key, unit};
+use tamga_client::author::{Grant, results_seal, voting_seal_of_units};
+use tamga_ledger::definition::{LegalChoices, StationLimits};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{ActEffect, Basis, HolderClass, Issuer, LegalAct};
+use tamga_ledger::record::Scope;
+use tamga_ledger::tally::results_digest;
+use tempfile::TempDir;
+
+const THIRD: &str = "&signs2=yes&passphrase2=";
+
+/// Returns a world in which a report needs two members, and station 1 has three members for its five seats.
+fn world_with_five_seats() -> World {
+    let mut world = world(5, false, LegalChoices::default(), vec![StationLimits::new(1, 5, 2, 0)]);
+    let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
+    world.register(&[third]);
+    world
+}
+
+async fn station_after_voting(town: &Town, members: &[&str]) -> (Browser, TempDir) {
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    vote(town, &desk).await;
+    let (host, folder) = serve(desk, members).await;
+    (Browser::open(&host).await, folder)
+}
+
+#[tokio::test]
+async fn the_protocol_and_an_unused_box_need_a_majority_of_the_seats() {
+    let town = Town::from_world(world_with_five_seats()).await;
+    let (browser, _folder) = station_after_voting(&town, &["chair", "secretary", "member"]).await;
+    let page = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
+    assert!(page.contains("At least 3 members must sign.") && !page.contains("too-few-keys"), "{page}");
+    let page = browser.post("/en/day", &format!("{COUNTERS}&box2=later{SIGNED}")).await;
+    assert!(page.contains("Closing: recorded."), "{page}");
+    let page = browser.post("/en/day/setup", &format!("setup=yes&box2=unused{SIGNED}{THIRD}")).await;
+    assert!(page.contains("Mobile box 2 was not used"), "{page}");
+
+    set_time(&town, EMBARGO_MS + 60_000);
+    for member in ["chair", "secretary"] {
+        browser.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
+    }
+    let page = browser.post(PROTOCOL, &format!("step=draft&seals={SIGNED}")).await;
+    assert!(page.contains("At least 3 members must sign.") && signatures(&page).is_empty(), "{page}");
+    for member in signatures(&browser.post(PROTOCOL, &format!("step=draft&seals={SIGNED}{THIRD}")).await) {
+        browser.post(PROTOCOL, &member).await;
+    }
+    wait_for(&browser, SWITCH_OFF).await;
+    assert!(state(&town).unit(unit(1)).unwrap().protocol(Basis::Hand).is_some());
+    assert_eq!(irregular(&town), []);
+}
+
+#[tokio::test]
+async fn a_computer_with_fewer_keys_than_a_majority_warns_before_the_count() {
+    let town = Town::from_world(world_with_five_seats()).await;
+    let (browser, _folder) = station_after_voting(&town, &["chair", "secretary"]).await;
+    let page = browser.get("/en/day").await;
+    assert!(page.contains("2 of the 3 needed"), "{page}");
+}
+
+pub(crate) fn seal_voting(world: &mut World) {
+    let commission = key("cec/record");
+    for table in world.state.admission_tables(world.time_ms) {
+        world.accept(world.scribe.write(Scope::Election, &[&commission], &table).unwrap());
+    }
+    let head = world.cut_head();
+    let seal = voting_seal_of_units(&head, world.state.admitted_root(), world.state.never_opened().collect());
+    assert!(world.submit(world.scribe.seal_voting(&commission, &seal).unwrap()).is_accepted());
+}
+
+/// Seals the voting and the results, and then records a court's order to recount station 1.
+fn seal_results_and_order_recount(world: &mut World) {
+    let commission = key("cec/record");
+    let university = key("university/record");
+    seal_voting(world);
+    let head = world.cut_head();
+    let seal = results_seal(&head, results_digest(&world.state, world.time_ms));
+    let sealed = world.submit(world.scribe.write(Scope::Election, &[&commission, &university], &seal).unwrap());
+    assert!(sealed.is_accepted(), "{sealed}");
+    let order = LegalAct {
+        number: "17".to_owned(),
+        date: "2025-12-20".to_owned(),
+        issuer: Issuer::Court as u8,
+        issuer_number: 0,
+        effect: ActEffect::Recount,
+        effective_ms: 0,
+        final_act: 1,
+        document: Digest([9; 32]),
+    };
+    assert!(world.submit(world.scribe.write(Scope::Unit(unit(1)), &[&commission], &order).unwrap()).is_accepted());
+}
+
+#[tokio::test]
+async fn an_ordered_recount_is_filed_as_a_correction_after_the_results_seal() {
+    let town = Town::from_world(world(5, false, LegalChoices::default(), Vec::new())).await;
+    let (browser, _folder) = station_after_voting(&town, &["chair", "secretary"]).await;
+    browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    browser.protocol(FIGURES).await;
+    wait_for(&browser, SWITCH_OFF).await;
+    seal_results_and_order_recount(&mut town.world.lock().unwrap());
+
+    browser.post(PROTOCOL, "step=correct&reason=4").await;
+    browser.protocol(&FIGURES.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1").replace("f2-2", "f2-1")).await;
+    wait_for(&browser, SWITCH_OFF).await;
+    let state = state(&town);
+    assert_eq!(state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().counts, [1, 0, 1, 0, 1]);
+    assert!(!state.awaits_recount(unit(1), &state.legal()) && state.unproven_cells(unit(1)).is_empty());
+}

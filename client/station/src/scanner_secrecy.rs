@@ -1,0 +1,124 @@
+//! Decides whether the scanner's counts may leave this machine.
+//!
+//! If they lack a few of the unit's ballots, subtracting them from the hand count reveals those ballots, and the ledger
+//! shows who was admitted last. Nodes refuse such counts, but a node has then seen them. So the station applies the
+//! test of `State::withholds_scanner_counts` itself, in the strict form of rules version 5, under every version.
+
+use crate::{Count, Day, Desk, Figures};
+use std::io;
+use std::sync::PoisonError;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Protocol;
+
+/// The reason why the scanner's counts are not published.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Withholding {
+    /// The scanner may have missed ballots, and only the hand protocol can show how many.
+    UntilHandProtocol,
+    /// The counts lack a few of the ballots of the hand protocol in force, or the nodes have refused them as unsafe.
+    WhileProtocolStands,
+}
+
+/// The size of a hand protocol that the ledger has accepted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct HandBallots {
+    leaf: u64,
+    /// The number of ballots for the constituency whose counts the unit shows.
+    own: u64,
+}
+
+impl Desk {
+    /// Returns why the scanner's counts stay on this machine, or `None` if they are safe to publish or there are none
+    /// left to send.
+    pub(crate) fn scanner_withholding(&self) -> Option<Withholding> {
+        let scanner = self.scanner_count();
+        scanner.opening.as_ref().filter(|opening| opening.is_pending() && scanner.is_signed())?;
+        let day = self.day();
+        let home = self.definition().shown_constituency(self.unit().station);
+        let scanned_own: u64 = scanner.counts.as_ref()?.get(&home)?.iter().sum();
+        let in_force = self.hand_ballots_in_force(&day);
+        let is_refused = scanner.refused_at == Some(in_force.map_or(0, |hand| hand.leaf));
+        // A protocol or correction that is still being prepared already tells what the ledger will hold.
+        let is_next = |count: &&Count| !count.is_recorded() && (in_force.is_none() || count.corrects.is_some());
+        let typed = day.count.iter().filter(is_next).flat_map(typed_figures);
+        let is_typed_higher = typed.map(|figures| ballots_of(&figures, home)).any(|own| own > scanned_own);
+        let must_wait = match in_force {
+            Some(hand) => {
+                let small = 1..u64::from(self.election().cell_papers_min);
+                if is_refused || small.contains(&hand.own.saturating_sub(scanned_own)) {
+                    return Some(Withholding::WhileProtocolStands);
+                }
+                is_typed_higher
+            }
+            None => is_refused || is_typed_higher || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
+        };
+        must_wait.then_some(Withholding::UntilHandProtocol)
+    }
+
+    /// Holds the scanner's counts back until there is a new hand protocol, because they were refused as too revealing.
+    /// Returns `false` and changes nothing if `record` is not the record that reveals them.
+    pub(crate) fn withhold_refused_opening(&self, record: &RecordId) -> io::Result<bool> {
+        if !self.scanner_count().is_opening(record) {
+            return Ok(false);
+        }
+        let leaf = self.hand_ballots_in_force(&self.day()).map_or(0, |hand| hand.leaf);
+        self.annex().update(|annex| annex.scanner.refused_at = Some(leaf))?;
+        Ok(true)
+    }
+
+    /// Remembers a hand protocol of this unit that was read from the ledger, wherever it was signed.
+    pub(crate) fn note_hand_protocol(&self, leaf: u64, protocol: &Protocol) {
+        let mut newest = self.ledger_protocol.lock().unwrap_or_else(PoisonError::into_inner);
+        *newest = (*newest).max(Some(self.hand_ballots(leaf, protocol)));
+    }
+
+    /// Returns the unit's newest hand protocol among those that were read from the ledger.
+    pub(crate) fn hand_ballots_in_ledger(&self) -> Option<HandBallots> {
+        *self.ledger_protocol.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn hand_ballots_in_force(&self, day: &Day) -> Option<HandBallots> {
+        let recorded = day.count.iter().chain(&day.corrected).filter(|count| count.is_recorded());
+        let signed_here = recorded.filter_map(|count| Some(self.hand_ballots(count.leaf?, &count.protocol()?)));
+        signed_here.max().max(self.hand_ballots_in_ledger())
+    }
+
+    fn hand_ballots(&self, leaf: u64, protocol: &Protocol) -> HandBallots {
+        let home = self.definition().shown_constituency(self.unit().station);
+        let hidden = protocol.cells.iter().filter(|cell| cell.constituency == home).map(|cell| u64::from(cell.papers));
+        HandBallots { leaf, own: hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add) }
+    }
+}
+
+impl Day {
+    /// Whether the closing report and every other count of the voters agree that the scanner has all the ballots.
+    ///
+    /// A large gap is not safe either: voters who took their ballots away can make a small one look large.
+    fn accounts_for_every_voter(&self, scanned_own: u64, scanned: u64) -> bool {
+        let Some(closing) = self.counters.filter(|_| self.is_closed()) else { return false };
+        let [own_left, other_left] = self.without_ballot();
+        let is_covered = |[own, other]: [u32; 2]| {
+            let own = u64::from(own.saturating_sub(own_left));
+            own <= scanned_own && own + u64::from(other.saturating_sub(other_left)) <= scanned
+        };
+        let printed = u64::from(closing.printed_own) + u64::from(closing.printed_other);
+        is_covered(self.admitted())
+            && self.in_ledger().is_none_or(is_covered)
+            && u64::from(closing.signatures) <= scanned
+            && printed.saturating_sub(closing.spoiled.into()) <= scanned
+    }
+}
+
+/// Returns each member's figures, with the results of any recheck applied.
+fn typed_figures(count: &Count) -> impl Iterator<Item = Figures> {
+    count.typed.iter().map(|typed| {
+        let mut figures = typed.figures.clone();
+        figures.extend(&count.settled);
+        figures
+    })
+}
+
+fn ballots_of(figures: &Figures, constituency: u32) -> u64 {
+    let votes = figures.iter().filter(|(field, _)| field.constituency == constituency);
+    votes.map(|(_, votes)| u64::from(*votes)).sum()
+}
