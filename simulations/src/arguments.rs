@@ -20,7 +20,7 @@ pub struct Options {
     #[command(flatten)]
     pub day: Arguments,
     /// The rules version. Version 3 has no proofs and no holders, and only runs the parliamentary election.
-    #[arg(long, value_name = "VERSION", default_value_t = 4, value_parser = clap::value_parser!(u32).range(3..=4))]
+    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = clap::value_parser!(u32).range(3..=5))]
     pub rules: u32,
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]
@@ -44,7 +44,7 @@ impl From<Arguments> for Options {
         Self {
             election: ElectionKind::Parliament,
             day,
-            rules: 4,
+            rules: 5,
             all_stations: false,
             all_remote_voters: false,
             readers: 0,
@@ -71,8 +71,8 @@ pub struct Arguments {
     /// Fraction of the voters and stations of 30 November 2025, from 0.0005 to 1.
     #[arg(long, value_name = "F", default_value_t = 0.01)]
     pub scale: f64,
-    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules version 4 adds a fourth organisation whose
-    /// node is switched off.
+    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules versions 4 and 5 add a fourth organisation
+    /// whose node is switched off.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = parse_nodes)]
     pub nodes: u32,
     /// The random seed. The same seed gives the same voters and the same votes.
@@ -123,11 +123,11 @@ mod tests {
     }
 
     #[test]
-    fn the_default_is_a_parliamentary_election_under_version_4() {
+    fn the_default_is_a_parliamentary_election_under_version_5() {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
-        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 4, 3));
-        for wrong in ["--rules 2", "--rules 5", "--election mayor", "--readers 10001", "--all-remote-voters"] {
+        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 5, 3));
+        for wrong in ["--rules 2", "--rules 6", "--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }
     }

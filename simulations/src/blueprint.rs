@@ -7,21 +7,31 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
-use tamga_ledger::definition::{Definition, ExtraParts, Round, Territory};
+use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::evidence::Language;
 
-/// Under rules version 4, a station has no scanner if its number is divisible by this value. Such a station counts its
+/// Since rules version 4, a station has no scanner if its number is divisible by this value. Such a station counts its
 /// ballots only by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
-static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {
+/// Under rules version 5, this station expects far fewer voters than it gets, so its protocol needs a confirmation.
+const UNDERESTIMATED_STATION: u32 = 3;
+
+static PARLIAMENT_5: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2025-parliament-v5"));
+static PRESIDENT_4: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2027-president"));
+static PRESIDENT_5: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2027-president-v5"));
+
+fn load_shipped(name: &str) -> ElectionPlan {
     // It is compiled into the program, and the client's tests read it.
-    ElectionPlan::from_shipped("kg-2027-president")
-        .unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
-});
+    ElectionPlan::from_shipped(name).unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
+}
+
+fn shipped_president(rules: u32) -> &'static ElectionPlan {
+    if rules >= 5 { &PRESIDENT_5 } else { &PRESIDENT_4 }
+}
 
 /// The inputs for founding an election, except the organisations' keys.
 #[derive(Debug, Clone)]
@@ -38,28 +48,41 @@ pub struct Blueprint {
 }
 
 impl Blueprint {
-    /// Returns the parliamentary election of 2025 under rules version 3 or 4.
+    /// Returns the parliamentary election of 2025 under rules version 3, 4 or 5.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
     pub fn parliament(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
-        let plan = definition::plan(size, schedule);
+        let mut plan = definition::plan(size, schedule);
         let mut extra = ExtraParts::default();
+        let mut genesis = definition::genesis_plan(schedule, Vec::new());
+        if rules >= 5 {
+            plan = DefinitionPlan { stations: plan.stations, ..PARLIAMENT_5.file().definition.clone() };
+            extra.choices = PARLIAMENT_5.definition().extra_parts().choices;
+            extra.station_limits = station_limits(PARLIAMENT_5.definition(), size);
+            genesis = plan_genesis(&PARLIAMENT_5, schedule);
+        }
         if rules >= 4 {
             extra.without_scanner = units_without_scanner(&plan.stations);
         }
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
-        Ok(Self { rules, parts, definition, genesis: definition::genesis_plan(schedule, Vec::new()) })
+        Ok(Self { rules, parts, definition, genesis })
     }
 
-    /// Returns the first round of the presidential election.
+    /// Returns the first round of the presidential election under rules version 4.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
     pub fn first_round(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
-        let (plan, extra) = plan_presidential(size, schedule);
+        Self::president(size, schedule, 4)
+    }
+
+    /// Returns the first round of the presidential election under rules version 4 or 5.
+    pub(crate) fn president(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
+        let shipped = shipped_president(rules);
+        let (plan, extra) = plan_presidential(shipped, size, schedule);
         let (parts, definition) = plan.into_all_parts(Some(MajorityRule::OF_ALL_WHO_TOOK_PART), &extra)?;
-        Ok(Self { rules: 4, parts, definition, genesis: presidential_genesis(schedule) })
+        Ok(Self { rules, parts, definition, genesis: plan_genesis(shipped, schedule) })
     }
 
     /// Returns the blueprint for a run-off between the candidates at the `advancing` ballot positions. Keys are carried
@@ -76,7 +99,9 @@ impl Blueprint {
         first_round: &State,
         advancing: &[u32],
     ) -> Result<Self, AuthorError> {
-        let (mut plan, mut extra) = plan_presidential(size, schedule);
+        let rules = first_round.rules();
+        let shipped = shipped_president(rules);
+        let (mut plan, mut extra) = plan_presidential(shipped, size, schedule);
         let new_position =
             |old: &u32| advancing.contains(old).then(|| advancing.iter().filter(|other| *other <= old).count() as u32);
         let advance = |old: &Candidate| Some(Candidate { position: new_position(&old.position)?, ..old.clone() });
@@ -94,7 +119,7 @@ impl Blueprint {
         extra.carried_keys = Some(first_round.keys_to_carry(&without_keys));
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
 
-        let mut genesis = presidential_genesis(schedule);
+        let mut genesis = plan_genesis(shipped, schedule);
         genesis.origin_prefix.push_str("/second-round");
         let title = &mut genesis.title;
         for (text, language) in
@@ -102,16 +127,24 @@ impl Blueprint {
         {
             *text = format!("{text}, {}", language.say("second round"));
         }
-        Ok(Self { rules: 4, parts, definition, genesis })
+        Ok(Self { rules, parts, definition, genesis })
     }
 }
 
-fn presidential_genesis(schedule: &Schedule) -> GenesisPlan {
-    reschedule_genesis(PRESIDENT.file().genesis_plan(Vec::new()), schedule)
+/// Returns the shipped limits for all stations, and a ceiling of a fifth of the average turnout for one of them.
+/// Returns nothing if the shipped definition has no limits.
+fn station_limits(shipped: &Definition, size: &Size) -> Vec<StationLimits> {
+    let Some(usual) = shipped.station_limits().first().filter(|limits| limits.station == 0) else { return Vec::new() };
+    let ceiling = u32::try_from(size.voting / u64::from(size.stations()) / 5).unwrap_or(u32::MAX).max(1);
+    vec![*usual, StationLimits::new(UNDERESTIMATED_STATION, usual.seats, usual.desks, ceiling)]
 }
 
-fn plan_presidential(size: &Size, schedule: &Schedule) -> (DefinitionPlan, ExtraParts) {
-    let shipped = &PRESIDENT.file().definition;
+fn plan_genesis(shipped: &ElectionPlan, schedule: &Schedule) -> GenesisPlan {
+    reschedule_genesis(shipped.file().genesis_plan(Vec::new()), schedule)
+}
+
+fn plan_presidential(election: &ElectionPlan, size: &Size, schedule: &Schedule) -> (DefinitionPlan, ExtraParts) {
+    let shipped = &election.file().definition;
     let mut stations = Vec::new();
     let mut new_numbers = BTreeMap::new();
     for (station, number) in sample_stations(&shipped.stations, size).into_iter().zip(1_u32..) {
@@ -119,8 +152,9 @@ fn plan_presidential(size: &Size, schedule: &Schedule) -> (DefinitionPlan, Extra
         new_numbers.insert(station.number, number);
         stations.push(Station { number, title, ..reschedule(station, schedule) });
     }
-    let mut extra = PRESIDENT.definition().extra_parts();
-    extra.territories = renumber_territories(PRESIDENT.definition(), &new_numbers);
+    let mut extra = election.definition().extra_parts();
+    extra.station_limits = station_limits(election.definition(), size);
+    extra.territories = renumber_territories(election.definition(), &new_numbers);
     extra.without_scanner = units_without_scanner(&stations);
     (DefinitionPlan { stations, ..shipped.clone() }, extra)
 }
@@ -175,7 +209,7 @@ mod tests {
         for scale in [0.0005, 0.1, 1.0] {
             let size = Size::at(scale).unwrap();
             let schedule = Schedule::new(&size, 1_000, 500.0, 100);
-            let definition = Blueprint::first_round(&size, &schedule).unwrap().definition;
+            let definition = Blueprint::president(&size, &schedule, 5).unwrap().definition;
             assert_eq!(definition.stations().len(), size.stations() as usize);
             for station in definition.stations().values() {
                 assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);

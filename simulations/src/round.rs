@@ -169,7 +169,7 @@ impl RunInputs<'_> {
         let schedule = Schedule::new(&size, opens_ms, rate, INTERVAL_MS_MIN);
         let blueprint = match (&runoff, options.election) {
             (Some(runoff), _) => Blueprint::second_round(&size, &schedule, &runoff.first_round, &runoff.advancing),
-            (None, ElectionKind::President) => Blueprint::first_round(&size, &schedule),
+            (None, ElectionKind::President) => Blueprint::president(&size, &schedule, options.rules),
             (None, ElectionKind::Parliament) => Blueprint::parliament(&size, &schedule, options.rules),
         };
         let organisations = options.day.nodes.max(if has_rules_4 { ORGANISATIONS_MIN } else { 0 });

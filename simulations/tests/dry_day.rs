@@ -26,6 +26,18 @@ fn every_record_of_a_small_day_is_accepted_and_the_tally_is_what_the_voters_cast
 }
 
 #[test]
+fn under_version_5_the_station_above_its_ceiling_is_confirmed_and_the_tally_is_what_the_voters_cast() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut dry = DryRun::with_rules(5, 2, 0.000_5, folder.path());
+    dry.set_up();
+    dry.vote();
+    dry.count();
+    assert_eq!(Truth::from_world(&dry.world).differences(&dry.world, &dry.measures, &dry.state), Vec::<String>::new());
+    let confirmed = dry.state.definition().units().filter(|unit| dry.state.is_confirmed(*unit));
+    assert_eq!(confirmed.map(|unit| unit.station).collect::<Vec<_>>(), [3]);
+}
+
+#[test]
 fn a_day_so_small_that_remote_totals_stay_closed_still_adds_up() {
     whole_day(2, 0.000_5);
 }

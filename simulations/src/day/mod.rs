@@ -7,7 +7,7 @@
 //! | `voting` | zero reports, identifications that follow the turnout curve, batches at the official hours |
 //! | `identify` | one voter at one device, or at two devices at once |
 //! | `counting` | final reports, protocols, openings, the last two seals |
-//! | `version_4` | the order of phases under rules version 4, with the holders and the territorial tables |
+//! | `version_4` | the order of phases under rules versions 4 and 5, with confirmations, holders and tables |
 //! | `proving` | hand protocols with the proofs of their hidden cells |
 //! | `paper_audit` | the plan, the dice roll and the audit boards' counts |
 //! | `tasks` | runs tasks with bounded concurrency |

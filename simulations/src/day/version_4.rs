@@ -1,4 +1,4 @@
-//! The day under rules version 4: stations prove their hidden cells, and holders release the totals.
+//! The day under rules versions 4 and 5: stations prove their hidden cells, and holders release the totals.
 //!
 //! The commission's holder tests its key and then stays away, so the totals are opened without the commission.
 
@@ -26,7 +26,7 @@ pub(crate) struct ProvenDay {
 }
 
 impl Day {
-    /// Runs all phases of an election under rules version 4. Holders keep their files under `folder`. `addresses` lists
+    /// Runs all phases of an election with holders, who keep their files under `folder`. `addresses` lists
     /// the nodes' public addresses, and each holder reads the ledger from a different node. The day ends with the paper
     /// audit if `audits_paper` is set.
     pub(crate) async fn run_version_4(
@@ -50,6 +50,10 @@ impl Day {
         self.seal_voting(console).await?;
         self.send_machine_counts(console).await?;
         let proofs = self.prove_and_submit(recipients, &folder.join("proven"), console).await?;
+        if self.world.has_rules_5() {
+            // The holders leave a blocked protocol's hidden cells out of the totals, so this comes first.
+            self.confirm_protocols(second, console).await?;
+        }
 
         let mut offices = self.release_totals(offices, console).await?;
         let holders = std::iter::once(absent).chain(offices.iter().map(HolderOffice::figures)).collect();
@@ -117,6 +121,20 @@ impl Day {
             async move { day.send_machine_count(day.desk_at(place)?).await.map(|()| 1) }
         })
         .await?;
+        phase.finish("");
+        Ok(())
+    }
+
+    /// Has two organisations confirm the honest protocols that the ledger cannot corroborate.
+    async fn confirm_protocols(&self, office: &mut HolderOffice, console: &Console) -> Result<(), DayError> {
+        let state = self.audit(office, "audit before the confirmations", console, |_| true)?;
+        let acts = self.world.confirm_protocols(&state)?;
+        drop(state);
+        let phase = console.phase("protocols confirmed", acts.len() as u64);
+        for act in &acts {
+            self.send("a confirmation", act).await?;
+            phase.advance(1);
+        }
         phase.finish("");
         Ok(())
     }

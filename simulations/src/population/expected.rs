@@ -70,6 +70,26 @@ impl Population {
         ExpectedTotals { machine, hand, own, remote }
     }
 
+    /// Returns how many stations hide ballots of each constituency (index 0 is constituency 1). The arguments are those
+    /// of [`expected_after_races`](Self::expected_after_races).
+    pub(crate) fn stations_with_hidden_ballots(
+        &self,
+        cell_papers_min: u64,
+        race_winners: &BTreeMap<Voter, u32>,
+    ) -> Vec<usize> {
+        let mut cells: BTreeMap<(u32, u32), u64> = BTreeMap::new();
+        for visit in (0..self.size.voting).map(|place| self.visit(place)) {
+            let station = *race_winners.get(&visit.voter).unwrap_or(&visit.station);
+            *cells.entry((self.home(visit.voter), station)).or_default() += 1;
+        }
+        let mut stations = vec![0; self.constituencies.len()];
+        for ((constituency, station), ballots) in cells {
+            let is_hidden = constituency != self.shown_constituency(station) || ballots < cell_papers_min;
+            stations[constituency as usize - 1] += usize::from(is_hidden);
+        }
+        stations
+    }
+
     /// Returns every voter who turns out, for computing the Merkle root of the admitted voters.
     pub fn admitted(&self) -> impl Iterator<Item = Voter> + '_ {
         (0..self.size.voting).map(|place| self.in_line(place))

@@ -1,4 +1,4 @@
-//! Compares the results of a ledger under rules version 4 with the simulated votes.
+//! Compares the results of a ledger under rules version 4 or 5 with the simulated votes.
 
 use super::Truth;
 use crate::population::{add, hand_count};
@@ -9,6 +9,9 @@ use tamga_ledger::state::State;
 use tamga_ledger::tally::{
     CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally, territory_results,
 };
+
+/// Under rules version 5, the fewest stations whose hidden cells a released total may cover.
+const RELEASED_STATIONS_MIN: usize = 3;
 
 fn compare<T: PartialEq + Debug>(found: &mut Vec<String>, what: &str, ledger: &T, simulated: &T) {
     if ledger != simulated {
@@ -24,6 +27,7 @@ impl Truth {
         compare(found, "machine protocols", &tally.machine_protocols, &all(scanners));
         compare(found, "hand protocols", &tally.hand_protocols, &all(world.desks.len()));
 
+        let hiding = world.population.stations_with_hidden_ballots(self.cell_papers_min, &world.race_winners());
         let constituencies = world.definition.constituencies().iter();
         for ((constituency, row), result) in constituencies.zip(&tally.constituencies).zip(certain_results(state)) {
             let number = constituency.number;
@@ -33,7 +37,8 @@ impl Truth {
 
             let hidden = self.elsewhere(number);
             let ballots: u64 = hidden.iter().sum();
-            let is_released = ballots >= self.cell_papers_min;
+            let is_narrow = world.has_rules_5() && hiding[number as usize - 1] < RELEASED_STATIONS_MIN;
+            let is_released = ballots >= self.cell_papers_min && !is_narrow;
             let released = if is_released { hidden } else { Vec::new() };
             compare(found, &what("released total"), &result.remote_counts, &released);
             compare(found, &what("uncounted ballots"), &result.bound.total(), &if is_released { 0 } else { ballots });

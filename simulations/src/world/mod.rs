@@ -141,10 +141,15 @@ impl World {
         })
     }
 
-    /// Returns whether the election runs under rules version 4.
+    /// Returns whether the election runs under rules version 4 or later.
     #[must_use]
     pub fn has_rules_4(&self) -> bool {
         self.trust.election().rules_version >= 4
+    }
+
+    /// Returns whether the election runs under rules version 5 or later.
+    pub(crate) fn has_rules_5(&self) -> bool {
+        self.trust.election().rules_version >= 5
     }
 
     /// Locks and returns the winners of identification races. For each voter who tried to vote at two stations at once,

@@ -1,15 +1,17 @@
-//! The records of rules version 4 that organisations and territorial commissions sign.
+//! The records that organisations and territorial commissions sign since rules version 4.
 
 use super::{Desk, World, WorldError};
 use crate::cluster::FoundedElection;
 use ed25519_dalek::SigningKey;
+use std::collections::BTreeSet;
 use tamga_author::author::results_seal;
-use tamga_ledger::kinds::{Holder, HolderClass, Holders, KeyGrant};
-use tamga_ledger::record::Scope;
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{ActEffect, Basis, Holder, HolderClass, Holders, Issuer, KeyGrant, LegalAct};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::summary::compute_territorial_table;
-use tamga_ledger::tally::results_digest;
+use tamga_ledger::tally::{Remedy, certain_results, results_digest};
 use tamga_ledger::tree::TreeHead;
 
 /// The number of holders. Each holder belongs to a different organisation. The first belongs to the commission.
@@ -79,6 +81,34 @@ impl World {
     pub(crate) fn territorial_table(&self, state: &State, territory: u32) -> Result<Submission, WorldError> {
         let table = compute_territorial_table(state, territory, 1, &self.form, &state.legal());
         Ok(self.scribe.write(Scope::Election, &[&self.keys.territory(territory)], &table)?)
+    }
+
+    /// Builds the acts in which the commission and a second organisation confirm the hand protocols that the ledger
+    /// cannot corroborate (rules version 5). They confirm a protocol only if its station counted the ballots honestly.
+    ///
+    /// # Errors
+    /// [`WorldError`] if a record cannot be signed.
+    pub fn confirm_protocols(&self, state: &State) -> Result<Vec<Submission>, WorldError> {
+        let causes = certain_results(state).into_iter().flat_map(|result| result.bound.causes);
+        let unconfirmed = causes.filter(|cause| cause.remedy == Remedy::Confirmation).flat_map(|cause| cause.units);
+        let mut units: BTreeSet<UnitId> = unconfirmed.map(|listed| listed.unit).collect();
+        units.retain(|unit| !self.falsifies(unit.station));
+        let confirm = |unit: UnitId| {
+            let protocol = state.unit(unit).and_then(|recorded| recorded.protocol(Basis::Hand));
+            let protocol = protocol.ok_or(WorldError::Order("a confirmation before the hand protocol"))?.id;
+            let act = LegalAct {
+                number: format!("{unit}"),
+                date: crate::definition::decree().date.clone(),
+                issuer: Issuer::Central as u8,
+                issuer_number: 0,
+                effect: ActEffect::Confirm { protocol },
+                effective_ms: 0,
+                final_act: 0,
+                document: Digest(*blake3::hash(format!("inspection of the ballots of {unit}").as_bytes()).as_bytes()),
+            };
+            Ok(self.scribe.write(Scope::Unit(unit), &[&self.commission, self.second_signer()?], &act)?)
+        };
+        units.into_iter().map(confirm).collect()
     }
 
     /// Builds the Results seal from an audited state, signed by the commission and a second organisation.

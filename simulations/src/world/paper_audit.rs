@@ -39,9 +39,14 @@ impl World {
         self.is_falsified
     }
 
+    /// Returns whether this station reports false counts.
+    pub(super) const fn falsifies(&self, station: u32) -> bool {
+        self.is_falsified && !station.is_multiple_of(3)
+    }
+
     /// Returns the ballot position under which a station counts a ballot that is marked for `choice`.
     pub(super) fn counted_choice(&self, desk: &Desk, constituency: u32, choice: usize) -> usize {
-        if !self.is_falsified || desk.home != Some(constituency) || desk.unit.station.is_multiple_of(3) {
+        if !self.falsifies(desk.unit.station) || desk.home != Some(constituency) {
             return choice;
         }
         match self.population.most_and_least_popular(constituency) {

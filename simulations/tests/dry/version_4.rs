@@ -1,4 +1,4 @@
-//! The steps that rules version 4 adds to a day without a cluster.
+//! The steps that rules versions 4 and 5 add to a day without a cluster.
 
 use super::DryRun;
 use ed25519_dalek::SigningKey;
@@ -59,6 +59,9 @@ impl DryRun {
             for record in self.world.prove_hand_count(&self.world.desks[index], &recipients).unwrap() {
                 self.clean(&record);
             }
+        }
+        for act in self.world.confirm_protocols(&self.state).unwrap() {
+            self.clean(&act);
         }
         let mut holders = [2, 3].map(|number| self.receive_shares(number));
         // One round each to propose, approve and sum.
