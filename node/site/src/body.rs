@@ -6,7 +6,7 @@ mod remote;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tamga_ledger::codec::{self, CodecError};
-use tamga_ledger::definition::{LegalChoices, Territory, part_digest};
+use tamga_ledger::definition::{LegalChoices, StationLimits, Territory, part_digest};
 use tamga_ledger::kinds::{
     ActEffect, AmendmentBasis, BallotBatch, Basis, Body, CHECKS, Case, CaseState, Cell, ClosureReason, Constituency,
     Countersign, CountersignFinding, Custody, CustodyEvent, DefinitionPart, Election, EquipmentKind, Form, Governance,
@@ -217,6 +217,7 @@ fn definition_part(part: &DefinitionPart, body: &[u8]) -> Value {
         7 => ("territories", value(codec::decode::<Vec<Territory>>(content, RECORD_BYTES_MAX))),
         8 => ("units-without-scanner", value(codec::decode::<Vec<UnitId>>(content, RECORD_BYTES_MAX))),
         9 => ("carried-keys", Value::Null),
+        10 => ("station-limits", value(codec::decode::<Vec<StationLimits>>(content, RECORD_BYTES_MAX))),
         _ => ("unknown", Value::Null),
     };
     json!({ "part_kind": name, "number": part.number, "digest": part_digest(body), "content": content })

@@ -88,7 +88,8 @@ fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'s
         Some(_) if scene.has_rules_4() && results.awaiting_recount.binary_search(&unit.unit).is_ok() => {
             Err(scene.say("being recounted"))
         }
-        Some(hand) if hand.counts.is_empty() => Err(scene.say("too few ballots to show")),
+        Some(hand) if hand.counts.is_empty() => Err(super::unit_notes::needlessly_hidden(scene, unit.unit)
+            .unwrap_or_else(|| scene.say("too few ballots to show"))),
         Some(hand) => Ok(&hand.counts),
     }
 }

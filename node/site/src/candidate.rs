@@ -107,6 +107,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
         @if let Some((class, status)) = status(scene, race, position) {
             p class=(format!("badge {class}")) { (status) }
         }
+        (super::certain::brief_doubts(scene, race))
         dl.figures {
             div { dt { (constituency::count_caption(scene, race.by_hand)) } dd { strong { (lang.number(votes)) } } }
             @if !struck.contains(&position) {

@@ -3,18 +3,71 @@
 //! The sentences are shared with the command line (`tamga_words::results`).
 
 use maud::{Markup, html};
-use tamga_ledger::tally::{Cause, CertainResult, Outcome, UnitBallots};
+use tamga_ledger::tally::{Cause, CertainResult, Outcome, Remedy, UnitBallots};
 use tamga_words::{results as sentences, say};
 
 use super::Scene;
-use super::race::Race;
+use super::race::{self, Race};
 
 /// The maximum number of units that a constituency's summary card lists for one cause of uncertainty. The
 /// constituency's own page lists all that are available.
 const CARD_UNITS_MAX: usize = 5;
+/// The maximum number of doubtful constituencies whose causes a national page lists. It only links to the others.
+const DOUBTS_EXPLAINED_MAX: usize = 3;
+
+/// Returns whether a confirmation would resolve everything that is uncertain about a result.
+fn only_needs_confirmation(result: &CertainResult) -> bool {
+    let causes = &result.bound.causes;
+    !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
+}
+
+/// Returns the warning for an outcome that this ledger's rules name, although rules version 5 would not.
+pub(super) const fn doubt_warning(scene: &Scene) -> &'static str {
+    scene.say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate")
+}
+
+/// Renders the warning about a doubtful outcome with its causes, or nothing if there are no doubts.
+pub(super) fn doubts(scene: &Scene, race: &Race<'_>) -> Markup {
+    doubts_up_to(scene, race, usize::MAX)
+}
+
+/// Like [`doubts`], but names only the largest units, for summaries.
+pub(super) fn brief_doubts(scene: &Scene, race: &Race<'_>) -> Markup {
+    doubts_up_to(scene, race, CARD_UNITS_MAX)
+}
+
+fn doubts_up_to(scene: &Scene, race: &Race<'_>, units_max: usize) -> Markup {
+    html! {
+        @if !race.doubts.is_empty() {
+            div.band { p { strong { (doubt_warning(scene)) } } (causes(scene, race.doubts, true, units_max)) }
+        }
+    }
+}
+
+/// Renders one warning for all doubtful outcomes, on a page that names the winners of several constituencies.
+pub(super) fn national_doubts(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    let doubtful: Vec<&Race<'_>> = races.iter().filter(|race| !race.doubts.is_empty()).collect();
+    html! {
+        @if !doubtful.is_empty() {
+            div.band {
+                p { strong { (doubt_warning(scene)) } }
+                @for one in doubtful.iter().take(DOUBTS_EXPLAINED_MAX) {
+                    p { (race::link(scene, one)) }
+                    (causes(scene, one.doubts, false, CARD_UNITS_MAX))
+                }
+                @if doubtful.len() > DOUBTS_EXPLAINED_MAX {
+                    p { @for one in doubtful.iter().skip(DOUBTS_EXPLAINED_MAX) { (race::link(scene, one)) " " } }
+                }
+            }
+        }
+    }
+}
 
 /// Returns a sentence that states a constituency's outcome.
 pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
+    if result.outcome == Outcome::Undecided && only_needs_confirmation(result) {
+        return scene.say("Not decided: unconfirmed figures could change the outcome");
+    }
     if result.outcome == Outcome::Undecided && !result.elected.is_empty() {
         return scene.say("Not all seats are decided: uncounted ballots could change who wins the rest");
     }
@@ -25,8 +78,11 @@ pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'stati
     sentences::outcome(result.outcome.slug(), scene.lang.language())
 }
 
-/// Returns a label with the maximum number of uncounted ballots.
+/// Returns a label with the maximum number of uncounted ballots, unless the figures only need a confirmation.
 pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
+    if only_needs_confirmation(result) {
+        return scene.say("Unconfirmed figures").to_owned();
+    }
     say!(scene, "Uncounted ballots: at most {ballots}", ballots = scene.lang.number(result.bound.total()))
 }
 
@@ -57,7 +113,7 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
         @if let Some(result) = race.certain.filter(|result| !result.is_decided() && !result.bound.causes.is_empty()) {
             details {
                 summary { (describe_bound(scene, result)) }
-                (causes(scene, result, CARD_UNITS_MAX))
+                (causes(scene, &result.bound.causes, true, CARD_UNITS_MAX))
             }
         }
     }
@@ -69,7 +125,10 @@ pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
             section aria-labelledby="uncounted" {
-                h2 #uncounted { (scene.say("Uncounted ballots")) }
+                h2 #uncounted {
+                    @if only_needs_confirmation(result) { (scene.say("Unconfirmed figures")) }
+                    @else { (scene.say("Uncounted ballots")) }
+                }
                 (bound(scene, result))
             }
         }
@@ -123,19 +182,22 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
                 div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
             }
         }
-        @if result.is_decided() { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
-        (causes(scene, result, usize::MAX))
+        @if result.is_decided() {
+            @if only_needs_confirmation(result) { p { (scene.say("Unconfirmed figures cannot change this outcome:")) } }
+            @else { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
+        }
+        (causes(scene, &result.bound.causes, !result.is_decided(), usize::MAX))
         p.aside {
             (scene.say("For a unit without a usable protocol, the figure is the largest number of ballots it could have."))
         }
     }
 }
 
-fn causes(scene: &Scene, result: &CertainResult, units_max: usize) -> Markup {
+fn causes(scene: &Scene, causes: &[Cause], with_remedies: bool, units_max: usize) -> Markup {
     let language = scene.lang.language();
     html! {
         ul.causes {
-            @for cause in &result.bound.causes {
+            @for cause in causes {
                 li {
                     p {
                         strong { (sentences::reason(cause.reason.slug(), language)) }
@@ -143,7 +205,7 @@ fn causes(scene: &Scene, result: &CertainResult, units_max: usize) -> Markup {
                         ": " (scene.lang.number(cause.ballots)) ")"
                     }
                     (units(scene, cause, units_max))
-                    @if !result.is_decided() {
+                    @if with_remedies {
                         p { (scene.say("Remedy")) ": " (sentences::remedy(cause.remedy.slug(), language)) }
                     }
                 }

@@ -215,6 +215,7 @@ fn changed_race(
         li.race {
             h3 { (race::link(scene, &now)) }
             p.state { (race::heading(scene, &now)) }
+            (super::certain::brief_doubts(scene, &now))
             ol.first {
                 @for one in &now.first {
                     li {

@@ -166,7 +166,8 @@ pub(super) fn picture(scene: Scene) -> Response {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
                 let status_line =
                     html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
-                return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, None);
+                let warning = (!race.doubts.is_empty()).then(|| scene.say("Doubtful outcome"));
+                return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, warning);
             }
             let (size, drawing) = bars(&scene, race);
             let basis = scene.t(if race.by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE });
@@ -196,6 +197,7 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
     if race.outlook != Outlook::Ahead {
         notes.push(format!("✓ {}", race::heading(scene, race)));
     }
+    notes.extend((!race.doubts.is_empty()).then(|| certain::doubt_warning(scene).to_owned()));
     if !race.by_rule.is_empty() {
         notes.push(format!(
             "{}: {}",

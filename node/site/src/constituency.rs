@@ -114,6 +114,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 h2.unseen #votes { (scene.t(words::RESULTS)) }
                 div.outcome { (race::leaders(scene, race)) }
             }
+            (certain::doubts(scene, race))
             (race::explain_quota(scene, race))
             @if race.certain.is_none() && row.recounts().is_empty() { (results::majority_note(scene, row)) }
             @for line in race::open_questions(scene, race) { p.why { (line) } }

@@ -1,7 +1,7 @@
 //! Renders legal acts, cases and summary tables, both for the whole election and for a single place.
 
 use maud::{Markup, html};
-use tamga_ledger::kinds::Issuer;
+use tamga_ledger::kinds::{Issuer, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
@@ -199,7 +199,8 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
             td data-of=(scene.t(words::STATUS)) {
                 (scene.t(if act.in_force { words::IN_FORCE } else { words::NOT_IN_FORCE }))
                 @if act.final_act { ", " (scene.say("final")) }
-                @if act.effective_ms > act.recorded_ms {
+                // An act that was still pending at the Archive seal never takes effect.
+                @if act.effective_ms > act.recorded_ms && (act.in_force || !lists::is_sealed(scene, Stage::Archive)) {
                     ", " (scene.say("effective from")) " " (scene.lang.time(act.effective_ms))
                 }
             }
@@ -335,6 +336,7 @@ pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
         "elect" => scene.say("Declared elected"),
         "succeed" => scene.say("Seat reassigned"),
         "raise-capacity" => scene.say("Limit on ballots raised"),
+        "confirm" => scene.say("Protocol confirmed"),
         _ => scene.t(words::KIND_OTHER),
     }
 }

@@ -11,6 +11,7 @@ use crate::{CheckpointInfo, PublishedState};
 #[must_use]
 pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
     let view = &published.view;
+    let doubtful = supplement.certain.iter().filter(|result| !result.doubts.is_empty());
     json!({
         "checkpoint": CheckpointInfo::new(published),
         // Machine counts are always preliminary. The overall result is too, while any hand count is missing or being
@@ -18,7 +19,15 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
         "preliminary": !supplement.is_counted(view),
         "results": view.results,
         "certain": supplement.certain,
+        "doubtful": doubtful.map(|result| result.constituency).collect::<Vec<_>>(),
     })
+}
+
+/// Returns the field `notes` of `/api/v1/stations/{number}`.
+#[doc(hidden)]
+#[must_use]
+pub fn station_notes(supplement: &Supplement, station: u32) -> Value {
+    json!(supplement.notes.for_station(station).collect::<Vec<_>>())
 }
 
 /// Returns the response of `/api/v1/territories`: all territories, or only territory `within` and its districts.

@@ -39,6 +39,7 @@
 //! | `turnout` | turnout by place of voting and by home constituency |
 //! | `territories`, `totals` | the pages of regions and districts; the page of holders and releases |
 //! | `embargo`, `unit_notes` | when counts will appear; a unit's scanner, capacity and hidden ballots |
+//! | `station_notes` | unusual figures, keys and signers that no verdict flags |
 //! | [`json`] | responses of the HTTP API that are built from a view |
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
 //! | `names` | display and search forms of the names of places and people |
@@ -104,6 +105,7 @@ mod shares;
 mod sharing;
 mod stale_pages;
 mod station;
+mod station_notes;
 mod tables;
 mod territories;
 #[cfg(test)]

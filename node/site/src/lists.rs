@@ -9,7 +9,7 @@ use tamga_words::say;
 
 use super::frame::PageContent;
 use super::lang::{Lang, Phrase};
-use super::{Response, Scene, codes, find, station, words};
+use super::{Response, Scene, codes, find, station, station_notes, words};
 use crate::record_index::{self, Line, Lists};
 use crate::view::UnitView;
 
@@ -68,7 +68,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
              investigate, not proof of a violation.")) }
         @match only {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
-            None => { @if from == 0 { (differences(&scene)) } (kinds(&scene)) },
+            None => { @if from == 0 { (station_notes::overview(&scene)) (differences(&scene)) } (kinds(&scene)) },
         }
         (table(&scene, &lines, title))
         (lag_notice(&scene, covered))

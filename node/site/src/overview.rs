@@ -29,6 +29,7 @@ pub(super) fn page(scene: Scene) -> Response {
         @match &races[..] {
             [only] => div.columns.even { (single_result(&scene, only)) (map::regions_section(&scene)) },
             _ if counting => {
+                (certain::national_doubts(&scene, &races))
                 div.columns.even { (elected::section(&scene, &races)) (closest::section(&scene, &races)) }
                 (map::constituency_section(&scene, &races))
                 (map::regions_section(&scene))
@@ -52,6 +53,7 @@ fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
             } @else {
                 h2.unseen #votes { (scene.t(words::RESULTS)) }
                 @if race.outlook != Outlook::Ahead { div.outcome { (race::leaders(scene, race)) } }
+                (certain::brief_doubts(scene, race))
                 (ranking::for_race(scene, race))
                 @for line in race::open_questions(scene, race) { p.why { (line) } }
                 (certain::folded_causes(scene, race))

@@ -202,6 +202,9 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
         @if let Some(why) = void {
             div.band { p { strong { (why) } " " (decisions::annulment_citations(scene, found.unit)) } }
         }
+        @if found.protocol.counts.is_empty() {
+            p.note { (scene.say("This protocol shows no votes, so only its other figures can be compared.")) }
+        }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
             Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
             Some(_) if void.is_some() || has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },

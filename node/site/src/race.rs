@@ -5,11 +5,11 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
+    BasisResult, Cause, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
 };
 use tamga_words::say;
 
-use super::certain::{describe_outcome, explain_open_outcome, folded_causes};
+use super::certain::{brief_doubts, describe_outcome, doubt_warning, explain_open_outcome, folded_causes};
 use super::closest::{SeatLead, seat_leads};
 use super::{Scene, candidate, find, lists, overview, words};
 use crate::view::{ProtocolView, Supplement, View};
@@ -37,9 +37,11 @@ pub(super) enum Outlook {
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
-    /// The constituency's certain result, which exists under rules version 4. When it is present, winners are taken
+    /// The constituency's certain result, which exists since rules version 4. When it is present, winners are taken
     /// only from it.
     pub(super) certain: Option<&'a CertainResult>,
+    /// Why the outcome is doubtful, under rules versions 1 to 4. Whatever names the outcome must show these too.
+    pub(super) doubts: &'a [Cause],
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
@@ -111,8 +113,17 @@ impl<'a> Race<'a> {
             _ => (outlook, first),
         };
         let outlook = if outlook == Outlook::Ahead && first.is_empty() { Outlook::Nothing } else { outlook };
-        let mut race =
-            Self { constituency, row, certain, by_hand, outlook, first, by_rule: Vec::new(), passed_over: Vec::new() };
+        let mut race = Self {
+            constituency,
+            row,
+            certain,
+            doubts: &[],
+            by_hand,
+            outlook,
+            first,
+            by_rule: Vec::new(),
+            passed_over: Vec::new(),
+        };
         if same_sex_max > 0 && !majority && race.first.len() as u32 == seats {
             let free = given(seats, 0);
             let without_rule = |position: &u32| free.iter().any(|one| one.position == *position);
@@ -278,8 +289,10 @@ pub(super) fn evaluate<'a>(
     row: &'a ConstituencyResult,
 ) -> Race<'a> {
     let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    let certain = supplement.certain_result(constituency.number).filter(|result| !result.advisory);
-    Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row, certain)
+    let result = supplement.certain_result(constituency.number);
+    let certain = result.filter(|result| !result.advisory);
+    let doubts = result.map_or(&[][..], |result| &result.doubts);
+    Race { doubts, ..Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row, certain) }
 }
 
 /// Returns the label to show next to a winner's name.
@@ -318,7 +331,8 @@ pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     };
     let names: Vec<String> = race.first.iter().map(one).collect();
     let heading = heading(scene, race);
-    if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) }
+    let line = if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) };
+    if race.doubts.is_empty() { line } else { format!("{line} {}.", doubt_warning(scene)) }
 }
 
 /// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
@@ -328,6 +342,7 @@ pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
         li.race id=(format!("c{}", race.constituency.number)) {
             h3 { (link(scene, race)) }
             (leaders(scene, race))
+            (brief_doubts(scene, race))
             @for line in open_questions(scene, race) { p.why { (line) } }
             (folded_causes(scene, race))
         }

@@ -69,6 +69,9 @@ impl ChangedStations {
             stations.extend((old != new).then_some(new.unit.station));
             announced.extend(new.notices.iter().map(|notice| (notice.code.clone(), new.unit.station)));
         }
+        let notes = [&rendered.supplement, &supplement].map(|one| one.notes.all().collect::<BTreeSet<_>>());
+        let [old_notes, new_notes] = &notes;
+        stations.extend(old_notes.symmetric_difference(new_notes).map(|note| note.station));
         let constituencies = changed_constituencies([(old, &rendered.supplement), (new, &supplement)], &lists);
         Some(Self { stations, announced, constituencies })
     }
@@ -112,7 +115,15 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
             (
                 row,
                 certain.map(|one| {
-                    (one.outcome, &one.elected, &one.advancing, &one.contenders, one.second_round, one.base)
+                    (
+                        one.outcome,
+                        &one.elected,
+                        &one.advancing,
+                        &one.contenders,
+                        one.second_round,
+                        one.base,
+                        &one.doubts,
+                    )
                 }),
             )
         });

@@ -11,8 +11,8 @@ use tamga_ledger::tally::ConstituencyResult;
 use super::frame::{PageContent, not_found};
 use super::lang::{Lang, Phrase};
 use super::{
-    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, hyphens, lists, race, tables,
-    territories, unit_notes, words,
+    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, hyphens, lists, race,
+    station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, ProtocolView, Scanner, UnitView};
 
@@ -184,6 +184,7 @@ pub(super) fn page(scene: Scene) -> Response {
             div.side.panel { (about(&scene, station)) }
             div { @for unit in units_of(&scene, number) { (unit_section(&scene, station, unit)) } }
         }
+        (station_notes::for_station(&scene, number))
         (equipment::for_station(&scene, number, units_of(&scene, number)))
         (decisions::for_station(&scene, number, scene.definition.shown_constituency(number)))
         (lists::for_station(&scene, number))
@@ -278,6 +279,7 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             } @else {
                 (leaders(scene, station, unit))
                 @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
+                (unit_notes::confirmation(scene, unit.unit))
                 (difference_note(scene, unit))
                 div.wide tabindex="0" role="region" aria-labelledby=(id) { (protocols(scene, station, unit)) }
                 @for protocol in [&unit.hand, &unit.machine].into_iter().flatten() { (paper(scene, protocol)) }
@@ -440,6 +442,7 @@ fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
         (words::ASSENTS, statements.assents),
         (words::COPIES_SAME, statements.copies_same),
         (words::COPIES_DIFFER, statements.copies_differing),
+        (words::COPIES_UNCOMPARED, statements.copies_uncompared),
         (words::COPIES_REFUSED, statements.copies_refused),
         (words::NOT_POSTED, statements.not_posted),
     ];
@@ -546,6 +549,10 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                         @let last = constituency.candidates.len();
                         (row(scene, scene.t(words::AGAINST_ALL), count(machine, last), count(hand, last)))
                         (row(scene, &scene.column(words::INVALID), count(machine, last + 1), count(hand, last + 1)))
+                    } @else if let Some(why) = unit_notes::needlessly_hidden(scene, unit.unit) {
+                        tr { td.flag colspan="4" { (why) } }
+                    } @else if hand.is_none() && unit_notes::is_scanner_waiting(scene, unit.unit) {
+                        tr { td colspan="4" { (scene.say("not counted yet")) } }
                     } @else if embargo::applies_to(scene, unit.unit) {
                         tr { td colspan="4" { (embargo::for_unit(scene, unit.unit)) } }
                     } @else {

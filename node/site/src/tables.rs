@@ -146,6 +146,16 @@ fn outcome_cells(scene: &Scene, race: &Race<'_>) -> impl Iterator<Item = Cell> +
     cells.into_iter().take(outcome_columns(scene).len())
 }
 
+/// Returns the column that warns of doubtful outcomes. A table only has it if some outcome is doubtful.
+fn doubt_column(scene: &Scene) -> Vec<(&'static str, &'static str)> {
+    let has_doubts = scene.supplement.certain.iter().any(|result| !result.doubts.is_empty());
+    Vec::from_iter(has_doubts.then(|| ("doubtful", scene.say("Doubtful outcome"))))
+}
+
+fn doubt_cell(scene: &Scene, race: &Race<'_>) -> Option<Cell> {
+    (!doubt_column(scene).is_empty()).then_some(Cell::Flag(!race.doubts.is_empty()))
+}
+
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let heading = races.first().map(|race| ShareColumn::for_race(scene, race, true).heading(scene));
     let columns = [
@@ -165,7 +175,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("hand_at_stations", scene.say("Ballots counted at stations")),
         ("hand_remote", remote_label(scene)),
     ];
-    let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene)].concat());
+    let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene), &doubt_column(scene)].concat());
     for race in races {
         let parts = ShareColumn::for_race(scene, race, true);
         for (place, (position, name)) in scene.lang.count_labels(&race.constituency.candidates).enumerate() {
@@ -191,6 +201,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
                 ]
                 .into_iter()
                 .chain(outcome_cells(scene, race))
+                .chain(doubt_cell(scene, race))
                 .chain([size(scene)]),
             );
         }
@@ -303,7 +314,8 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("remote_ballots", remote_label(scene)),
         ("ballots", scene.say("Total ballots")),
     ];
-    let mut table = new(scene, "constituencies", &[&columns[..], &outcome_columns(scene)].concat());
+    let mut table =
+        new(scene, "constituencies", &[&columns[..], &outcome_columns(scene), &doubt_column(scene)].concat());
     for race in races {
         let (came, roll) = turnout::for_constituency(scene, race.constituency.number);
         let home = turnout::by_home(scene, race.constituency.number);
@@ -334,6 +346,7 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
             ]
             .into_iter()
             .chain(outcome_cells(scene, race))
+            .chain(doubt_cell(scene, race))
             .chain([size(scene)]),
         );
     }

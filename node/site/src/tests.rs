@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod browser;
+mod doubts;
 mod national;
 mod paper_audit;
 mod results;
@@ -307,7 +308,10 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     let (site, latest) = build_site(&election_under(3), &world, &Views::default());
     let page = read(&site, Arc::clone(&latest), "constituencies/1");
     let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
-    assert!(own.contains("Leading in the") && !own.contains('✓') && !own.contains("No hand protocol"), "{own}");
+    // The ledger has no voters, so the advisory winners are doubtful.
+    let (leaders, warning) = own.split_once("<div class=\"band\">").unwrap();
+    assert!(leaders.contains("Leading in the") && !own.contains('✓') && !leaders.contains("No hand protocol"), "{own}");
+    assert!(warning.contains("this outcome is doubtful"), "{warning}");
     assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");
 
     let mut supplement = (*site.supplement(&latest)).clone();

@@ -6,25 +6,68 @@ use tamga_ledger::state::BlockReason;
 use tamga_words::say;
 
 use super::{Scene, words};
-use crate::view::Scanner;
+use crate::view::{Note, Scanner};
 
-/// Renders a note if a unit has no working scanner or is a mobile box that was not used.
+/// Renders a note if a unit has no working scanner, withholds its scanner's counts or is an unused mobile box.
 pub(super) fn setup(scene: &Scene, unit: UnitId) -> Markup {
+    let withheld = scene.supplement.notes.for_unit(unit).find_map(|note| match note {
+        Note::ScannerWithheld => Some(scene.say("The scanner's counts are withheld to keep a few ballots secret.")),
+        Note::ScannerWaiting => Some(scene.say("The scanner's counts are waiting for the hand protocol.")),
+        _ => None,
+    });
     let note = match scene.supplement.unit(unit).map(|details| (details.unused, details.scanner)) {
         Some((true, _)) => scene.say("This mobile box was not used, so it needs no protocol."),
         Some((_, Scanner::Absent)) => scene.say("There is no ballot scanner here. Ballots are counted only by hand."),
         Some((_, Scanner::Failed)) => scene.say("The ballot scanner failed. Ballots are counted only by hand."),
-        _ => return html! {},
+        _ => return html! { @if let Some(note) = withheld { p.note { (note) } } },
     };
     html! { p.note { (note) } }
 }
 
+/// Returns whether a unit's scanner counts stay hidden until it has a usable hand protocol.
+pub(super) fn is_scanner_waiting(scene: &Scene, unit: UnitId) -> bool {
+    scene.supplement.notes.for_unit(unit).any(|note| note == Note::ScannerWaiting)
+}
+
+/// Returns the reason to show instead of "too few ballots" if a unit hides counts that are large enough to be shown.
+pub(super) fn needlessly_hidden(scene: &Scene, unit: UnitId) -> Option<&'static str> {
+    let is_hidden = scene.supplement.notes.for_unit(unit).any(|note| matches!(note, Note::CountsHidden { .. }));
+    is_hidden.then(|| tamga_words::results::reason("counts-hidden", scene.lang.language()))
+}
+
+/// Renders a note if two organisations have confirmed a unit's hand protocol.
+pub(super) fn confirmation(scene: &Scene, unit: UnitId) -> Markup {
+    html! {
+        @if scene.supplement.unit(unit).is_some_and(|details| details.confirmed) {
+            p.note.good { (scene.say("Two organisations have checked the paper and confirmed this protocol.")) }
+        }
+    }
+}
+
 /// Explains why a unit's blocked hand protocol is not counted.
 pub(super) fn describe_block(scene: &Scene, unit: UnitId) -> String {
-    let reason = scene.supplement.unit(unit).and_then(|details| details.blocked);
-    let Some(BlockReason::AboveCapacity { constituency, ballots, capacity }) = reason else {
-        return scene.t(words::BLOCKED_HERE).to_owned();
+    let text = match scene.supplement.unit(unit).and_then(|details| details.blocked) {
+        Some(BlockReason::AboveCapacity { constituency, ballots, capacity }) => {
+            describe_excess(scene, constituency, ballots, capacity)
+        }
+        Some(BlockReason::AboveCeiling { voters, ceiling }) => say!(
+            scene,
+            "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
+            voters = scene.lang.number(voters),
+            ceiling = scene.lang.number(ceiling)
+        ),
+        Some(BlockReason::ImposedKeys) => scene
+            .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
+            .to_owned(),
+        _ => return scene.t(words::BLOCKED_HERE).to_owned(),
     };
+    if scene.site.core.trust().election().rules_version < 5 {
+        return text;
+    }
+    format!("{text} {}", tamga_words::results::remedy("confirmation", scene.lang.language()))
+}
+
+fn describe_excess(scene: &Scene, constituency: u32, ballots: u64, capacity: u64) -> String {
     let mut text = say!(
         scene,
         "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \

@@ -155,6 +155,7 @@ words! {
     ASSENTS: "Confirmed the figures";
     COPIES_SAME: "Copy matches";
     COPIES_DIFFER: "Copy differs";
+    COPIES_UNCOMPARED: "Copy not compared";
     COPIES_REFUSED: "Copy refused";
     NOT_POSTED: "Not posted";
     BLOCKED_HERE: "This protocol is not counted: a hard control relation does not hold.";

@@ -193,12 +193,14 @@ pub(super) async fn station(
     let station = definition.station(wanted).ok_or_else(missing)?;
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| unit.unit.station == wanted));
+    let supplement = site.pages.supplement(&published);
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "station": station,
         "territory": definition.territory_of(wanted).map(|territory| territory.number),
         "units": units,
-        "details": site.pages.supplement(&published).units_of(wanted),
+        "details": supplement.units_of(wanted),
+        "notes": tamga_site::json::station_notes(&supplement, wanted),
     });
     Ok(own.restrict_caching(figures(&headers, &published, &format!("station-{wanted}"), answer)))
 }

@@ -30,12 +30,16 @@ pub(super) struct Election {
     pub(super) world: World,
     views: Views,
     mirror: MirrorFiles,
-    mirrored: BTreeMap<String, String>,
+    pub(super) mirrored: BTreeMap<String, String>,
 }
 
 impl Election {
     pub(super) fn open(plan: Plan4) -> Self {
-        let world = World::open_4(&plan, &[1, 2, 3, 4]);
+        Self::open_stations(plan, &[1, 2, 3, 4])
+    }
+
+    pub(super) fn open_stations(plan: Plan4, stations: &[u32]) -> Self {
+        let world = World::open_4(&plan, stations);
         Self { plan, world, views: Views::default(), mirror: MirrorFiles::default(), mirrored: BTreeMap::new() }
     }
 
@@ -55,7 +59,7 @@ impl Election {
         absent.iter().for_each(|text| assert!(!page.contains(text), "{address} has {text:?}: {page}"));
     }
 
-    fn update_mirror(&mut self) {
+    pub(super) fn update_mirror(&mut self) {
         let (site, latest) = self.site();
         let site = Arc::new(Site { is_mirror: true, ..Arc::into_inner(site).unwrap() });
         let put = |file: &str, bytes: &[u8]| {
@@ -333,6 +337,7 @@ pub(super) fn assert_json_is_documented(election: &Election) {
         ("PaperAudit", json::paper_audit(&latest, &supplement, 0, usize::MAX)),
     ];
     answers.extend(supplement.units.iter().map(|details| ("UnitDetails", serde_json::to_value(details).unwrap())));
+    answers.extend(supplement.notes.all().map(|note| ("StationNote", serde_json::to_value(note).unwrap())));
     let document: Value = serde_json::from_str(OPENAPI).unwrap();
     let schemas = &document["components"]["schemas"];
     for (name, answer) in answers {

@@ -171,7 +171,8 @@ impl ViewCache {
             Kind::AdmissionTable,
         ];
         let entries = inputs.map(|kind| state.counts().by_kind.get(&kind).map_or(0, |counts| counts.iter().sum()));
-        let acts: Vec<u64> = in_force(state.acts(), state.time_ms()).iter().map(|act| act.leaf).collect();
+        let legal_ms = state.legal_time_ms(state.time_ms());
+        let acts: Vec<u64> = in_force(state.acts(), legal_ms).iter().map(|act| act.leaf).collect();
         match &self.results {
             Some((before, standing, results)) if *before == entries && *standing == acts => results.clone(),
             _ => {

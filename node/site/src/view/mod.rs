@@ -5,6 +5,7 @@
 //! | `compute` | computes a [`View`] from the judging state at a pending checkpoint |
 //! | `decisions` | acts, cases and summary tables |
 //! | `equipment` | equipment in custody, by item and by unit |
+//! | `notes` | unusual figures and keys that no verdict flags |
 //! | `supplement`, `unit_details` | [`Supplement`]: certain results, territories, releases, details of units |
 //! | `supplements` | [`Supplements`]: finds the supplement of a view |
 //!
@@ -13,6 +14,7 @@
 mod compute;
 mod decisions;
 mod equipment;
+mod notes;
 mod supplement;
 mod supplements;
 mod unit_details;
@@ -20,6 +22,7 @@ mod unit_details;
 pub use compute::Views;
 pub use decisions::{ActView, CaseView, DecisionSubject, Decisions, TableView, Unequal};
 pub use equipment::{PieceView, UnitEquipment};
+pub(crate) use notes::{Note, StationNote};
 pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, ReleaseView, Supplement, TotalView};
 pub use supplements::Supplements;
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};

@@ -9,9 +9,12 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certain_results_under, territory_results};
+use tamga_ledger::tally::{
+    Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, certain_results_under, territory_results,
+};
 use tamga_paper_audit::AuditStatus;
 
+use super::notes::Notes;
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
 
@@ -48,6 +51,8 @@ pub struct Supplement {
     pub paper_audit: Option<Arc<AuditStatus>>,
     /// The number of entries about the paper audit. When it changes, `paper_audit` is recomputed.
     audit_entries: u64,
+    /// The notes about stations, under every rules version.
+    pub(crate) notes: Notes,
 }
 
 /// The turnout among the voters on one constituency's roll.
@@ -128,14 +133,15 @@ pub struct ReleaseView {
 }
 
 impl Supplement {
-    /// Computes the supplement for `state`. `tally` must have been computed from `state`, and under rules version 4 so
+    /// Computes the supplement for `state`. `tally` must have been computed from `state`, and since rules version 4 so
     /// must `certain`. The details of unchanged units are shared with `previous`.
     pub(super) fn compute(state: &State, tally: &Tally, certain: Vec<CertainResult>, previous: &Self) -> Self {
         let legal = &state.legal();
+        let notes = Notes::compute(state, &previous.notes);
         if state.election().is_none_or(|election| election.rules_version < 4) {
             let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
             let certain = if is_counting { compute_certain(state, legal) } else { Vec::new() };
-            return Self { certain, ..Self::default() };
+            return Self { certain, notes, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
         let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
@@ -150,6 +156,7 @@ impl Supplement {
             certain,
             paper_audit,
             audit_entries,
+            notes,
             territories: territory_results(state, legal),
             territorial_tables: check_territorial_tables(state, legal),
             holders: describe_holders(state),
@@ -194,12 +201,16 @@ impl Supplement {
     }
 
     /// Returns whether counting is complete. [`View::is_counted`] must be true, and no constituency's certain result
-    /// may have missing or wrongly included ballots. Advisory results are ignored.
+    /// may be undecided or have missing or wrongly included ballots. Advisory results are ignored.
     pub(crate) fn is_counted(&self, view: &View) -> bool {
+        // Surplus ballots have been counted, and nobody has to confirm them unless they matter.
+        let is_uncounted = |cause: &Cause| {
+            matches!(cause.effect, Effect::Missing | Effect::Excess) && cause.reason != Reason::SurplusBallots
+        };
         let is_inexact = |result: &CertainResult| match result.outcome {
-            Outcome::Voting => true,
+            Outcome::Voting | Outcome::Undecided | Outcome::MayFail => true,
             Outcome::Annulled | Outcome::NoVote => false,
-            _ => result.bound.total() > 0,
+            _ => result.bound.causes.iter().any(is_uncounted),
         };
         view.is_counted() && self.certain.iter().all(|result| result.advisory || !is_inexact(result))
     }

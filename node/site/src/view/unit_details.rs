@@ -1,4 +1,4 @@
-//! A unit's details under rules version 4: its scanner, embargo, announced protocols and hidden cells.
+//! A unit's details since rules version 4: its scanner, embargo, announced protocols and hidden cells.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tamga_ledger::summary::paper_code;
 
 use super::Supplement;
 
-/// The details of a unit that only exist under rules version 4, such as its embargo and hidden cells.
+/// The details of a unit that only exist since rules version 4, such as its embargo and hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnitDetailsView {
@@ -31,6 +31,9 @@ pub struct UnitDetailsView {
     pub notices: Vec<NoticeView>,
     /// Why the unit's hand protocol is blocked, if it is.
     pub blocked: Option<BlockReason>,
+    /// Whether two organisations have confirmed the unit's hand protocol (since rules version 5).
+    #[serde(default)]
+    pub confirmed: bool,
     /// The non-empty hidden cells of the unit's hand protocol, if it has filed one.
     pub hidden: Option<HiddenCells>,
 }
@@ -124,6 +127,7 @@ impl<'a> DetailsBuilder<'a> {
             embargoed: state.time_ms() < embargo_ms,
             notices: self.notices.remove(&unit).unwrap_or_default(),
             blocked: state.block_reason(unit),
+            confirmed: state.is_confirmed(unit),
             hidden: summarise_hidden_cells(state, unit, previous.and_then(|previous| previous.hidden)),
         }
     }

@@ -1,0 +1,181 @@
+//! Warnings beside doubtful outcomes, confirmations under rules version 5, and notes about stations.
+
+use tamga_ledger::definition::{Base, StationLimits};
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::{ActEffect, Basis, Countersign, CountersignFinding, HolderClass, Issuer, KeyRegistration};
+use tamga_ledger::record::Scope;
+use tamga_test_election::counted::hand_protocol;
+use tamga_test_election::version_2::election_under;
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, protocol_4, replacement};
+use tamga_test_election::{World, member_key, unit};
+
+use super::version_4::{Election, assert_json_is_documented};
+use super::{build_site, read};
+use crate::json;
+use crate::view::Views;
+
+const WARNING: &str = "Warning: this outcome is doubtful";
+const LINE: &str = "The number of voters in the protocol differs from the ledger";
+const HIDDEN: &str = "The protocol hides counts that it should show";
+const OTHER_SIGNERS: &str = "A correction has no signer in common";
+
+/// Plans a presidential election with two stations, whose majority is measured against line 1 of the form.
+fn presidential_plan(rules: u32) -> Plan4 {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.founding.rules = rules;
+    plan.founding.stations.truncate(2);
+    plan.choices().majority_base = Base::Line("1".to_owned());
+    plan
+}
+
+/// Admits this many voters at each station, lets the scanners read this many ballots, and seals the voting.
+fn vote(world: &mut World, voters: [u32; 2], scanned: [u64; 2]) {
+    (1..).zip(voters).for_each(|(station, voters)| world.admit(station, station, 0..voters));
+    (1..).zip(scanned).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+    assert!(world.seal_voting_4().is_accepted());
+}
+
+/// Files protocols in which candidate 1 has 24 of 60 ballots. Station 2 states `line` as its number of voters.
+fn count(world: &mut World, line: u64) {
+    assert!(world.file_protocol(1, &protocol_4(1, &[14, 10, 6, 0, 0], &[])).is_accepted());
+    let mut body = protocol_4(2, &[10, 11, 9, 0, 0], &[]);
+    body.lines[0].value = line;
+    assert!(world.file_protocol(2, &body).is_accepted());
+}
+
+fn confirm(world: &mut World, station: u32) {
+    let protocol = world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).unwrap().id;
+    let act = legal_act("1", Issuer::Central, ActEffect::Confirm { protocol });
+    assert!(world.by_organisations(&[1, 2], Scope::Unit(unit(station)), &act).is_accepted());
+}
+
+/// Records an organisation's copy of a station's protocol.
+fn file_copy(world: &mut World, station: u32, counts: &[u64]) {
+    let finding = CountersignFinding::Copy as u8;
+    let copy =
+        Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: counts.to_vec(), photo: Maybe(None) };
+    assert!(world.by_organisations(&[2], Scope::Unit(unit(station)), &copy).is_accepted());
+}
+
+/// Registers two more members at station 1, who correct its protocol. Then replaces a key of station 2.
+fn correct_with_surplus_keys(world: &mut World) {
+    let keys = [member_key(1, 3), member_key(1, 4)];
+    let grants = keys.iter().map(|key| world.grant(key, HolderClass::Member, Scope::Station(1), &member_kinds()));
+    let registration = KeyRegistration { grants: grants.collect() };
+    assert!(world.by_organisations(&[1, 2], Scope::Election, &registration).is_accepted());
+    assert!(world.file_protocol_by(unit(1), &keys, &protocol_4(1, &[30, 0, 0, 0, 0], &[])).is_accepted());
+    let body = replacement(world, &member_key(2, 2), &member_key(2, 3));
+    assert!(world.by_organisations(&[1, 2], Scope::Station(2), &body).is_accepted());
+}
+
+/// Builds a version 3 ledger whose stations count 30 ballots each, although they admitted nobody.
+fn version_3_without_voters() -> World {
+    let mut world = World::evening_under(3, &[1, 2, 3, 4]);
+    for (station, other) in [(1, 2), (2, 2), (3, 1)] {
+        let body = hand_protocol(station, [30, 30, 0, 30], &[15, 10, 5, 0, 0], &[(other, [0; 5])]);
+        assert!(world.file_protocol(station, &body).is_accepted());
+    }
+    assert!(world.file_protocol(4, &hand_protocol(4, [0; 4], &[], &[(1, [0; 5]), (2, [0; 5])])).is_accepted());
+    world
+}
+
+fn evening(plan: Plan4, voters: [u32; 2], scanned: [u64; 2]) -> Election {
+    let mut election = Election::open_stations(plan, &[1, 2]);
+    vote(&mut election.world, voters, scanned);
+    election
+}
+
+#[test]
+fn a_mistyped_line_puts_a_warning_beside_the_winner_until_it_is_corrected() {
+    let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
+    count(&mut election.world, 3);
+    for address in ["", "results", "candidates/1/1"] {
+        election.assert_page(address, &["✓ elected", WARNING, LINE, "href=\"/en/stations/2\">№ 2</a>"], &[]);
+    }
+    election.assert_page("chart/1.svg", &[WARNING], &[]);
+    election.assert_page("tables/candidates.csv", &["Doubtful outcome"], &[]);
+    election.assert_page("stations/2", &[LINE, "stated: 3; admitted: 30; ballots: 30"], &[]);
+    let (site, latest) = election.site();
+    let answer = json::results(&latest, &site.supplement(&latest));
+    assert_eq!(answer["doubtful"], serde_json::json!([1]));
+    assert_eq!(answer["certain"][0]["doubts"][0]["reason"], "line-unconfirmed");
+    assert_json_is_documented(&election);
+    election.update_mirror();
+    assert!(election.mirrored["en/candidates/1/1/index.html"].contains(WARNING));
+
+    count(&mut election.world, 30);
+    election.assert_page("", &["Advance to the second round"], &[WARNING]);
+    election.assert_page("tables/candidates.csv", &[], &["Doubtful outcome"]);
+    election.update_mirror();
+    assert!(!election.mirrored["en/candidates/1/1/index.html"].contains(WARNING));
+}
+
+#[test]
+fn pages_of_a_version_3_ledger_warn_of_ballots_without_voters() {
+    let (site, latest) = build_site(&election_under(3), &version_3_without_voters(), &Views::default());
+    for address in ["", "results", "elected", "constituencies/1"] {
+        let page = read(&site, latest.clone(), address);
+        assert!(page.contains(WARNING) && page.contains("More ballots than admitted voters"), "{address}: {page}");
+    }
+}
+
+#[test]
+fn a_mistyped_line_leaves_a_version_5_result_undecided_and_preliminary() {
+    let mut election = evening(presidential_plan(5), [30, 30], [30, 30]);
+    count(&mut election.world, 3);
+    let absent = ["Winner", WARNING, "at most 0", "All votes have been counted"];
+    election.assert_page("", &["Not decided: unconfirmed figures", LINE, "check the paper and confirm it"], &absent);
+    assert_json_is_documented(&election);
+}
+
+#[test]
+fn a_unit_above_its_ceiling_counts_after_a_confirm_act() {
+    let mut plan = presidential_plan(5);
+    plan.extra.station_limits = vec![StationLimits::new(2, 3, 1, 25)];
+    let mut election = evening(plan, [30, 30], [30, 30]);
+    count(&mut election.world, 30);
+    election.assert_page("", &["Not decided", "The hand protocol needs a confirmation"], &["Advance to the second"]);
+    election.assert_page("stations/2", &["admitted here (30) than the ceiling (25)"], &["control relation"]);
+    election.assert_page("irregularities", &["The number of admitted voters is above the ceiling"], &[]);
+    assert_json_is_documented(&election);
+    let part = election.world.state.election().unwrap().parts.len();
+    election.assert_page(&format!("records/{part}"), &["station-limits", "voters_max"], &[]);
+
+    confirm(&mut election.world, 2);
+    election.assert_page("", &["Advance to the second round"], &["Not decided"]);
+    election.assert_page("stations/2", &["confirmed this protocol", "Protocol confirmed"], &["is not counted"]);
+}
+
+#[test]
+fn unexpected_keys_and_signers_are_listed_for_their_stations() {
+    let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
+    count(&mut election.world, 30);
+    count(&mut election.world, 30);
+    election.assert_page("irregularities", &[], &["Worth checking"]);
+    election.update_mirror();
+    correct_with_surplus_keys(&mut election.world);
+    let surplus = "More keys were registered than expected";
+    election.assert_page("irregularities", &[surplus, OTHER_SIGNERS, "Keys were replaced"], &[]);
+    election.assert_page("stations/1", &[surplus, OTHER_SIGNERS], &["Keys were replaced"]);
+    election.assert_page("stations/2", &["Keys were replaced"], &[surplus, OTHER_SIGNERS]);
+    assert_json_is_documented(&election);
+}
+
+#[test]
+fn a_large_hidden_cell_is_not_called_small_and_its_copy_is_not_called_matching() {
+    let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
+    assert!(election.world.count_4(1, &[], &[(1, [5, 25, 0, 0, 0])]).is_accepted());
+    file_copy(&mut election.world, 1, &[20, 10, 0, 0, 0]);
+    election.assert_page("stations/1", &[HIDDEN, "Copy not compared: 1"], &["too few ballots", "Copy matches"]);
+    election.assert_page("votes/1", &[HIDDEN], &["too few ballots"]);
+}
+
+#[test]
+fn scanner_counts_that_lack_a_ballot_are_described_as_waiting_and_then_as_withheld() {
+    let mut election = Election::open_stations(presidential_plan(5), &[1, 2]);
+    vote(&mut election.world, [30, 30], [30, 29]);
+    election.assert_page("stations/2", &["are waiting for the hand protocol"], &[]);
+    count(&mut election.world, 30);
+    election.assert_page("stations/2", &["are withheld to keep a few ballots secret"], &["waiting for the hand"]);
+    election.assert_page("stations/1", &[], &["are withheld", "waiting for the hand"]);
+}
