@@ -112,7 +112,7 @@ const GROUPS: [(&str, &[&str]); 23] = [
         ],
     ),
     ("keys-revoked", &["a device's key revoked"]),
-    ("surplus-keys", &["a device", "registry, devices, scanners, members"]),
+    ("surplus-keys", &["a device", "custodians", "registry, devices, scanners, members"]),
     (
         "act-flagged",
         &[
@@ -191,6 +191,7 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
         "a copy was refused",
         "a device's key revoked",
         "a device",
+        "custodians",
         "registry, devices, scanners, members",
     ];
     assert_eq!(output, reported.into_iter().collect());

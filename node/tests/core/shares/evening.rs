@@ -197,7 +197,7 @@ pub(super) async fn start_lone(disk: &SimDisk, blocking: Arc<dyn BlockingExecuto
     start_on_clock(disk, &Arc::new(ManualClock::at(kit::NOON_MS)), blocking).await
 }
 
-async fn start_on_clock(
+pub(super) async fn start_on_clock(
     disk: &SimDisk,
     clock: &Arc<ManualClock>,
     blocking: Arc<dyn BlockingExecutor>,
@@ -236,7 +236,7 @@ pub(super) async fn start_lone_sealed(last: Stage) -> (Alone, AloneSetup) {
 }
 
 /// Returns a world with the same ledger as the node.
-fn mirror(alone: &Alone) -> World {
+pub(super) fn mirror(alone: &Alone) -> World {
     let store = alone.core.store();
     let mut world = World { state: State::empty(), time_ms: 0, sequence: 100 + store.size().get(), leaves: Vec::new() };
     for leaf in (0..store.size().get()).map(|leaf| LeafIndex::new(leaf).unwrap()) {
@@ -252,7 +252,7 @@ fn mirror(alone: &Alone) -> World {
     world
 }
 
-fn last_record(world: &World) -> Bytes {
+pub(super) fn last_record(world: &World) -> Bytes {
     Submission::public(kit::signed(world.leaves.last().unwrap())).to_bytes().into()
 }
 

@@ -4,6 +4,7 @@ mod admission;
 mod evening;
 mod serving;
 mod storage;
+mod turned_away;
 
 use std::time::Duration;
 

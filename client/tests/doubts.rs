@@ -1,0 +1,268 @@
+//! The reading commands warn of doubtful outcomes, follow confirmations, and report what no verdict flags.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::cards::{Desk, Ran};
+use serde_json::{Value, json};
+use tamga_ledger::definition::{Base, StationLimits};
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::{
+    ActEffect, Basis, Countersign, CountersignFinding, Election, HolderClass, Issuer, KeyRegistration, Stage,
+};
+use tamga_ledger::record::Scope;
+use tamga_ledger::trust::Trust;
+use tamga_test_election::audited::publish;
+use tamga_test_election::copy::Copy;
+use tamga_test_election::counted::hand_protocol;
+use tamga_test_election::version_2::election_under;
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, protocol_4, replacement};
+use tamga_test_election::{World, member_key, sign_genesis, unit};
+
+const WARNING: &str = "Warning: this outcome is doubtful";
+const LINE: &str = "The number of voters in the protocol differs from the ledger";
+const HIDDEN: &str = "The protocol hides counts that it should show";
+const OTHER_SIGNERS: &str = "A correction has no signer in common";
+
+/// Plans a presidential election with two stations, whose majority is measured against line 1 of the form.
+fn presidential_plan(rules: u32) -> Plan4 {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.founding.rules = rules;
+    plan.founding.stations.truncate(2);
+    plan.choices().majority_base = Base::Line("1".to_owned());
+    plan
+}
+
+/// Admits this many voters at each station, lets the scanners read this many ballots, and seals the voting.
+fn vote(world: &mut World, voters: [u32; 2], scanned: [u64; 2]) {
+    (1..).zip(voters).for_each(|(station, voters)| world.admit(station, station, 0..voters));
+    (1..).zip(scanned).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+    assert!(world.seal_voting_4().is_accepted());
+}
+
+/// Files protocols in which candidate 1 has 24 of 60 ballots. Station 2 states `line` as its number of voters.
+fn count(world: &mut World, line: u64) {
+    assert!(world.file_protocol(1, &protocol_4(1, &[14, 10, 6, 0, 0], &[])).is_accepted());
+    let mut body = protocol_4(2, &[10, 11, 9, 0, 0], &[]);
+    body.lines[0].value = line;
+    assert!(world.file_protocol(2, &body).is_accepted());
+}
+
+fn confirm(world: &mut World, station: u32) {
+    let protocol = world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).unwrap().id;
+    let act = legal_act("1", Issuer::Central, ActEffect::Confirm { protocol });
+    assert!(world.by_organisations(&[1, 2], Scope::Unit(unit(station)), &act).is_accepted());
+}
+
+/// Records an organisation's copy of a station's protocol.
+fn file_copy(world: &mut World, station: u32, counts: &[u64]) {
+    let finding = CountersignFinding::Copy as u8;
+    let copy =
+        Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: counts.to_vec(), photo: Maybe(None) };
+    assert!(world.by_organisations(&[2], Scope::Unit(unit(station)), &copy).is_accepted());
+}
+
+/// Registers two more members at station 1, who correct its protocol. Then replaces a key of station 2.
+fn correct_with_surplus_keys(world: &mut World) {
+    let keys = [member_key(1, 3), member_key(1, 4)];
+    let grants = keys.iter().map(|key| world.grant(key, HolderClass::Member, Scope::Station(1), &member_kinds()));
+    let registration = KeyRegistration { grants: grants.collect() };
+    assert!(world.by_organisations(&[1, 2], Scope::Election, &registration).is_accepted());
+    assert!(world.file_protocol_by(unit(1), &keys, &protocol_4(1, &[30, 0, 0, 0, 0], &[])).is_accepted());
+    let body = replacement(world, &member_key(2, 2), &member_key(2, 3));
+    assert!(world.by_organisations(&[1, 2], Scope::Station(2), &body).is_accepted());
+}
+
+/// Builds a version 3 ledger whose stations count 30 ballots each, although they admitted nobody.
+fn version_3_without_voters() -> World {
+    let mut world = World::evening_under(3, &[1, 2, 3, 4]);
+    for (station, other) in [(1, 2), (2, 2), (3, 1)] {
+        let body = hand_protocol(station, [30, 30, 0, 30], &[15, 10, 5, 0, 0], &[(other, [0; 5])]);
+        assert!(world.file_protocol(station, &body).is_accepted());
+    }
+    assert!(world.file_protocol(4, &hand_protocol(4, [0; 4], &[], &[(1, [0; 5]), (2, [0; 5])])).is_accepted());
+    world
+}
+
+fn evening(plan: &Plan4, scanned: [u64; 2]) -> World {
+    let mut world = World::open_4(plan, &[1, 2]);
+    vote(&mut world, [30, 30], scanned);
+    world
+}
+
+/// A ledger that is saved in the folder `copy`.
+struct SavedLedger {
+    desk: Desk,
+    genesis: String,
+}
+
+impl SavedLedger {
+    fn new(election: &Election, world: &World) -> Self {
+        let desk = Desk::new();
+        let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
+        let note = publish(&trust, world, election.organisations.len().try_into().unwrap());
+        let archive = vec![(world.state.size().get(), note.clone())];
+        Copy { note, archive, ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+        Self { desk, genesis: world.state.election_id().to_string() }
+    }
+
+    fn run(&self, command: &str) -> Ran {
+        self.desk.tamga(&command.split(' ').chain(["--genesis", &self.genesis]).collect::<Vec<_>>())
+    }
+
+    /// Returns the output of a command that must exit with 0.
+    #[track_caller]
+    fn output(&self, command: &str) -> String {
+        let ran = self.run(command);
+        assert_eq!(ran.code, 0, "{command}: {ran:?}");
+        ran.out
+    }
+
+    fn json(&self, command: &str) -> Value {
+        serde_json::from_str(&self.output(&format!("{command} --json"))).unwrap()
+    }
+
+    fn file(&self, name: &str) -> String {
+        std::fs::read_to_string(self.desk.path(name)).unwrap()
+    }
+
+    /// Returns the station and detail of each anomaly with this code.
+    fn anomalies(&self, code: &str) -> Value {
+        let report = self.json("anomalies copy");
+        let groups = report["anomalies"]["groups"].as_array().unwrap().iter();
+        let findings = groups.flat_map(|group| group["findings"].as_array().unwrap());
+        findings.filter(|one| one["code"] == code).map(|one| json!([one["station"], one["detail"]])).collect()
+    }
+}
+
+#[track_caller]
+fn assert_says(text: &str, present: &[&str], absent: &[&str]) {
+    present.iter().for_each(|part| assert!(text.contains(part), "{part:?} is not in:\n{text}"));
+    absent.iter().for_each(|part| assert!(!text.contains(part), "{part:?} is in:\n{text}"));
+}
+
+#[test]
+fn every_output_warns_when_a_mistyped_line_elects_the_wrong_candidate() {
+    let plan = presidential_plan(4);
+    let mut world = evening(&plan, [30, 30]);
+    count(&mut world, 3);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    let warned = ["Elected: ", WARNING, LINE, "2/1"];
+    assert_says(&ledger.output("results copy"), &warned, &[]);
+    assert_says(&ledger.output("audit copy --html audit.html"), &warned, &[]);
+    assert_says(&ledger.file("audit.html"), &warned, &[]);
+    ledger.output("bundle copy --station 1 --out bundle");
+    ledger.output("verify bundle --ledger copy --html court.html");
+    assert_says(&ledger.file("court.html"), &warned, &[]);
+    ledger.output("export copy --out tables");
+    assert_says(&ledger.file("tables/nist-sp-1500-100.json"), &warned, &[]);
+    assert_says(&ledger.file("tables/doubts.csv"), &[",1,2,1,line-unconfirmed,base,27,correction"], &[]);
+    for table in ["candidates", "constituencies", "outcomes"] {
+        let table = ledger.file(&format!("tables/{table}.csv"));
+        let last: Vec<&str> = table.lines().take(2).filter_map(|row| row.rsplit(',').next()).collect();
+        assert_eq!(last, ["doubtful", "1"], "{table}");
+    }
+    assert_eq!(ledger.anomalies("line-implausible"), json!([[2, 3]]));
+
+    count(&mut world, 30);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    assert_says(&ledger.output("audit copy"), &["Second round"], &[WARNING, "Worth checking"]);
+    assert_says(&ledger.output("export copy --out tables"), &[], &["doubts.csv"]);
+}
+
+#[test]
+fn outputs_of_a_version_3_ledger_warn_of_ballots_without_voters() {
+    let ledger = SavedLedger::new(&election_under(3), &version_3_without_voters());
+    let warned = [WARNING, "More ballots than admitted voters: 1/1, 2/1"];
+    assert_says(&ledger.output("results copy"), &warned, &[]);
+    assert_says(&ledger.output("audit copy"), &warned, &[]);
+    ledger.output("export copy --out tables");
+    assert_says(&ledger.file("tables/nist-sp-1500-100.json"), &warned, &[]);
+    assert_says(&ledger.file("tables/doubts.csv"), &["surplus-ballots"], &[]);
+}
+
+#[test]
+fn a_unit_above_its_ceiling_leaves_the_result_undecided_until_a_confirm_act() {
+    let mut plan = presidential_plan(5);
+    plan.extra.station_limits = vec![StationLimits::new(2, 3, 1, 25)];
+    let mut world = evening(&plan, [30, 30]);
+    count(&mut world, 30);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    let undecided = ["Not decided: unconfirmed figures", "needs a confirmation: 2/1", "check the paper and confirm it"];
+    assert_says(&ledger.output("results copy"), &undecided, &["Second round: ", WARNING]);
+    assert_says(&ledger.output("audit copy"), &[undecided[0], "above the ceiling (30 > 25)"], &[]);
+    assert_says(&ledger.output("unit copy --station 2"), &["(30) than the ceiling (25)", undecided[2]], &[]);
+    assert_eq!(ledger.anomalies("above-ceiling"), json!([[2, 30]]));
+
+    confirm(&mut world, 2);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    assert_says(&ledger.output("results copy"), &["Second round: ", "confirms a protocol"], &["Not decided"]);
+    assert_says(&ledger.output("unit copy --station 2"), &["confirmed this protocol"], &["is not counted"]);
+}
+
+#[test]
+fn unexpected_keys_signers_and_copies_are_reported_and_the_audit_still_passes() {
+    let plan = presidential_plan(4);
+    let mut world = evening(&plan, [30, 30]);
+    file_copy(&mut world, 1, &[14, 10, 6, 0, 0]);
+    file_copy(&mut world, 2, &[10, 11, 9, 0, 0]);
+    count(&mut world, 30);
+    count(&mut world, 30);
+    correct_with_surplus_keys(&mut world);
+    let leaf = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().leaf;
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    assert_eq!(ledger.anomalies("surplus-keys"), json!([[1, 2]]));
+    assert_eq!(ledger.anomalies("replaced-keys"), json!([[2, 1]]));
+    assert_eq!(ledger.anomalies("other-signers"), json!([[1, 0]]));
+    assert_eq!(ledger.anomalies("earlier-copy-differs"), json!([[1, leaf]]));
+    let notes = ["Station 1. More keys were registered", "Station 2. Keys were replaced", OTHER_SIGNERS];
+    assert_says(&ledger.output("audit copy --html audit.html"), &notes, &[]);
+    assert_says(&ledger.file("audit.html"), &notes, &[]);
+    let corrections = json!([{ "unit": unit(1), "leaf": leaf }]);
+    assert_eq!(ledger.json("audit copy")["notes"]["corrections"], corrections);
+}
+
+#[test]
+fn the_audit_says_when_an_act_changed_the_result_after_the_results_seal() {
+    let changed = ["The result has changed since the Results seal"];
+    let plan = presidential_plan(4);
+    let mut world = evening(&plan, [30, 30]);
+    count(&mut world, 30);
+    assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    assert_says(&SavedLedger::new(&plan.election(), &world).output("audit copy"), &[], &changed);
+    assert!(world.act(2, "1", ActEffect::Annul).is_accepted());
+    assert_says(&SavedLedger::new(&plan.election(), &world).output("audit copy"), &changed, &[]);
+}
+
+#[test]
+fn a_copy_of_a_large_hidden_cell_is_named_and_never_called_compared() {
+    let plan = presidential_plan(4);
+    let mut world = evening(&plan, [30, 30]);
+    assert!(world.count_4(1, &[], &[(1, [5, 25, 0, 0, 0])]).is_accepted());
+    assert!(world.count_4(2, &[10, 11, 9, 0, 0], &[]).is_accepted());
+    file_copy(&mut world, 1, &[20, 10, 0, 0, 0]);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    assert_says(&ledger.output("results copy --constituency 1"), &[HIDDEN], &["too few ballots"]);
+    assert_says(&ledger.output("unit copy --station 1"), &[HIDDEN, "Copy not compared"], &[]);
+    assert_eq!(ledger.anomalies("counts-hidden"), json!([[1, 30]]));
+
+    ledger.desk.write("copies.csv", "УИК;К1;К2;К3;Против всех;Недействительные\n1;20;10;0;0;0\n2;10;11;9;0;0\n");
+    let compared = ledger.run("protocols compare copy copies.csv");
+    assert_says(&compared.out, &["compared, 0 differ", "hides them: 1/1", HIDDEN], &["2 copies compared"]);
+    assert_eq!(compared.code, 2);
+    let analysed = ledger.output("analyse ledger copy --copies copies.csv --out report");
+    assert_says(&analysed, &["Copies NOT compared, because the protocol hides counts that it should show: 1"], &[]);
+}
+
+#[test]
+fn scanner_counts_that_lack_a_ballot_are_described_as_waiting_and_then_as_withheld() {
+    let plan = presidential_plan(5);
+    let mut world = evening(&plan, [30, 29]);
+    let waiting = "2/1: The scanner's counts are waiting for the hand protocol.";
+    assert_says(&SavedLedger::new(&plan.election(), &world).output("results copy"), &[waiting], &[]);
+    count(&mut world, 30);
+    let ledger = SavedLedger::new(&plan.election(), &world);
+    let withheld = "The scanner's counts are withheld to keep a few ballots secret.";
+    assert_says(&ledger.output("results copy"), &[withheld, "waiting for units 1/1\n"], &[waiting]);
+    assert_says(&ledger.output("unit copy --station 2"), &[withheld], &[]);
+    assert_says(&ledger.output("unit copy --station 1"), &[], &[withheld]);
+}
