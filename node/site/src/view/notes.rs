@@ -9,7 +9,7 @@ use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 
-/// What a note says. `leaf` is the record that it is about.
+/// The content of a note. `leaf` is the record that it is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "note", rename_all = "kebab-case")]
 pub(crate) enum Note {

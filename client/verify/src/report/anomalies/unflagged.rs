@@ -14,7 +14,7 @@ use tamga_ledger::verdict::{FlagCode, Verdict};
 /// An irregularity that no verdict flags. A record about the whole election can register a station's keys, so `scope`
 /// may differ from the record's.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Unflagged {
+pub(super) struct UnflaggedAnomaly {
     pub(super) anomaly: AnomalyKind,
     pub(super) code: &'static str,
     pub(super) detail: u64,
@@ -25,7 +25,7 @@ pub(super) struct Unflagged {
 pub(super) struct UnflaggedFinder<'a> {
     state: &'a State,
     /// The irregularities that the final state already ties to an entry, by leaf.
-    known: BTreeMap<u64, Vec<Unflagged>>,
+    known: BTreeMap<u64, Vec<UnflaggedAnomaly>>,
     /// How many more voters each unit that ends up above its ceiling may admit, and how many it admits in the end.
     ceilings: BTreeMap<UnitId, (u64, u64)>,
     /// The members who signed each unit's latest hand protocol.
@@ -36,7 +36,7 @@ pub(super) struct UnflaggedFinder<'a> {
 impl<'a> UnflaggedFinder<'a> {
     /// Creates a finder. `state` is the state after the last entry.
     pub(super) fn new(state: &'a State) -> Self {
-        let mut known: BTreeMap<u64, Vec<Unflagged>> = BTreeMap::new();
+        let mut known: BTreeMap<u64, Vec<UnflaggedAnomaly>> = BTreeMap::new();
         let mut ceilings = BTreeMap::new();
         for (unit, note) in unit_notes(state) {
             let (anomaly, code, detail) = match note {
@@ -50,7 +50,7 @@ impl<'a> UnflaggedFinder<'a> {
                 UnitNote::EarlierCopyDiffers { .. } => continue,
             };
             if let Some(protocol) = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)) {
-                let found = Unflagged { anomaly, code, detail, scope: Scope::Unit(unit) };
+                let found = UnflaggedAnomaly { anomaly, code, detail, scope: Scope::Unit(unit) };
                 known.entry(protocol.leaf).or_default().push(found);
             }
         }
@@ -64,14 +64,14 @@ impl<'a> UnflaggedFinder<'a> {
             let of_entry = known.entry(note.leaf).or_default();
             match of_entry.last_mut().filter(|last| last.scope == scope && last.code == code) {
                 Some(last) => last.detail += 1,
-                None => of_entry.push(Unflagged { anomaly, code, detail: 1, scope }),
+                None => of_entry.push(UnflaggedAnomaly { anomaly, code, detail: 1, scope }),
             }
         }
         Self { state, known, ceilings, signers: BTreeMap::new(), machine_protocols: BTreeSet::new() }
     }
 
     /// Returns the irregularities of the next entry, whose record is `record`.
-    pub(super) fn check(&mut self, leaf: u64, entry: &Entry, record: &Record) -> Vec<Unflagged> {
+    pub(super) fn check(&mut self, leaf: u64, entry: &Entry, record: &Record) -> Vec<UnflaggedAnomaly> {
         let mut found = self.known.remove(&leaf).unwrap_or_default();
         let (Verdict::Accepted(flags), Scope::Unit(unit)) = (&entry.verdict, record.scope) else { return found };
         let is_conflict = flags.iter().any(|flag| flag.code == FlagCode::OfflineCollision.number());
@@ -87,7 +87,12 @@ impl<'a> UnflaggedFinder<'a> {
                 .map(|protocol| (AnomalyKind::EarlierCopyDiffers, "earlier-copy-differs", protocol)),
             _ => None,
         };
-        found.extend(one.map(|(anomaly, code, detail)| Unflagged { anomaly, code, detail, scope: record.scope }));
+        found.extend(one.map(|(anomaly, code, detail)| UnflaggedAnomaly {
+            anomaly,
+            code,
+            detail,
+            scope: record.scope,
+        }));
         found
     }
 
