@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_client::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
-use tamga_tables::read::{Column, Format, Table};
+use tamga_tables::read::{Column, Format, ImportPlan, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");
 
@@ -80,7 +80,9 @@ fn every_fault_of_the_utf8_sample_is_found_in_its_line() {
     run(&mapping, &table, &["--lang", "ru", "--out", sheet.to_str().unwrap()]);
     let columns = [Column::due("station", &["Участок"]), Column::due("what", &["Описание"])];
     let sheet = Table::open(std::fs::File::open(sheet).unwrap(), &Format::default()).unwrap();
-    let rows = sheet.records(&columns).unwrap().rows;
+    let rows =
+        sheet.import(&ImportPlan::new(&columns, 100), |_, defect| defect, |table, _| Ok(table.records.rows.clone()));
+    let rows = rows.unwrap().report(|rows, _| rows);
     assert_eq!(rows.len(), 5 + 9);
     assert!(rows.iter().any(|row| row.text(1).ends_with(": 700 против 756")), "{rows:#?}");
 }

@@ -2,9 +2,12 @@
 
 #![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
+#![allow(deprecated, reason = "older programs still read tables with `Table::records`")]
 
 #[path = "read/formats.rs"]
 mod formats;
+#[path = "read/import.rs"]
+mod import;
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;

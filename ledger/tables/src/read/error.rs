@@ -241,4 +241,22 @@ pub enum TableError {
         /// The headings of the unread columns.
         columns: String,
     },
+    /// Several sheets contain data, and the user has no way to select one.
+    #[error("the workbook has several sheets with cells ({names}): save the one that is meant in a file of its own")]
+    OneSheetOnly {
+        /// The names of the sheets that contain data.
+        names: String,
+    },
+}
+
+impl TableError {
+    /// Replaces advice to use `--sheet`, for a table to which no such option applies.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_sheet_option(self) -> Self {
+        match self {
+            Self::Sheets { names } => Self::OneSheetOnly { names },
+            other => other,
+        }
+    }
 }

@@ -21,7 +21,7 @@ pub struct Column<'a> {
     /// Whether the column is required.
     pub due: bool,
     /// Whether an empty cell takes the value of the cell above it. This handles merged cells, whose value is saved only
-    /// in the first row.
+    /// in the first row. [`Table::import`] ignores this field.
     pub down: bool,
     /// The importer's name for the column, used in messages.
     pub title: &'a str,
@@ -42,6 +42,7 @@ impl<'a> Column<'a> {
 
     /// Makes empty cells in this column take the value of the cell above.
     #[must_use]
+    #[deprecated(note = "fills cells without reporting them: use `ImportPlan::filling_down`")]
     pub const fn down(self) -> Self {
         Self { down: true, ..self }
     }
@@ -113,6 +114,22 @@ impl<R: Read> Table<R> {
     /// the same name.
     pub fn heading(&mut self, columns: &[Column<'_>]) -> Result<Heading, TableError> {
         self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_text(cell)).count() * 2 <= filled(cells))
+    }
+
+    /// Returns whether a row that could be the heading has a cell with one of these `names`. It consumes no rows.
+    ///
+    /// # Errors
+    /// Returns [`TableError::Read`] if reading fails.
+    #[doc(hidden)]
+    pub fn has_heading(&mut self, names: &[&str]) -> Result<bool, TableError> {
+        let mut is_found = false;
+        let mut rows = 0;
+        self.peek_rows(|row| {
+            is_found = !places_of(&RowText::from_row(&row).cells, names).is_empty();
+            rows += 1;
+            !is_found && rows < ROWS_MAX
+        })?;
+        Ok(is_found)
     }
 
     /// Like [`Self::heading`], but uses `is_data` to tell data rows from heading rows when `columns` is empty.

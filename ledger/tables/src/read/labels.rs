@@ -51,6 +51,27 @@ const STATUS: &[&str] = &[
     "removed",
     "closed",
 ];
+/// More words that take a row out of its list: orders, as in a list of changes, and notes on a protocol.
+const REMOVAL: &[&str] = &[
+    "исключить",
+    "исключается",
+    "выбывш*",
+    "удалить",
+    "вычеркнуть",
+    "аннулир*",
+    "вводить",
+    "чыгаруу",
+    "чыгарылсын",
+    "өчүрүү",
+    "киргизбе*",
+    "киргизилбе*",
+    "exclude",
+    "excluded",
+    "remove",
+    "delete",
+    "annulled",
+    "cancelled",
+];
 
 /// The kind of number that a cell holds, such as a station number or a number of seats.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,9 +141,12 @@ pub(super) fn mentions_station(text: &str) -> bool {
     has_any(&words(text), STATION)
 }
 
-/// Returns whether a table cell's text marks a person or a station as removed.
-pub(super) fn mentions_removal(text: &str) -> bool {
-    has_any(&words(text), STATUS)
+/// Returns whether a table cell's text marks a person, a station or a protocol as removed.
+#[doc(hidden)]
+#[must_use]
+pub fn mentions_removal(text: &str) -> bool {
+    let words = words(text);
+    has_any(&words, STATUS) || has_any(&words, REMOVAL)
 }
 
 /// Normalises a station's label into a comparison key. For example, `1012`, `01012`, `1012.0` and `УИК № 1012` all give

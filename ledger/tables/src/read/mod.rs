@@ -5,24 +5,23 @@
 //!                       └─ workbook, web page: bounded, then cells as text ──────────────┘
 //! ```
 //!
-//! A small table can be read all at once:
+//! A table that fits into memory is read with [`Table::import`]:
 //!
 //! ```
-//! use tamga_tables::read::{Column, Format, Table};
+//! use tamga_tables::read::{Column, Format, ImportPlan, Table};
 //!
-//! let columns = [
-//!     Column::due("constituency", &["Округ", "Constituency"]).down(),
-//!     Column::due("name", &["ФИО", "Аты-жөнү", "Name"]),
-//!     Column::optional("status", &["Статус", "Status"]),
-//! ];
-//! let table = "\u{feff}Список кандидатов;;\r\nОкруг;ФИО;Статус\r\n\
-//!              1;Мисалова Үлгү;\r\n;Үлгүев Көчүрмө;выбыл\r\nВсего: 2;;\r\n";
-//! let records = Table::open(table.as_bytes(), &Format::default())?.records(&columns)?;
-//! assert_eq!((records.rows.len(), records.totals.as_slice()), (2, [5].as_slice()));
-//! let second = &records.rows[1];
-//! // The merged cell above counts for this row, too.
-//! assert_eq!((second.line, second.text(0), second.text(1), second.text(2)), (4, "1", "Үлгүев Көчүрмө", "выбыл"));
-//! assert_eq!(second.figure(0), Ok(1));
+//! let columns = [Column::due("constituency", &["Округ", "Constituency"]), Column::due("name", &["ФИО", "Name"])];
+//! let plan = ImportPlan::new(&columns, 1_000).filling_down(0, &|_| true);
+//! let file = "\u{feff}Список кандидатов;\r\nОкруг;ФИО\r\n1;Мисалова Үлгү\r\n;Үлгүев Көчүрмө\r\nВсего: 2;\r\n";
+//! let imported = Table::open(file.as_bytes(), &Format::default())?.import(
+//!     &plan,
+//!     |_, defect| defect.to_string(),
+//!     |table, _errors| Ok(table.records.rows.iter().map(|row| row.figure(0)).collect::<Vec<_>>()),
+//! );
+//! imported.expect("the table is valid").report(|constituencies, omitted| {
+//!     assert_eq!(constituencies, [Ok(1), Ok(1)]);
+//!     assert_eq!((omitted.titles, omitted.filled_down, omitted.totals), (vec![1], vec![4], vec![5]));
+//! });
 //! # Ok::<(), tamga_tables::read::TableError>(())
 //! ```
 //!
@@ -54,6 +53,7 @@ mod error;
 mod figure;
 mod grid;
 mod heading;
+mod import;
 mod labels;
 mod markup;
 mod names;
@@ -70,6 +70,9 @@ pub use error::{Defect, Measure, TableError};
 pub use figure::{Marks, NotWhole, is_date};
 pub use grid::{BOOK_CELLS_MAX, UNPACKED_BYTES_MAX};
 pub use heading::{Column, Heading, fits, listed, places_of};
+pub use import::{ImportErrors, ImportOutcome, ImportPlan};
+#[doc(hidden)]
+pub use labels::mentions_removal;
 pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
 pub use names::{is_total, plain, same, same_heading};
 pub use records::{Cell, Record, Records, TableContents};

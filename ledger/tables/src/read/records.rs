@@ -93,14 +93,22 @@ pub struct TableContents {
     pub defects: Vec<(u64, Defect)>,
 }
 
+/// Whether a cell with an error value such as `#N/A` ends the reading, or is listed among the defects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ErrorValues {
+    Stop,
+    List,
+}
+
 impl<R: Read> Table<R> {
-    /// Reads a table that fits into memory. Totals rows are skipped without being checked; [`Self::screen`] checks
-    /// them.
+    /// Reads a table that fits into memory. Totals rows are skipped without being checked.
     ///
     /// # Errors
     /// Returns a [`TableError`] for the first problem that makes the table unusable.
+    #[deprecated(note = "drops totals, subheadings and unread columns silently: use `Table::import`")]
     pub fn records(self, columns: &[Column<'_>]) -> Result<Records, TableError> {
-        let TableContents { records, defects, .. } = self.screen(columns, columns.len(), usize::MAX)?;
+        let TableContents { records, defects, .. } =
+            self.read_contents(columns, columns.len(), usize::MAX, ErrorValues::Stop)?;
         match defects.into_iter().find(|(_, defect)| !matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal))
         {
             Some((line, defect)) => Err(TableError::Row { line, defect }),
@@ -116,11 +124,22 @@ impl<R: Read> Table<R> {
     ///
     /// # Errors
     /// [`TableError`] if the table cannot be used as a whole. Reading stops as soon as there are too many rows.
+    #[deprecated(note = "lets the caller overlook defects and unread columns: use `Table::import`")]
     pub fn screen(
+        self,
+        columns: &[Column<'_>],
+        first_summed: usize,
+        rows_max: usize,
+    ) -> Result<TableContents, TableError> {
+        self.read_contents(columns, first_summed, rows_max, ErrorValues::Stop)
+    }
+
+    pub(super) fn read_contents(
         mut self,
         columns: &[Column<'_>],
         first_summed: usize,
         rows_max: usize,
+        error_values: ErrorValues,
     ) -> Result<TableContents, TableError> {
         let heading = self.heading(columns)?;
         let places = |due: bool| {
@@ -130,6 +149,7 @@ impl<R: Read> Table<R> {
         let summed = heading.places.iter().skip(first_summed).flatten().copied().collect();
         let mut screen =
             Screen::new(&mut self, &heading, Usage { required: places(true), optional: places(false), summed })?;
+        screen.search_every_cell();
         let mut rows: Vec<(u64, Vec<Cell>)> = Vec::new();
         let mut subheadings = Vec::new();
         let mut defects = Vec::new();
@@ -154,7 +174,7 @@ impl<R: Read> Table<R> {
                     }
                     continue;
                 }
-                Err(Defect::ErrorValue { column }) => {
+                Err(Defect::ErrorValue { column }) if error_values == ErrorValues::Stop => {
                     return Err(TableError::Formula { line, text: row.text(column - 1).into_owned() });
                 }
                 Err(defect @ Defect::Uncomputed) => return Err(TableError::Row { line, defect }),

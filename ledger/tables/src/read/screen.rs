@@ -8,15 +8,19 @@ use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Heading, places_of};
 use super::labels::{Noun, is_area, is_one_of, mentions_removal, mentions_station, words};
-use super::names::{is_total, plain};
+use super::names::{is_total, plain, same};
 use super::table::{Row, Table};
 use super::totals::{Position, Totals};
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::io::Read;
 
 /// The maximum number of line numbers in each list of skipped rows in [`Omissions`].
 const LINES_LISTED_MAX: usize = 100_000;
-/// The maximum number of cells to search for words such as "withdrawn", in a column that is not imported.
+/// The maximum number of cells to search for words such as "withdrawn", in an unread column of a streamed table.
 const CELLS_SEARCHED_MAX: u32 = 10_000;
+/// The maximum number of different values in a column that counts as having only a few.
+const FEW_VALUES_MAX: usize = 4;
 /// Headings of status columns, whose values may mark a person or a station as removed.
 const STATUS_HEADINGS: &[&str] = &[
     "статус*",
@@ -62,6 +66,10 @@ pub struct UnreadColumn {
     pub name: String,
     /// Whether any cell in the column contains a word such as "withdrawn" or "deceased".
     pub mentions_removal: bool,
+    /// Whether the column has at most four different values, so that it may sort the rows into kinds.
+    pub has_few_values: bool,
+    /// Whether at most half of the rows have a value in the column, as is usual for notes.
+    pub is_sparse: bool,
 }
 
 impl UnreadColumn {
@@ -70,9 +78,24 @@ impl UnreadColumn {
     pub fn label(&self) -> String {
         if self.name.is_empty() { self.number.to_string() } else { self.name.chars().take(80).collect() }
     }
+
+    /// Returns whether the column seems to hold a status or notes, or its heading has one of the `significant` words
+    /// (see [`is_one_of`]).
+    #[must_use]
+    pub fn looks_important(&self, significant: &[&str]) -> bool {
+        let is_significant = |word: &String| is_one_of(word, significant) || is_one_of(word, STATUS_HEADINGS);
+        self.mentions_removal || words(&self.name).iter().any(is_significant)
+    }
+
+    /// Returns whether `ignored` has the column's heading or number.
+    #[must_use]
+    pub fn is_among(&self, ignored: &[String]) -> bool {
+        let patterns: Vec<&str> = ignored.iter().map(String::as_str).collect();
+        ignored.contains(&self.number.to_string()) || !places_of(std::slice::from_ref(&self.name), &patterns).is_empty()
+    }
 }
 
-/// Everything in a table that was not imported.
+/// Everything in a table that was not imported, or not imported as it stands.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Omissions {
@@ -86,6 +109,11 @@ pub struct Omissions {
     pub repeated_headings: Vec<u64>,
     /// The columns that were ignored even though they contain values.
     pub columns: Vec<UnreadColumn>,
+    /// The line numbers of the rows in which an empty cell took the value above it. The user should review them,
+    /// because a cell that was left empty by mistake looks the same as a merged one.
+    pub filled_down: Vec<u64>,
+    /// The heading of the column in which those cells are.
+    pub filled_column: String,
 }
 
 impl Omissions {
@@ -98,16 +126,15 @@ impl Omissions {
     /// # Errors
     /// [`TableError::Unconfirmed`], with all such columns.
     pub fn require_confirmation(&self, significant: &[&str], ignored: &[String]) -> Result<(), TableError> {
-        let patterns: Vec<&str> = ignored.iter().map(String::as_str).collect();
-        let is_confirmed = |column: &UnreadColumn| {
-            ignored.contains(&column.number.to_string())
-                || !places_of(std::slice::from_ref(&column.name), &patterns).is_empty()
-        };
-        let matters = |column: &UnreadColumn| {
-            let is_significant = |word: &String| is_one_of(word, significant) || is_one_of(word, STATUS_HEADINGS);
-            column.mentions_removal || words(&column.name).iter().any(is_significant)
-        };
-        let open = self.columns.iter().filter(|column| matters(column) && !is_confirmed(column));
+        self.require_confirmation_of(&|column| column.looks_important(significant), ignored)
+    }
+
+    pub(super) fn require_confirmation_of(
+        &self,
+        is_important: &dyn Fn(&UnreadColumn) -> bool,
+        ignored: &[String],
+    ) -> Result<(), TableError> {
+        let open = self.columns.iter().filter(|column| is_important(column) && !column.is_among(ignored));
         let labels: Vec<String> = open.map(UnreadColumn::label).collect();
         if labels.is_empty() { Ok(()) } else { Err(TableError::Unconfirmed { columns: super::listed(&labels) }) }
     }
@@ -138,11 +165,13 @@ struct StatedTotal {
     figures: Vec<Option<u64>>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct UnreadColumnScan {
     place: usize,
     cells_seen: u32,
     mentions_removal: bool,
+    /// Hashes of the first few different values. The values themselves may be personal data.
+    values: BTreeSet<u64>,
 }
 
 /// Classifies a table's rows (as data, totals or subheadings, for example). It processes one row at a time, in bounded
@@ -160,6 +189,7 @@ pub struct Screen {
     /// rather than a count of the rows.
     numeric: Vec<bool>,
     unread: Vec<UnreadColumnScan>,
+    cells_searched_max: u32,
     totals: Totals,
     stated: Vec<StatedTotal>,
     above_heading: Option<u64>,
@@ -196,7 +226,7 @@ impl Screen {
             _ => names.len().max(labelled),
         };
         let unread = (0..labelled.min(COLUMNS_MAX)).filter(|place| !read().any(|used| used == place));
-        let unread = unread.map(|place| UnreadColumnScan { place, cells_seen: 0, mentions_removal: false }).collect();
+        let unread = unread.map(|place| UnreadColumnScan { place, ..UnreadColumnScan::default() }).collect();
         let looks_like_data = |cells: &[String]| {
             let filled = cells.iter().filter(|cell| !cell.is_empty()).count();
             let has = |place: &usize| cells.get(*place).is_some_and(|cell| !cell.is_empty());
@@ -215,11 +245,17 @@ impl Screen {
             labelled,
             numeric,
             unread,
+            cells_searched_max: CELLS_SEARCHED_MAX,
             totals: Totals::default(),
             stated: Vec::new(),
             above_heading,
             omitted,
         })
+    }
+
+    /// Lifts the limit on the cells that are searched in each unread column, for a table that is small enough.
+    pub(super) const fn search_every_cell(&mut self) {
+        self.cells_searched_max = u32::MAX;
     }
 
     /// Classifies a row, for example as data or as a total. Totals, subheadings and repeated headings are recorded as
@@ -278,6 +314,9 @@ impl Screen {
             number: unread.place + 1,
             name: self.names.get(unread.place).cloned().unwrap_or_default(),
             mentions_removal: unread.mentions_removal,
+            has_few_values: unread.values.len() <= FEW_VALUES_MAX,
+            is_sparse: unread.cells_seen < self.cells_searched_max
+                && u64::from(unread.cells_seen) * 2 <= self.totals.rows(),
         };
         self.omitted.columns = self.unread.iter().filter(|unread| unread.cells_seen > 0).map(column).collect();
         (self.omitted, defects)
@@ -325,11 +364,14 @@ impl Screen {
             let figure = |place: &usize| row.figure(*place).ok().or_else(|| row.is_blank(*place).then_some(0));
             self.totals.add(&self.usage.summed.iter().map(figure).collect::<Vec<_>>());
         }
-        for unread in self.unread.iter_mut().filter(|unread| unread.cells_seen < CELLS_SEARCHED_MAX) {
+        for unread in self.unread.iter_mut().filter(|unread| unread.cells_seen < self.cells_searched_max) {
             let text = row.text(unread.place);
             if !text.is_empty() {
                 unread.cells_seen += 1;
                 unread.mentions_removal |= mentions_removal(&text);
+                if unread.values.len() <= FEW_VALUES_MAX {
+                    unread.values.insert(BuildHasherDefault::<DefaultHasher>::new().hash_one(same(&text)));
+                }
             }
         }
     }
