@@ -94,7 +94,9 @@ def write_table(folder: Path, stations: int) -> list[int]:
         votes = [40 + station % 7, 20 + station % 11, 10 + station % 13]
         totals = [total + count for total, count in zip(totals, votes, strict=True)]
         ballots = sum(votes)
-        rows.append(",".join(map(str, [station, 500, ballots, 0, ballots, 0, ballots, 0, ballots, *votes, 0])))
+        # The votes repeat after 1,001 stations, and two rows with the same figures would need confirmation.
+        voters = 500 + station // 1001
+        rows.append(",".join(map(str, [station, voters, ballots, 0, ballots, 0, ballots, 0, ballots, *votes, 0])))
         (folder / f"scans/{station}-1.pdf").write_text(f"station {station}")
     (folder / "protocols.csv").write_text("\n".join(rows))
     return totals

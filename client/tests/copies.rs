@@ -13,6 +13,10 @@ use tamga_test_election::title;
 
 /// Defines one station in each of two constituencies. One name is on both ballots, at different positions.
 fn known_definition() -> Definition {
+    definition_with([["Асанов Алмаз", "Бекова Айнура"], ["Бекова Айнура", "Сыдыков Улан"]])
+}
+
+fn definition_with(ballots: [[&str; 2]; 2]) -> Definition {
     let candidate = |(position, name): (u32, &str)| Candidate {
         position,
         name_ky: name.to_owned(),
@@ -34,9 +38,8 @@ fn known_definition() -> Definition {
         closes_ms: 2,
         units: vec![1],
     };
-    let ballots = [(1, ["Асанов Алмаз", "Бекова Айнура"]), (2, ["Бекова Айнура", "Сыдыков Улан"])];
     let plan = DefinitionPlan {
-        constituencies: ballots.into_iter().map(constituency).collect(),
+        constituencies: (1..).zip(ballots).map(constituency).collect(),
         stations: [1, 2].into_iter().map(station).collect(),
         forms: vec![form()],
         seat_rule: SeatRule { same_sex_max: 0, ballot_design: Digest([7; 32]) },
@@ -117,4 +120,21 @@ fn a_vote_that_cannot_be_read_is_left_out_and_told() {
     let dated = read_copies(&table.replace('?', "01.апр")).unwrap_err().to_string();
     assert!(dated.contains("row 2: К2: a spreadsheet has made a date of it"), "{dated}");
     assert!(read_protocols(table).unwrap_err().to_string().contains("row 2: К2: not a whole number"));
+}
+
+#[test]
+fn a_surname_is_a_heading_unless_two_candidates_share_it() {
+    for headings in ["Бекова;Асанов", "2. Бекова;1) АСАНОВ", "Бекова А.;Асанов А"]
+    {
+        let read = read_protocols(&format!("УИК;{headings};Против всех;Недействительные\n1;5;10;1;0\n")).unwrap();
+        assert_eq!(counts(&read), [[10, 5, 1, 0]], "{headings}");
+    }
+    let relatives = definition_with([["Асанов Алмаз", "Асанов Бакыт"], ["Бекова Айнура", "Сыдыков Улан"]]);
+    let read = |headings: &str| {
+        let table = format!("УИК;{headings};Против всех;Недействительные\n1;5;10;1;0\n");
+        protocols(Table::open(table.as_bytes(), &Format::default()).unwrap(), &relatives, &form())
+    };
+    assert_eq!(counts(&read("Асанов Б.;1. Асанов").unwrap()), [[10, 5, 1, 0]]);
+    let error = read("Асанов;Другой").unwrap_err().to_string();
+    assert!(error.contains("(Асанов Алмаз)") && error.contains("(Асанов Бакыт)"), "{error}");
 }

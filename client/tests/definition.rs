@@ -299,7 +299,7 @@ fn stations_that_got_the_constituency_of_the_row_above_are_named() {
     let (code, taken) = json_of(&["import", &election, "--stations", &table]);
     assert_eq!((code, &taken["stations"]["from_above"]), (0, &json!([3, 4, 7])), "{taken:#}");
     let shown = String::from_utf8(tamga(&["election", "import", &election, "--stations", &table]).stdout).unwrap();
-    assert!(shown.contains("rows 3-4, 7 have no constituency, so it was taken from the row above"), "{shown}");
+    assert!(shown.contains("rows 3-4, 7 have nothing in the column “Округ”, so the value above was used"), "{shown}");
     // If two rows have the same value, no cells were merged, so the empty ones were forgotten.
     std::fs::write(&table, "УИК,Округ\n1,1\n2,1\n3,\n4,2\n").unwrap();
     let (code, printed) = json_of(&["import", &election, "--stations", &table]);

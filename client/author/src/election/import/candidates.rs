@@ -1,7 +1,7 @@
 //! Converts a table of candidates into a definition's constituencies.
 
 use super::{
-    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, fill_from_above, matches_phrase, number_in,
+    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in,
 };
 use crate::election::lists::has_lost_letters;
 use crate::election::second_round::write::{quoted, title as format_title};
@@ -11,7 +11,10 @@ use std::fmt::Write as _;
 use std::io::Read;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Column, NotWhole, Noun, Omissions, Record, Table, has_old_font_letters, is_garbled};
+use tamga_tables::read::{
+    Column, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters,
+    is_garbled,
+};
 
 const CONSTITUENCY: usize = 0;
 const PLACE: usize = 1;
@@ -242,11 +245,23 @@ pub fn read_candidates_for(
     let mut columns = COLUMNS;
     columns[CONSTITUENCY].due = !is_single;
     let columns = if target.has_rules_4 { &columns[..] } else { &columns[..REGISTRATION] };
-    let mut table = table.screen(columns, columns.len(), ROWS_MAX)?;
-    table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
-    let from_above = fill_from_above(&mut table, CONSTITUENCY, |_| !is_single);
-    let mut faults = RowFaults::from_defects(&table);
-    let records = table.records;
+    let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
+    let needs_constituency = |_: &Record| !is_single;
+    let plan = ImportPlan::new(columns, ROWS_MAX)
+        .confirming(&is_important, ignored)
+        .filling_down(CONSTITUENCY, &needs_constituency);
+    import_rows(table, &plan, |table, faults| Ok(convert_candidates(table, known, seats, is_single, faults)))
+}
+
+/// Converts the rows to a definition's file. If `is_single`, a row without a constituency belongs to constituency 1.
+fn convert_candidates(
+    table: &TableContents,
+    known: &BTreeMap<u32, (u32, Title)>,
+    seats: Option<u32>,
+    is_single: bool,
+    faults: &mut RowFaults,
+) -> Ballots {
+    let records = &table.records;
     let mut all: BTreeMap<u32, ConstituencyRows> = BTreeMap::new();
     for row in &records.rows {
         let Some(number) = number_in(row, Noun::Constituency, CONSTITUENCY).or(is_single.then_some(1)) else {
@@ -262,7 +277,7 @@ pub fn read_candidates_for(
         if !constituency.merge_details(stated_seats, row.text(TITLE)) {
             faults.add(row.line, RowFault::Otherwise { constituency: number });
         }
-        if let Some(one) = parse_candidate(row, &mut faults) {
+        if let Some(one) = parse_candidate(row, faults) {
             constituency.candidates.push(one);
         }
     }
@@ -283,7 +298,7 @@ pub fn read_candidates_for(
             .map(|(first, last)| (first.ru.clone(), last.ru.clone())),
         one_language: names().filter(|one| one.one_language).count(),
         totals: records.totals.clone(),
-        from_above,
+        from_above: table.omitted.filled_down.clone(),
         file: String::from("# From a table: `tamga election import` writes this file anew.\n"),
     };
     for (number, mut constituency) in all {
@@ -302,10 +317,10 @@ pub fn read_candidates_for(
             },
             (title, _) => Title { ky: title.to_owned(), ru: title.to_owned(), en: title.to_owned() },
         };
-        constituency.sort_by_position(number, &mut faults);
+        constituency.sort_by_position(number, faults);
         constituency.write(number, seats, &title, &mut ballots.file);
     }
-    faults.into_result((ballots, table.omitted))
+    ballots
 }
 
 fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow> {

@@ -9,22 +9,32 @@
 
 mod candidates;
 mod folder;
+mod omitted;
 mod protocols;
+mod scans;
 mod stations;
 mod target;
 mod territories;
 
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
+#[doc(hidden)]
+pub use omitted::{OmittedView, format_skipped_totals};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
+#[doc(hidden)]
+pub use protocols::{protocol_headings, read_confirmed_protocols};
+#[doc(hidden)]
+pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
 pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
 pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;
 use serde::Serialize;
 use std::fmt;
+use std::io::Read;
 use tamga_tables::read::{
-    Cell, Defect, NotWhole, Noun, Record, TableContents, TableError, is_garbled, is_one_of, words,
+    Defect, ImportErrors, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, is_garbled,
+    is_one_of, words,
 };
 
 /// The name of the file that lists the constituencies and their candidates.
@@ -245,6 +255,39 @@ pub enum RowFault {
         /// The cell's text.
         text: String,
     },
+    /// Several files could be the scan of the unit's protocol.
+    #[error("unit {unit} has several scans: {names}. Keep the right one, or join the pages into one file")]
+    SeveralScans {
+        /// The unit.
+        unit: String,
+        /// The files' names.
+        names: String,
+    },
+    /// The scan's file has no contents.
+    #[error("the scan {name} is an empty file")]
+    EmptyScan {
+        /// The file's name.
+        name: String,
+    },
+    /// The scan has the same contents as that of an earlier row.
+    #[error("the scan {name} is a copy of {other}, the scan of row {line}")]
+    SameScan {
+        /// The file's name.
+        name: String,
+        /// The name of the earlier row's file.
+        other: String,
+        /// The earlier row.
+        line: u64,
+    },
+    /// Every figure equals that of an earlier row.
+    #[error("all figures are the same as in row {line}")]
+    SameFigures {
+        /// The earlier row.
+        line: u64,
+    },
+    /// Every figure is zero.
+    #[error("all figures are zero")]
+    Zeros,
 }
 
 impl Serialize for RowFault {
@@ -265,13 +308,10 @@ impl RowFaults {
         self.list.push((line, fault));
     }
 
-    fn from_defects(table: &TableContents) -> Self {
-        Self { list: table.defects.iter().map(|(line, defect)| (*line, RowFault::Row(*defect))).collect() }
-    }
-
     /// Reports names that were damaged by a wrong encoding. Each garbled name gets its own error. Missing Kyrgyz
     /// letters get a single error for the whole table, because they all have the same cause.
-    fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
+    #[doc(hidden)]
+    pub fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {
             self.add(line, RowFault::Garbled { name: name.to_owned() });
@@ -287,9 +327,30 @@ impl RowFaults {
             return Ok(value);
         }
         self.list.sort_by_key(|(line, _)| *line);
-        // The cells of a row with a defect may be in the wrong columns, so other faults in it would mislead.
-        self.list.dedup_by(|next, first| next.0 == first.0 && matches!(first.1, RowFault::Row(_)));
         Err(ImportError::Rows(self))
+    }
+}
+
+/// Reads a table as `plan` describes, and converts it with `convert`, which reports each invalid row.
+fn import_rows<T>(
+    table: Table<impl Read>,
+    plan: &ImportPlan<'_>,
+    convert: impl FnOnce(&TableContents, &mut RowFaults) -> Result<T, TableError>,
+) -> Result<(T, Omissions), ImportError> {
+    let imported = table.import(
+        plan,
+        |_, defect| RowFault::Row(defect),
+        |contents, errors| {
+            let mut faults = RowFaults::default();
+            let value = convert(contents, &mut faults);
+            *errors = faults.list;
+            value
+        },
+    );
+    match imported {
+        Ok(imported) => Ok(imported.report(|value, omitted| (value, omitted))),
+        Err(ImportErrors { table: Some(error), .. }) => Err(error.into()),
+        Err(ImportErrors { rows, .. }) => Err(ImportError::Rows(RowFaults { list: rows })),
     }
 }
 
@@ -297,35 +358,6 @@ impl RowFaults {
 fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
     let number = row.figure_as(noun, column).ok();
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)
-}
-
-/// Fills each empty constituency cell from the row above. This is needed because a spreadsheet saves merged cells as
-/// one filled cell followed by empty ones. Returns the affected line numbers for the user to review, because a cell
-/// that was left empty by mistake looks the same.
-///
-/// If two consecutive rows have the same value, the column is assumed to have no merged cells, and an empty cell is an
-/// error. Values are not copied past a subheading. A subheading that names a constituency applies to the rows below it.
-fn fill_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
-    let rows = &mut table.records.rows;
-    let mut subheadings = table.subheadings.iter().peekable();
-    let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
-    if rows.windows(2).any(repeats) {
-        return Vec::new();
-    }
-    let mut above = Cell::default();
-    let mut taken = Vec::new();
-    for row in rows {
-        while let Some((_, text)) = subheadings.next_if(|(line, _)| *line < row.line) {
-            above = Cell { text: text.clone(), ..Cell::default() };
-        }
-        if !row.text(column).is_empty() {
-            above = row.cells[column].clone();
-        } else if !above.text.is_empty() && needs_one(row) {
-            row.cells[column] = above.clone();
-            taken.push(row.line);
-        }
-    }
-    taken
 }
 
 /// Returns whether a cell consists of one of `phrases`, optionally followed by `filler` words, dates and numbers.

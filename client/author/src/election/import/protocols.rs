@@ -8,16 +8,17 @@
 //! | a row without any figure | a protocol that has not been typed in yet |
 //! | a figure that is illegible on a copy | skipped and reported; a commission must enter every figure |
 
-use super::{ImportError, RowFault, RowFaults, number_in};
+use super::{ImportError, RowFault, RowFaults, import_rows, number_in};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Form};
+use tamga_ledger::kinds::{Candidate, Form, FormLine};
 use tamga_ledger::record::UnitId;
 use tamga_tables::read::{
-    Column, Defect, Kind, Marks, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, is_date, listed,
-    plain, same_heading,
+    Column, ImportPlan, Kind, Marks, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, UnreadColumn,
+    is_date, listed, plain, same_heading,
 };
+use tamga_words::Language;
 
 const STATION: usize = 0;
 const UNIT: usize = 1;
@@ -28,6 +29,9 @@ const HEAD_ROWS: usize = 50;
 /// The maximum number of rows in a table of protocols. It allows four rows per station in the largest supported
 /// election.
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
+
+/// Headings of notes, besides those that stop every import.
+const NOTE_HEADINGS: &[&str] = &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "comment*"];
 
 /// One protocol read from a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,10 +85,40 @@ pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Resul
 /// # Errors
 /// Same as [`protocols`].
 pub fn read_protocols(
+    table: Table<impl Read>,
+    known: &Definition,
+    form: &Form,
+    several: bool,
+) -> Result<(TypedProtocols, Omissions), ImportError> {
+    import_protocols(table, known, form, several, &|_| false, &[])
+}
+
+/// Like [`read_protocols`], but stops at an unread column that may hold notes on the rows, unless `ignored` has its
+/// heading or number. Notes on observers' copies, which are never recorded, only stop it if they withdraw a row.
+///
+/// # Errors
+/// Same as [`protocols`].
+#[doc(hidden)]
+pub fn read_confirmed_protocols(
+    table: Table<impl Read>,
+    known: &Definition,
+    form: &Form,
+    several: bool,
+    ignored: &[String],
+) -> Result<(TypedProtocols, Omissions), ImportError> {
+    let is_important = |column: &UnreadColumn| {
+        if several { column.mentions_removal } else { column.is_sparse || column.looks_important(NOTE_HEADINGS) }
+    };
+    import_protocols(table, known, form, several, &is_important, ignored)
+}
+
+fn import_protocols(
     mut table: Table<impl Read>,
     known: &Definition,
     form: &Form,
     several: bool,
+    is_important: &dyn Fn(&UnreadColumn) -> bool,
+    ignored: &[String],
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
     table.transpose_station_columns()?;
     let mut names = accepted_headings(known, form);
@@ -93,20 +127,35 @@ pub fn read_protocols(
     names.extend(called.values().map(|name| vec![name.clone()]));
     let names: Vec<Vec<&str>> = names.iter().map(|names| names.iter().map(String::as_str).collect()).collect();
     let columns: Vec<Column<'_>> = (0..).zip(&names).map(|(index, names)| column_spec(index, names)).collect();
-    let TableContents { records, omitted, defects, .. } = table.screen(&columns, LINES, ROWS_MAX)?;
+    let plan = ImportPlan::new(&columns, ROWS_MAX).summing_from(LINES).confirming(is_important, ignored);
+    import_rows(table, &plan, |table, faults| {
+        let is_present = |column: usize| table.records.heading.places.get(column).is_some_and(Option::is_some);
+        let named = called.into_keys().zip(end..).filter(|(_, column)| is_present(*column)).collect();
+        let invalid = invalid_line(form).filter(|column| is_present(*column));
+        let ballot = VoteColumns { known, first: LINES + form.lines.len(), end, invalid, named };
+        convert_protocols(table, &columns, &ballot, form, several, faults)
+    })
+}
+
+fn convert_protocols(
+    table: &TableContents,
+    columns: &[Column<'_>],
+    ballot: &VoteColumns<'_>,
+    form: &Form,
+    several: bool,
+    faults: &mut RowFaults,
+) -> Result<TypedProtocols, TableError> {
+    let TableContents { records, omitted, .. } = table;
     let heading = &records.heading;
     let at = |column: usize| heading.places.get(column).copied().flatten();
-    let named = called.into_keys().zip(end..).filter(|(_, column)| at(*column).is_some()).collect();
-    let invalid = invalid_line(form).filter(|column| at(*column).is_some());
-    let ballot = VoteColumns { known, first: LINES + form.lines.len(), end, invalid, named };
     let title = |column: usize| {
         let name = at(column).and_then(|index| heading.names.get(index)).map(String::as_str);
-        name.or_else(|| names.get(column)?.first().copied()).unwrap_or_default().to_owned()
+        name.or_else(|| columns.get(column)?.names.first().copied()).unwrap_or_default().to_owned()
     };
     let mut typed = TypedProtocols { totals: records.totals.clone(), ..Default::default() };
-    let mut used: BTreeSet<usize> = (0..end).filter_map(at).collect();
-    let mut faults = RowFaults::default();
+    let mut used: BTreeSet<usize> = (0..ballot.end).filter_map(at).collect();
     let mut seen = BTreeMap::new();
+    let mut columns_of_ballot = BTreeMap::new();
     for row in &records.rows {
         if (LINES..columns.len()).all(|column| row.text(column).is_empty()) {
             typed.blank.push(row.line);
@@ -119,15 +168,16 @@ pub fn read_protocols(
                 continue;
             }
         };
-        if !known.has_unit(unit) {
+        if !ballot.known.has_unit(unit) {
             faults.add(row.line, RowFault::Unit { unit: unit.to_string() });
             continue;
         }
         if let Some(line) = seen.insert(unit, row.line).filter(|_| !several) {
             faults.add(row.line, RowFault::Again { number: unit.station, line });
         }
-        let own = ballot.own(unit);
-        let counts = ballot.columns(&own, |column| !row.text(column).is_empty());
+        let home = ballot.known.shown_constituency(unit.station);
+        let own = columns_of_ballot.entry(home).or_insert_with(|| ballot.own(unit));
+        let counts = ballot.columns(own, |column| !row.text(column).is_empty());
         used.extend(own.iter().filter_map(|column| at(*column)));
         // Report a missing column once. Otherwise every row would report a missing figure and hide the cause.
         let absent = counts.iter().enumerate().filter(|(_, column)| at(**column).is_none());
@@ -136,7 +186,7 @@ pub fn read_protocols(
         if !absent.is_empty() {
             let missing = absent.join(", ");
             let there = listed(&heading.names);
-            return Err(TableError::Columns { line: heading.line, missing, there }.into());
+            return Err(TableError::Columns { line: heading.line, missing, there });
         }
         let mut figure = |column: usize| {
             let read = row.figure(column);
@@ -155,7 +205,7 @@ pub fn read_protocols(
             }
         }
         let counts = counts.into_iter().map(&mut figure).collect();
-        for column in ballot.other_candidates(&own) {
+        for column in ballot.other_candidates(own) {
             // A dash or a cross means that the candidate is not on this ballot.
             let has_digits = row.text(column).contains(|letter: char| letter.is_ascii_digit());
             if has_digits && row.figure(column) != Ok(0) {
@@ -167,14 +217,7 @@ pub fn read_protocols(
     let unused = heading.names.iter().enumerate().filter(|(index, name)| !name.is_empty() && !used.contains(index));
     let unnamed = omitted.columns.iter().filter(|column| column.name.is_empty()).map(|column| column.label());
     typed.unused = unused.map(|(_, name)| name.clone()).chain(unnamed).collect();
-    // A row that only lacks cells at its end is blank, or has already been reported by the figures that are missing.
-    let reported: BTreeSet<u64> = faults.list.iter().map(|(line, _)| line).chain(&typed.blank).copied().collect();
-    let is_explained = |(line, defect): &(u64, Defect)| {
-        matches!(defect, Defect::Width { cells, expected } if cells < expected) && reported.contains(line)
-    };
-    let defects = defects.into_iter().filter(|defect| !is_explained(defect));
-    faults.list.splice(0..0, defects.map(|(line, defect)| (line, RowFault::Row(defect))));
-    faults.into_result((typed, omitted))
+    Ok(typed)
 }
 
 /// Checks that every row is a complete protocol that a commission could record: it must have a figure for each line of
@@ -188,7 +231,7 @@ pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Resu
         for line in form.lines.iter().filter(|line| !one.lines.iter().any(|(code, _)| *code == line.code)) {
             faults.add(one.row, RowFault::Line { code: line.code.clone() });
         }
-        if known.station(one.unit.station).is_none_or(|station| station.constituency == 0) {
+        if known.shown_constituency(one.unit.station) == 0 {
             faults.add(one.row, RowFault::Homeless { station: one.unit.station });
         } else if one.counts.is_empty() {
             faults.add(one.row, RowFault::Votes);
@@ -227,13 +270,24 @@ fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
     home.map_or(&[][..], |home| &home.candidates)
 }
 
-/// Returns the normalised headings that a candidate's column may have. A heading may have the ballot position before
-/// the name, as on paper forms, to distinguish candidates with the same name.
+/// Returns the normalised headings that a candidate's column may have, from the most specific to the least: the full
+/// name, the surname, or the surname with initials. A heading may have the ballot position before the name, as on paper
+/// forms, to distinguish candidates with the same name.
 fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
+    let full = [one.name_ky.clone(), one.name_ru.clone()];
+    let shorten = |name: &String, initials: usize| {
+        let mut words = name.split_whitespace();
+        let surname = words.next().unwrap_or_default().to_owned();
+        let initials = words.filter_map(|word| word.chars().next()).take(initials);
+        initials.fold(surname, |short, initial| format!("{short} {initial}."))
+    };
+    let short = [0, 2, 1].map(|initials| full.each_ref().map(|name| shorten(name, initials)));
     let place = one.position;
     let numbered = move |name| [format!("{place}. {name}"), format!("{place}) {name}"), format!("{place} {name}")];
-    let names = [&one.name_ky, &one.name_ru];
-    names.into_iter().flat_map(numbered).chain(names.into_iter().cloned()).map(|name| same_heading(&name))
+    let groups = std::iter::once(full).chain(short);
+    groups
+        .flat_map(move |names| names.clone().into_iter().flat_map(numbered).chain(names))
+        .map(|name| same_heading(&name))
 }
 
 /// Finds candidates' names in the table's heading. Maps each normalised name to its spelling in the table.
@@ -329,10 +383,10 @@ fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
         let code = &line.code;
         let title = &line.title;
         let called = ["L", "Сап ", "Строка ", "Line "].map(|word| format!("{word}{code}"));
-        called.into_iter().chain([code, &title.ky, &title.ru, &title.en].map(Clone::clone)).collect()
+        let titled = Language::ALL.map(|language| line_heading(line, language));
+        called.into_iter().chain(titled).chain([code, &title.ky, &title.ru, &title.en].map(Clone::clone)).collect()
     }));
-    let most = known.constituencies().iter().map(|one| one.candidates.len()).max().unwrap_or(0);
-    for place in 1..=most {
+    for place in 1..=longest_ballot(known) {
         all.push(["Талапкер ", "Кандидат ", "Candidate ", "К"].iter().map(|word| format!("{word}{place}")).collect());
     }
     all.push(owned(&["Баарына каршы", "Против всех", "Against all"]));
@@ -347,4 +401,42 @@ fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
         "Invalid ballots",
     ]));
     all
+}
+
+fn line_heading(line: &FormLine, language: Language) -> String {
+    let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
+    format!("{} {}: {title}", language.select("Сап", "Строка", "Line"), line.code)
+}
+
+/// Returns the headings of an empty table of protocols. They name the `candidates` of one ballot if these are given,
+/// and otherwise number the positions of the election's longest ballot.
+#[doc(hidden)]
+#[must_use]
+pub fn protocol_headings(
+    known: &Definition,
+    form: &Form,
+    candidates: Option<&[Candidate]>,
+    language: Language,
+) -> Vec<String> {
+    let select = |ky, ru, en| language.select(ky, ru, en).to_owned();
+    let mut headings = vec![select("ШУК", "УИК", "Station"), select("Бирдик", "Пункт", "Unit")];
+    headings.extend(form.lines.iter().map(|line| line_heading(line, language)));
+    if let Some(candidates) = candidates {
+        let name = |one: &Candidate| {
+            format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ru))
+        };
+        headings.extend(candidates.iter().map(name));
+    } else {
+        let word = select("Талапкер", "Кандидат", "Candidate");
+        headings.extend((1..=longest_ballot(known)).map(|place| format!("{word} {place}")));
+    }
+    headings.push(select("Баарына каршы", "Против всех", "Against all"));
+    if invalid_line(form).is_none() {
+        headings.push(select("Жараксыз", "Недействительные", "Invalid"));
+    }
+    headings
+}
+
+fn longest_ballot(known: &Definition) -> usize {
+    known.constituencies().iter().map(|one| one.candidates.len()).max().unwrap_or(0)
 }

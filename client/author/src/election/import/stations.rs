@@ -2,7 +2,7 @@
 
 use super::territories::TerritoryList;
 use super::{
-    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, fill_from_above, matches_phrase, number_in,
+    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in,
 };
 use crate::election::instant::{offset_minutes, time_of_day};
 use crate::election::lists::STATIONS_MAX;
@@ -11,7 +11,9 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
-use tamga_tables::read::{Column, Noun, Omissions, Record, Table, has_old_font_letters};
+use tamga_tables::read::{
+    Column, ImportPlan, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters,
+};
 
 const NUMBER: usize = 0;
 const CONSTITUENCY: usize = 1;
@@ -224,20 +226,30 @@ pub fn read_stations_for(
     ignored: &[String],
     target: &ImportTarget,
 ) -> Result<(StationList, Option<TerritoryImport>, Omissions), ImportError> {
-    let mut faults = RowFaults::default();
     if let Some(line) = first_voter(&mut table)? {
-        faults.add(line, RowFault::Roll);
-        return Err(ImportError::Rows(faults));
+        return Err(ImportError::Rows(RowFaults { list: vec![(line, RowFault::Roll)] }));
     }
     let implied = target.implies_constituency(&mut table)?.then_some(1);
     let columns = if target.has_rules_4 { &COLUMNS[..] } else { &COLUMNS[..REGION] };
-    let mut table = table.screen(columns, columns.len(), STATIONS_MAX)?;
-    table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
+    let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
     // Only ordinary stations have a constituency.
-    let from_above =
-        fill_from_above(&mut table, CONSTITUENCY, |row| implied.is_none() && kind_of(row) == Some("ordinary"));
-    faults = RowFaults::from_defects(&table);
-    let records = table.records;
+    let needs_constituency = |row: &Record| implied.is_none() && kind_of(row) == Some("ordinary");
+    let plan = ImportPlan::new(columns, STATIONS_MAX)
+        .confirming(&is_important, ignored)
+        .filling_down(CONSTITUENCY, &needs_constituency);
+    let ((list, territories), omitted) =
+        import_rows(table, &plan, |table, faults| Ok(convert_stations(table, implied, target, faults)))?;
+    Ok((list, territories, omitted))
+}
+
+/// Converts the rows to a definition's files. `implied` is the constituency of an election that has only one.
+fn convert_stations(
+    table: &TableContents,
+    implied: Option<u32>,
+    target: &ImportTarget,
+    faults: &mut RowFaults,
+) -> (StationList, Option<TerritoryImport>) {
+    let records = &table.records;
     let mut lines: BTreeMap<u32, u64> = BTreeMap::new();
     let mut file = String::from("# From a table: `tamga election import` writes this file anew.\n");
     let mut territories = TerritoryList::new(&target.territories);
@@ -251,10 +263,10 @@ pub fn read_stations_for(
         if let Some(line) = lines.insert(number, row.line) {
             faults.add(row.line, RowFault::Again { number, line });
         }
-        write_station(number, row, implied, &mut faults, &mut file);
-        write_scanner(row, &mut faults, &mut file);
+        write_station(number, row, implied, faults, &mut file);
+        write_scanner(row, faults, &mut file);
         if let Some(outermost) = outermost {
-            write_territory_number(row, outermost, &mut territories, &mut faults, &mut file);
+            write_territory_number(row, outermost, &mut territories, faults, &mut file);
         }
     }
     faults.check_letters(
@@ -262,11 +274,12 @@ pub fn read_stations_for(
     );
     let numbers = lines.first_key_value().zip(lines.last_key_value());
     let first_and_last = numbers.map(|((first, _), (last, _))| (*first, *last));
-    let list = StationList { stations: lines.len(), first_and_last, totals: records.totals, from_above, file };
+    let from_above = table.omitted.filled_down.clone();
+    let list = StationList { stations: lines.len(), first_and_last, totals: records.totals.clone(), from_above, file };
     let (regions, districts) = territories.counts();
     let replaces_territories = regions > 0 || !target.territories.is_empty();
     let territories = replaces_territories.then(|| TerritoryImport { regions, districts, file: territories.to_file() });
-    faults.into_result((list, territories, table.omitted))
+    (list, territories)
 }
 
 /// Writes a station's `territory` setting. `outermost` is the index of the column with the top-level territory. Only a

@@ -5,7 +5,7 @@ use super::{CONSTITUENCY_NAMES, ImportError};
 use std::io::Read;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Table, places_of};
+use tamga_tables::read::Table;
 
 /// The election definition that a table is imported into. `ImportTarget::default()` describes an election with several
 /// constituencies under rules version 3.
@@ -36,19 +36,7 @@ impl ImportTarget {
     /// Returns whether every row can be assumed to belong to constituency 1. This is the case if the definition has
     /// only one constituency and the table has no constituency column.
     pub(super) fn implies_constituency(&self, table: &mut Table<impl Read>) -> Result<bool, ImportError> {
-        const HEADING_ROWS_MAX: usize = 50;
-        if !self.has_one_constituency {
-            return Ok(false);
-        }
-        let mut has_column = false;
-        let mut rows = 0;
-        table.peek_rows(|row| {
-            let cells: Vec<String> = (0..row.width()).map(|index| row.text(index).to_string()).collect();
-            has_column = !places_of(&cells, CONSTITUENCY_NAMES).is_empty();
-            rows += 1;
-            !has_column && rows < HEADING_ROWS_MAX
-        })?;
-        Ok(!has_column)
+        Ok(self.has_one_constituency && !table.has_heading(CONSTITUENCY_NAMES)?)
     }
 }
 

@@ -74,6 +74,14 @@ impl InputSheetArgs {
     }
 }
 
+/// The option that confirms the unread columns of an input table.
+#[derive(Debug, Args)]
+pub(crate) struct IgnoredColumnArgs {
+    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
+    #[arg(long, value_name = "COLUMN")]
+    pub(crate) ignore_column: Vec<String>,
+}
+
 /// The source of a key file's passphrase, or of a hardware key's PIN. Without either option it is read from
 /// `TAMGA_PASSPHRASE` or the terminal.
 #[derive(Debug, Args)]

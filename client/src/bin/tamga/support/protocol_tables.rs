@@ -2,13 +2,13 @@
 
 use super::error::{Failure, usage_error};
 use super::files::{read_file, read_text};
-use super::import_report::{OmittedView, report_import_error};
+use super::import_report::report_import_error;
 use super::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::election::import::{ImportError, TypedProtocols, read_protocols};
+use tamga_client::election::import::{ImportError, OmittedView, TypedProtocols, read_confirmed_protocols};
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
 use tamga_client::protocols::Mapping;
 use tamga_client::verify::FailureKind;
@@ -77,9 +77,10 @@ impl SkippedRows {
 }
 
 /// Reads a table of protocols for an election whose definition is known. `several` allows more than one row per unit,
-/// which is right for observers' copies but not for the protocols that a commission enters.
+/// which is right for observers' copies but not for the protocols that a commission enters. `ignored` lists the
+/// unread columns that the user has confirmed.
 pub(crate) fn read_protocol_table(
-    (table, format): (&Path, &Format),
+    (table, format, ignored): (&Path, &Format, &[String]),
     (known, form): (&Definition, &Form),
     several: bool,
     disk: &Arc<dyn Disk>,
@@ -87,7 +88,7 @@ pub(crate) fn read_protocol_table(
 ) -> Result<(TypedProtocols, SkippedRows), Failure> {
     let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
     let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
-    let typed = opened.and_then(|rows| read_protocols(rows, known, form, several));
+    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, several, ignored));
     let (typed, omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     if typed.protocols.is_empty() {
         let table = table.display();

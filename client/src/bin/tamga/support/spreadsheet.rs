@@ -16,9 +16,12 @@ pub(crate) struct SpreadsheetFile<'a> {
 
 impl<'a> SpreadsheetFile<'a> {
     pub(crate) fn from_args(arguments: &'a SpreadsheetArgs) -> Result<Option<Self>, Failure> {
-        let Some(path) = arguments.out.as_deref() else { return Ok(None) };
+        arguments.out.as_deref().map(Self::new).transpose()
+    }
+
+    pub(crate) fn new(path: &'a Path) -> Result<Self, Failure> {
         let form = path.extension().and_then(|extension| extension.to_str()).and_then(Form::of_ending);
-        form.map(|form| Some(Self { path, form }))
+        form.map(|form| Self { path, form })
             .ok_or_else(|| usage_error!("cli.table_extension", "a table is a file .xlsx or .csv"))
     }
 

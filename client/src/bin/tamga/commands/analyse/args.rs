@@ -1,6 +1,6 @@
 //! Arguments of `tamga analyse`.
 
-use crate::support::args::{AuditCacheArgs, InputSheetArgs, SourceArgs};
+use crate::support::args::{AuditCacheArgs, IgnoredColumnArgs, InputSheetArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::Digest;
@@ -62,6 +62,8 @@ pub(crate) struct AnalyseLedgerArgs {
     pub(crate) report: AnalysisReportArgs,
     #[command(flatten)]
     pub(crate) input: InputSheetArgs,
+    #[command(flatten)]
+    pub(crate) ignored: IgnoredColumnArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE", requires = "copies")]
     pub(crate) form: Option<String>,

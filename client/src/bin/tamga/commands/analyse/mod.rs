@@ -57,8 +57,8 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &
     if let Some(path) = &arguments.report.copies {
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
-        let (typed, skipped) =
-            read_protocol_table((path, &arguments.input.format()), (&definition, form), true, disk, output)?;
+        let input = (&**path, &arguments.input.format(), &*arguments.ignored.ignore_column);
+        let (typed, skipped) = read_protocol_table(input, (&definition, form), true, disk, output)?;
         skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
         copies = typed.protocols;
     }

@@ -5,7 +5,7 @@ use super::args::ElectionImportArgs;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
 use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
 use crate::support::files::{read_text, write_file};
-use crate::support::import_report::{OmittedView, format_skipped_totals, report_import_error};
+use crate::support::import_report::report_import_error;
 use crate::support::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -13,8 +13,9 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_client::election::import::{
-    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, STATIONS_FILE, StationList, TERRITORIES_FILE,
-    TerritoryImport, includes, known_constituencies, read_candidates_for, read_stations_for, with_list,
+    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, OmittedView, STATIONS_FILE, StationList,
+    TERRITORIES_FILE, TerritoryImport, format_skipped_totals, includes, known_constituencies, read_candidates_for,
+    read_stations_for, with_list,
 };
 use tamga_client::streams::FileReader;
 use tamga_client::verify::FailureKind;
@@ -118,16 +119,7 @@ impl ElectionImportOutput {
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
         if let Some(ImportedList { list, omitted }) = &self.candidates {
-            let Ballots {
-                constituencies,
-                candidates,
-                not_on_ballot,
-                first_and_last,
-                one_language,
-                totals,
-                from_above,
-                ..
-            } = list;
+            let Ballots { constituencies, candidates, not_on_ballot, first_and_last, one_language, totals, .. } = list;
             let (first, last) = first_and_last.clone().unwrap_or_default();
             text += &if *constituencies == 1 {
                 say!(
@@ -160,15 +152,13 @@ impl ElectionImportOutput {
             }
             text += &omitted.text(language);
             text += &format_skipped_totals(totals, language);
-            text += &format_inherited_rows(from_above, language);
         }
         if let Some(ImportedList { list, omitted }) = &self.stations {
-            let StationList { stations, first_and_last, totals, from_above, .. } = list;
+            let StationList { stations, first_and_last, totals, .. } = list;
             let (first, last) = first_and_last.unwrap_or_default();
             text += &say!(language, "{stations} stations, from {first} to {last}\n", stations, first, last);
             text += &omitted.text(language);
             text += &format_skipped_totals(totals, language);
-            text += &format_inherited_rows(from_above, language);
         }
         match &self.territories {
             Some(TerritoryImport { regions: 0, .. }) => {
@@ -196,24 +186,4 @@ impl ElectionImportOutput {
         }
         text
     }
-}
-
-/// Returns a message listing the rows whose constituency was copied from the row above. It is empty if there are no
-/// such rows.
-fn format_inherited_rows(lines: &[u64], language: Language) -> String {
-    if lines.is_empty() {
-        return String::new();
-    }
-    // Merged cells span consecutive rows, so print ranges: `3-9, 11-14`.
-    let groups = lines.chunk_by(|one, next| one + 1 == *next).map(|group| match group {
-        [first, .., last] => format!("{first}-{last}"),
-        alone => alone.iter().map(u64::to_string).collect(),
-    });
-    let rows = groups.collect::<Vec<_>>().join(", ");
-    say!(
-        language,
-        "rows {rows} have no constituency, so it was taken from the row above, as for merged cells. If a cell was \
-         left empty by mistake, fill it in and import the table again\n",
-        rows
-    )
 }

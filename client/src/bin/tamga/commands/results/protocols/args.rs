@@ -1,6 +1,8 @@
 //! Arguments of `tamga protocols`.
 
-use crate::support::args::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
+use crate::support::args::{
+    AuditCacheArgs, IgnoredColumnArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs,
+};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -13,6 +15,11 @@ pub(crate) enum ProtocolsCommand {
     Compare(ProtocolsCompareArgs),
     /// Write a draft for each paper protocol that the commission has typed into a table.
     Enter(ProtocolsEnterArgs),
+    /// Write an empty table with the headings that `enter` and `compare` read.
+    Template(ProtocolsTemplateArgs),
+    /// Before signing drafts of protocols, list the scan that each one records. Exit codes: 0 all found, 1 not all, 2
+    /// could not check.
+    Scans(ProtocolsScansArgs),
     /// Print a template for the column mapping, based on the table's header.
     Draft(ProtocolsDraftArgs),
     /// Print a built-in form, or list the codes of all built-in forms.
@@ -53,6 +60,8 @@ pub(crate) struct ProtocolsCompareArgs {
     pub(crate) table: PathBuf,
     #[command(flatten)]
     pub(crate) input: InputSheetArgs,
+    #[command(flatten)]
+    pub(crate) ignored: IgnoredColumnArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -72,12 +81,17 @@ pub(crate) struct ProtocolsEnterArgs {
     pub(crate) table: PathBuf,
     #[command(flatten)]
     pub(crate) input: InputSheetArgs,
+    #[command(flatten)]
+    pub(crate) ignored: IgnoredColumnArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
     /// The folder of scanned protocols. For example, 12-1.pdf is for station 12, unit 1.
     #[arg(long, value_name = "DIR")]
     pub(crate) scans: PathBuf,
+    /// Confirm that these rows match their paper protocols, although they or their scans look copied or empty.
+    #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
+    pub(crate) confirm_rows: Vec<u64>,
     /// A folder for the secret files that open the protocols' cells.
     #[arg(long, value_name = "DIR")]
     pub(crate) secrets: Option<PathBuf>,
@@ -101,6 +115,32 @@ pub(crate) struct ProtocolsEnterArgs {
     pub(crate) submit_with: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProtocolsTemplateArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The form's code, if the election has several.
+    #[arg(long, value_name = "CODE")]
+    pub(crate) form: Option<String>,
+    /// Name this constituency's candidates in the headings. Without it, an election with several constituencies gets
+    /// ballot positions.
+    #[arg(long, value_name = "N")]
+    pub(crate) constituency: Option<u32>,
+    /// The file to create: .xlsx or .csv. An existing file is never replaced.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProtocolsScansArgs {
+    /// The file protocols.drafts, written by `tamga protocols enter`.
+    #[arg(value_name = "FILE")]
+    pub(crate) drafts: PathBuf,
+    /// The folder of scanned protocols. For example, 12-1.pdf is for station 12, unit 1.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) scans: PathBuf,
 }
 
 #[derive(Debug, Args)]

@@ -123,8 +123,8 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
-    let (typed, left_out) =
-        read_protocol_table((&arguments.table, &arguments.input.format()), (definition, form), true, disk, output)?;
+    let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
+    let (typed, left_out) = read_protocol_table(input, (definition, form), true, disk, output)?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();

@@ -15,7 +15,7 @@ use crate::commands::record::draft::protocol::{build_protocol, explain_broken_pr
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::sets::sign_and_send;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
-use crate::support::files::write_file;
+use crate::support::files::{hash_file, write_file};
 use crate::support::keys::load_record_key;
 use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
@@ -25,14 +25,18 @@ use crate::support::protocol_tables::{SkippedRows, read_protocol_table, report_u
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_client::counting::Opening;
-use tamga_client::election::import::{ImportError, RowFault, RowFaults, TypedProtocol, complete};
+use tamga_client::election::import::{
+    ImportError, ScanDigest, TypedProtocol, complete, find_doubtful_rows, find_scans,
+};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
@@ -61,6 +65,9 @@ struct DraftFileView {
     row: u64,
     unit: String,
     file: String,
+    /// The name of the scan's file.
+    scan: String,
+    scan_digest: Digest,
     sequence: u64,
     /// The verdict that the record would get now, according to the node that was asked.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,8 +87,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
-    let (typed, left_out) =
-        read_protocol_table((&arguments.table, &arguments.input.format()), (&definition, form), false, disk, output)?;
+    let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
+    let (typed, left_out) = read_protocol_table(input, (&definition, form), false, disk, output)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, output);
     complete(&typed, &definition, form).map_err(unusable)?;
@@ -95,7 +102,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             most
         ));
     }
-    let scans = find_scans(&typed.protocols, &arguments.scans, disk)?.map_err(unusable)?;
+    let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
     let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
@@ -104,8 +111,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     let mut drafts = Vec::new();
     let bar = output.progress("reading");
-    for (done, (one, scan)) in (1..).zip(typed.protocols.iter().zip(&scans)) {
-        let (body, openings) = transcribe(one, scan, arguments, (&opened, &definition, form), disk)?;
+    for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
+        let (body, openings) = transcribe(one, *scan, arguments, (&opened, &definition, form), disk, output)?;
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
@@ -119,14 +126,18 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     if !keys.is_empty() {
         // Submitting asks for each expected verdict anyway. The file lets the user resume after an interruption.
         write_file(disk, &file, &set.to_bytes())?;
-        output.print_early(&format!("{}→ {}", left_out.text(output.language()), file.display()));
+        let pairs = typed.protocols.iter().zip(&scans);
+        let pairs: String = pairs
+            .map(|(one, (name, _))| describe_row(one.row, &one.unit.to_string(), name, output.language()) + "\n")
+            .collect();
+        output.print_early(&format!("{}{pairs}→ {}", left_out.text(output.language()), file.display()));
         return sign_and_send(CommandFamily::Record, set, &keys, &opened, output);
     }
     let outlooks = preview_drafts(&opened, set.drafts(), output)?;
     write_file(disk, &file, &set.to_bytes())?;
     let mut entered = EnterOutput { drafts: Vec::new(), file, left_out };
     let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
-    for (one, (draft, outlook)) in typed.protocols.iter().zip(protocols) {
+    for ((one, (scan, scan_digest)), (draft, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
         let mut path = entered.file.clone();
         if !has_rules_4(&opened) {
             path = unit_file(&arguments.out, one.unit, "cbor");
@@ -136,6 +147,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             row: one.row,
             unit: one.unit.to_string(),
             file: path.display().to_string(),
+            scan,
+            scan_digest,
             sequence: outlook.sequence(),
             expected: outlook.expected().map(str::to_owned),
         });
@@ -166,11 +179,11 @@ fn ensure_drafts_fit(drafts: &[Draft]) -> CliResult {
 impl EnterOutput {
     fn text(&self, language: Language) -> String {
         let mut text = self.left_out.text(language);
-        for DraftFileView { row, unit, file, expected, .. } in &self.drafts {
+        for DraftFileView { row, unit, file, scan, expected, .. } in &self.drafts {
             let expected = expected
                 .as_ref()
                 .map_or_else(String::new, |expected| format!("  {}", translate_verdict(expected, language)));
-            let _ = writeln!(text, "{} {row}  {unit:<8} → {file}{expected}", language.say("row"));
+            let _ = writeln!(text, "{} → {file}{expected}", describe_row(*row, unit, scan, language));
         }
         let drafts = self.drafts.len();
         text + &say!(
@@ -182,45 +195,51 @@ impl EnterOutput {
     }
 }
 
+fn describe_row(row: u64, unit: &str, scan: &str, language: Language) -> String {
+    format!("{} {row}  {unit:<8} {scan}", language.say("row"))
+}
+
 fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
     folder.join(format!("{}-{}.{extension}", unit.station, unit.unit))
 }
 
-/// Finds each unit's scanned protocol: `12-1.pdf`, or `12.pdf` for a station's first unit. Reports all missing scans
-/// together.
-fn find_scans(
+/// Finds and hashes each protocol's scan. Fails if a row looks like a mistake and the user has not confirmed it.
+fn read_scans(
     protocols: &[TypedProtocol],
-    folder: &Path,
+    definition: &Definition,
+    arguments: &ProtocolsEnterArgs,
     disk: &Arc<dyn Disk>,
-) -> Result<Result<Vec<PathBuf>, ImportError>, Failure> {
-    let mut names = disk.list(folder).map_err(|error| read_error(folder, error))?;
-    names.sort_unstable();
-    let starting_with =
-        |start: &String| names.get(names.partition_point(|name| name < start)).filter(|name| name.starts_with(start));
-    let mut found = Vec::new();
-    let mut missing = RowFaults::default();
-    for TypedProtocol { row, unit: UnitId { station, unit }, .. } in protocols {
-        let short = (*unit == 1).then(|| format!("{station}."));
-        let prefixes = [Some(format!("{station}-{unit}.")), short];
-        match prefixes.iter().flatten().find_map(starting_with) {
-            Some(name) => found.push(folder.join(name)),
-            None => {
-                let name = folder.join(format!("{station}-{unit}.*")).display().to_string();
-                missing.list.push((*row, RowFault::Scan { name }));
-            }
-        }
+    output: &Output,
+) -> Result<Vec<ScanDigest>, Failure> {
+    let folder = &arguments.scans;
+    let unusable = |error| report_unusable_table(&arguments.table, error, output);
+    let names = disk.list(folder).map_err(|error| read_error(folder, error))?;
+    let names = find_scans(protocols, definition, folder, &names).map_err(unusable)?;
+    let hash = |name: String| hash_file(disk, &folder.join(&name)).map(|digest| (name, digest));
+    let scans = names.into_iter().map(hash).collect::<Result<Vec<_>, _>>()?;
+    let confirmed: BTreeSet<u64> = arguments.confirm_rows.iter().copied().collect();
+    let mut doubts = find_doubtful_rows(protocols, &scans);
+    doubts.list.retain(|(row, _)| !confirmed.contains(row));
+    if doubts.list.is_empty() {
+        return Ok(scans);
     }
-    Ok(if missing.list.is_empty() { Ok(found) } else { Err(ImportError::Rows(missing)) })
+    let failure = unusable(ImportError::Rows(doubts));
+    output.print_notice(output.language().say(
+        "Compare these rows and their scans with the paper protocols. Correct the wrong ones, and list the right ones \
+         in --confirm-rows.",
+    ));
+    Err(failure)
 }
 
 /// Builds the protocol for one row of the table. Also returns the counts and blinding factors of the cells that need a
 /// cell proof.
 fn transcribe(
     one: &TypedProtocol,
-    scan: &Path,
+    scan: Digest,
     arguments: &ProtocolsEnterArgs,
     (opened, known, form): (&VerifiedSource<'_>, &Definition, &Form),
     disk: &Arc<dyn Disk>,
+    output: &Output,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
     let secret = |extension: &str| arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, extension));
     let seed = secret("seed");
@@ -244,7 +263,7 @@ fn transcribe(
         in_order: Vec::new(),
         counts: if hidden { Vec::new() } else { counts.clone() },
         dissenting: Vec::new(),
-        scan: Some(scan.to_owned()),
+        scan: None,
     };
     let protocol = ProtocolArgs {
         figures,
@@ -257,10 +276,14 @@ fn transcribe(
         explanation: 0,
     };
     let scope = Scope::Unit(one.unit);
-    let (body, openings) = build_protocol(&protocol, scope, opened, known, disk)?;
+    let (mut body, openings) = build_protocol(&protocol, scope, opened, known, disk)?;
+    body.scan = Maybe(Some(scan));
     // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {
-        eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken_protocol(&error, form, &body, Language::En));
+        let language = output.language();
+        let problem = explain_broken_protocol(&error, form, &body, language);
+        let warning = say!(language, "WARNING: row {row}: {problem}", row = one.row, problem);
+        output.print_notice(&format!("tamga: {warning}"));
     }
     Ok((body, openings))
 }

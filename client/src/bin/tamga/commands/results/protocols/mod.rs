@@ -4,6 +4,8 @@ pub(crate) mod args;
 mod check;
 mod compare;
 mod enter;
+mod scans;
+mod template;
 
 use crate::support::error::CliResult;
 use crate::support::output::Output;
@@ -17,6 +19,8 @@ pub(crate) fn run(arguments: &ProtocolsCommand, disk: &Arc<dyn Disk>, output: &O
         ProtocolsCommand::Check(arguments) => check_table(arguments, disk, output),
         ProtocolsCommand::Compare(arguments) => compare::run(arguments, disk, output),
         ProtocolsCommand::Enter(arguments) => enter::run(arguments, disk, output),
+        ProtocolsCommand::Template(arguments) => template::run(arguments, disk, output),
+        ProtocolsCommand::Scans(arguments) => scans::run(arguments, disk, output),
         ProtocolsCommand::Draft(arguments) => draft_mapping(arguments, &**disk),
         ProtocolsCommand::Form { form } => print_form(form.as_deref(), &**disk),
     }

@@ -1,0 +1,63 @@
+//! `tamga protocols scans`: shows a signer which file each drafted protocol records as its scan.
+
+use super::args::ProtocolsScansArgs;
+use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
+use crate::support::files::{hash_file, read_file};
+use crate::support::output::Output;
+use serde::Serialize;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tamga_client::author::{DraftSet, SET_BYTES_MAX};
+use tamga_client::verify::FailureKind;
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Body as _, Kind, Protocol};
+use tamga_ledger::record::Scope;
+use tamga_platform::disk::Disk;
+
+#[derive(Serialize)]
+struct RecordedScan<'a> {
+    unit: String,
+    digest: Option<Digest>,
+    /// The names of the files that have this digest.
+    files: &'a [String],
+}
+
+pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let ProtocolsScansArgs { drafts, scans } = arguments;
+    let no_protocols = || {
+        usage_error!(
+            "cli.no_drafted_protocols",
+            "{path} is not a file of drafted protocols: give the protocols.drafts that tamga protocols enter wrote",
+            path = drafts.display()
+        )
+    };
+    let set = DraftSet::from_bytes(&read_file(disk, drafts, SET_BYTES_MAX as u64)?).ok_or_else(no_protocols)?;
+    let set = set.map_err(|error| invalid_file(drafts, error))?;
+    let mut names = disk.list(scans).map_err(|error| read_error(scans, error))?;
+    names.retain(|name| name.starts_with(|letter: char| letter.is_ascii_digit()) && !scans.join(name).is_dir());
+    names.sort_unstable();
+    let mut files: BTreeMap<[u8; 32], Vec<String>> = BTreeMap::new();
+    for name in names {
+        files.entry(hash_file(disk, &scans.join(&name))?.0).or_default().push(name);
+    }
+    let mut recorded = Vec::new();
+    for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16) {
+        let Scope::Unit(unit) = record.scope else { continue };
+        let digest = Protocol::from_bytes(&record.body).map_err(|error| invalid_file(drafts, error))?.scan.0;
+        let files = digest.and_then(|digest| files.get(&digest.0)).map_or(&[][..], Vec::as_slice);
+        recorded.push(RecordedScan { unit: unit.to_string(), digest, files });
+    }
+    if recorded.is_empty() {
+        return Err(no_protocols());
+    }
+    let is_complete = recorded.iter().all(|scan| !scan.files.is_empty());
+    output.print("protocols", if is_complete { "found" } else { "faults" }, &json!({ "scans": recorded }), || {
+        let missing = output.language().say("no file in the folder is the scan that this draft records: do not sign");
+        let describe = |RecordedScan { unit, files, .. }: &RecordedScan<'_>| {
+            format!("{unit:<8} {}\n", if files.is_empty() { missing.to_owned() } else { files.join(", ") })
+        };
+        recorded.iter().map(describe).collect()
+    });
+    if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
+}
