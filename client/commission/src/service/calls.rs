@@ -16,6 +16,7 @@ pub(super) const COMMISSION_PATH: &str = "/v1/commission";
 pub(super) enum CommissionCall {
     Board,
     Members(u32),
+    Appointments,
     ImportMembers(MemberTable),
     Sheets(Option<u32>),
     Reissue(u32),

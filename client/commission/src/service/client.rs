@@ -4,7 +4,7 @@ use super::access::{AccessFile, Party};
 use super::approval::PendingRequest;
 use super::calls::{Board, COMMISSION_PATH, CommissionCall};
 use super::mailbox::LETTER_BYTES_MAX;
-use super::member_table::{Appointee, MemberTable};
+use super::member_table::{Appointee, Appointments, MemberTable};
 use super::sheets::Sheet;
 use serde::de::DeserializeOwned;
 use tamga_ledger::ids::ElectionId;
@@ -56,6 +56,15 @@ impl ServiceClient {
     /// Returns a station's appointed members.
     pub async fn members(&self, station: u32) -> Result<Vec<Appointee>, EnrolmentError> {
         self.call(&CommissionCall::Members(station)).await
+    }
+
+    /// Returns the facts against which a table of members is checked, or `None` if the service is too old to give them.
+    #[doc(hidden)]
+    pub async fn appointments(&self) -> Result<Option<Appointments>, EnrolmentError> {
+        match self.call(&CommissionCall::Appointments).await {
+            Err(EnrolmentError::Rejected(Rejection::RequestInvalid)) => Ok(None),
+            answer => answer.map(Some),
+        }
     }
 
     /// Replaces the members of every station that the table lists. Either all stations are updated, or none is.

@@ -5,7 +5,7 @@ use super::approval::PendingRequest;
 use super::calls::{Board, CommissionCall, EnrolmentState, StationStatus};
 use super::for_stations::WAITING_MAX;
 use super::key_index::{KeyIndex, KeyStatus};
-use super::member_table::MemberTable;
+use super::member_table::{Appointments, MemberTable};
 use super::server::{EnrolmentService, encode_result};
 use super::sheets::Sheet;
 use super::store::{Computer, StationFile, Store};
@@ -89,6 +89,7 @@ impl EnrolmentService {
             CommissionCall::Members(station) => encode_result(
                 &self.check_station(party, station).map(|()| self.store.lock().members().members_of(station).to_vec()),
             ),
+            CommissionCall::Appointments => encode_result(&Ok(self.appointments(party))),
             CommissionCall::ImportMembers(table) => encode_result(&self.import_members(party, table)),
             CommissionCall::Sheets(station) => encode_result(&self.sheets(party, station)),
             CommissionCall::Reissue(station) => encode_result(&self.reissue(party, station)),
@@ -144,6 +145,12 @@ impl EnrolmentService {
             }
         };
         Board { now_ms: self.clock.now_ms(), stations: self.stations_of(party).into_iter().map(describe).collect() }
+    }
+
+    fn appointments(&self, party: &Party) -> Appointments {
+        let store = self.store.lock();
+        let with_members = |station: u32| (station, store.members().members_of(station).to_vec());
+        Appointments { quorum: self.quorum, stations: self.stations_of(party).into_iter().map(with_members).collect() }
     }
 
     fn import_members(&self, party: &Party, table: MemberTable) -> Result<(), Rejection> {

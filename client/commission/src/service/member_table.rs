@@ -1,41 +1,22 @@
 //! The commission's table of appointed members: one row for each person, with the station, name, role and phone number.
 
+mod cells;
+mod stations;
+
+use cells::{MemberColumns, STATION};
 use serde::{Deserialize, Serialize};
+use stations::MembersByStation;
 use std::collections::BTreeMap;
-use tamga_author::election::import::STATION_HEADINGS;
-use tamga_station::enrolment::{MEMBERS_MAX, NAME_BYTES_MAX, Role, Seat};
-use tamga_tables::read::{Column, Format, Noun, Record, Table, TableError, is_one_of, plain, same, words};
+use tamga_author::election::import::{OmittedView, RowFault, format_skipped_totals};
+use tamga_station::enrolment::{MEMBERS_MAX, Role, Seat};
+use tamga_tables::read::{Format, ImportErrors, ImportPlan, Table, TableError, UnreadColumn};
+use tamga_words::Language;
 
 /// The maximum size, in bytes, of a file that holds the table of appointed members.
 pub const TABLE_BYTES_MAX: usize = 32 << 20;
 /// The maximum number of members in one table. Kyrgyzstan has about 29,000.
 const ROWS_MAX: usize = 60_000;
 const PHONE_BYTES_MAX: usize = 64;
-
-/// The accepted headings of each column, in the order of the index constants below.
-const COLUMNS: [Column<'static>; 7] = [
-    Column::due("station", STATION_HEADINGS).down(),
-    Column::due("role", &["Должность", "Должность в *", "Роль", "Кызматы", "Кызмат орду", "Role", "Position"]),
-    Column::optional("phone", &["Телефон*", "Тел.", "Номер телефона", "Контактный телефон", "Phone*", "Telephone"]),
-    Column::optional("name", &["ФИО", "ФИО *", "Фамилия, имя, отчество", "Аты-жөнү", "ФАА", "Name", "Full name"]),
-    Column::optional("surname", &["Фамилия", "Фамилиясы", "Surname", "Last name"]),
-    Column::optional("given name", &["Имя", "Аты", "First name", "Given name"]),
-    Column::optional("father's name", &["Отчество", "Атасынын аты", "Patronymic", "Middle name"]),
-];
-const STATION: usize = 0;
-const ROLE: usize = 1;
-const PHONE: usize = 2;
-const NAME: usize = 3;
-const NAME_PARTS: [usize; 3] = [4, 5, 6];
-
-/// The words that identify each role. The deputy's words are tried first, because a deputy's title also contains the
-/// word for "chair".
-const ROLE_WORDS: [(Role, &[&str]); 4] = [
-    (Role::Deputy, &["зам*", "орун*", "deputy", "vice"]),
-    (Role::Chair, &["председ*", "пред", "төра*", "тора*", "chair*"]),
-    (Role::Secretary, &["секр*", "катчы*", "secretary"]),
-    (Role::Member, &["член*", "мүчө*", "мучо*", "member"]),
-];
 
 /// A person whom the commission has appointed to a station.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,6 +53,73 @@ pub enum TableProblem {
     RoleTwice { line: u64, station: u32 },
     #[error("row {line}: station {station} has more than {max} members")]
     TooManyMembers { line: u64, station: u32, max: usize },
+    #[error("row {line}: the station's number is missing")]
+    NoStation { line: u64 },
+    #[error("row {line}: station {station} is not in this election, or not in this commission's territory")]
+    ForeignStation { line: u64, station: u32 },
+    #[error("row {line}: the row says station {station}, but the subheading above it says {other}")]
+    OtherSubheading { line: u64, station: u32, other: u32 },
+    #[error("row {line}: “{text}” is not just a person's name; delete the row of a vacancy or of someone who has left")]
+    NotAName { line: u64, text: String },
+    #[error(
+        "row {line}: “{text}” says more than a role; write only the role of a voting member, and delete the row of \
+         anyone else"
+    )]
+    RoleRemark { line: u64, text: String },
+    #[error(
+        "row {line}: the column “{column}” says “{text}”; delete the row, or clear the cell if this is a serving member"
+    )]
+    NotServing { line: u64, column: String, text: String },
+    #[error("row {line}: a spreadsheet has cut the phone number to “{text}”; format the column as text and retype it")]
+    PhoneCut { line: u64, text: String },
+    #[error("row {line}: {fault}")]
+    Letters { line: u64, fault: RowFault },
+}
+
+/// Something in a table of members that is possible, but more likely a mistake.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("member_warning")]
+#[non_exhaustive]
+pub enum MemberWarning {
+    #[error("row {line}: {name} is also a member at station {other}; one person must not serve at two stations")]
+    TwoStations { line: u64, name: String, other: u32 },
+    #[error("row {line}: station {station} has two members called {name}; check that they are different people")]
+    Namesakes { line: u64, station: u32, name: String },
+    #[error("station {station} cannot enrol with so few members: it has {members}, and its quorum is {quorum}")]
+    BelowQuorum { station: u32, members: usize, quorum: u32 },
+}
+
+/// The facts that the enrolment service knows and against which a new table is checked.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Appointments {
+    /// The number of members who must sign a station's records.
+    pub quorum: u32,
+    /// Every station for which the commission may appoint members, with those that it has now.
+    pub stations: BTreeMap<u32, Vec<Appointee>>,
+}
+
+/// A valid table of members, with everything that the user should review.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct MemberImport {
+    pub table: MemberTable,
+    pub warnings: Vec<MemberWarning>,
+    /// The line numbers of the rows of totals.
+    pub totals: Vec<u64>,
+    pub omitted: OmittedView,
+}
+
+impl MemberImport {
+    /// Returns a line for each kind of omission, and for each warning.
+    #[must_use]
+    pub fn describe(&self, language: Language) -> Vec<String> {
+        let omitted = self.omitted.text(language) + &format_skipped_totals(&self.totals, language);
+        let warn =
+            |warning| tamga_words::say!(language, "WARNING: {warning}", warning = language.translate_error(warning));
+        omitted.lines().map(str::to_owned).chain(self.warnings.iter().map(warn)).collect()
+    }
 }
 
 /// The appointed members of some stations. Each station lists its chair, deputy and secretary first.
@@ -82,33 +130,53 @@ impl MemberTable {
     /// Reads a CSV file or a workbook.
     ///
     /// # Errors
-    /// The first [`TableProblem`]. Nothing is skipped silently.
+    /// The first [`TableProblem`].
     pub fn read(bytes: &[u8]) -> Result<Self, TableProblem> {
+        match Self::import(bytes, &Format::default(), &[], None) {
+            Ok(import) => Ok(import.table),
+            Err(problems) => Err(problems.into_iter().next().unwrap_or(TableError::NoRows.into())),
+        }
+    }
+
+    /// Reads a table and checks it against the `current` appointments. `ignored` lists the unread columns that the user
+    /// has confirmed.
+    ///
+    /// # Errors
+    /// Every [`TableProblem`]: first that of the whole table, and then those of the rows in order.
+    #[doc(hidden)]
+    pub fn import(
+        bytes: &[u8],
+        format: &Format,
+        ignored: &[String],
+        current: Option<&Appointments>,
+    ) -> Result<MemberImport, Vec<TableProblem>> {
         if bytes.len() > TABLE_BYTES_MAX {
-            return Err(TableProblem::TooLarge { megabytes: TABLE_BYTES_MAX >> 20 });
+            return Err(vec![TableProblem::TooLarge { megabytes: TABLE_BYTES_MAX >> 20 }]);
         }
-        let contents = Table::open(bytes, &Format::default())?.screen(&COLUMNS, COLUMNS.len(), ROWS_MAX)?;
-        if let Some((line, defect)) = contents.defects.first().copied() {
-            return Err(TableError::Row { line, defect }.into());
-        }
-        let mut stations: BTreeMap<u32, Vec<Appointee>> = BTreeMap::new();
-        for row in &contents.records.rows {
-            let line = row.line;
-            let (station, person) = read_row(row)?;
-            let members = stations.entry(station).or_default();
-            let is_sole_role = matches!(person.role, Role::Chair | Role::Secretary);
-            let name = same(&person.name);
-            if members.len() == MEMBERS_MAX {
-                return Err(TableProblem::TooManyMembers { line, station, max: MEMBERS_MAX });
-            } else if members.iter().any(|other| same(&other.name) == name) {
-                return Err(TableProblem::NameTwice { line, station });
-            } else if is_sole_role && members.iter().any(|other| other.role == person.role) {
-                return Err(TableProblem::RoleTwice { line, station });
-            }
-            members.push(person);
-        }
-        stations.values_mut().for_each(|members| members.sort_by_key(|member| member.role));
-        Ok(Self(stations))
+        let mut table = Table::open(bytes, format).map_err(|error| vec![error.into()])?;
+        let columns = MemberColumns::for_table(&mut table).map_err(|error| vec![error.into()])?;
+        let is_important = |column: &UnreadColumn| columns.is_important(column);
+        let plan = ImportPlan::new(&columns.list, ROWS_MAX)
+            .confirming(&is_important, ignored)
+            .filling_down(STATION, &|_| true)
+            .listing_error_values();
+        let imported = table.import(
+            &plan,
+            |line, defect| TableError::Row { line, defect }.into(),
+            |contents, problems| {
+                let rows = cells::read_rows(contents, problems)?;
+                Ok(MembersByStation::from_rows(rows, current, problems))
+            },
+        );
+        let imported = imported.map_err(|ImportErrors { table, rows, .. }| {
+            table.map(TableProblem::from).into_iter().chain(rows.into_iter().map(|(_, row)| row)).collect::<Vec<_>>()
+        })?;
+        Ok(imported.report(|MembersByStation { stations, warnings }, omitted| MemberImport {
+            table: Self(stations),
+            warnings,
+            totals: omitted.totals.clone(),
+            omitted: omitted.into(),
+        }))
     }
 
     /// Returns the number of stations.
@@ -133,29 +201,4 @@ impl MemberTable {
         let is_valid = |person: &Appointee| Seat::is_valid_name(&person.name) && person.phone.len() <= PHONE_BYTES_MAX;
         self.0.values().all(|members| members.len() <= MEMBERS_MAX && members.iter().all(is_valid))
     }
-}
-
-fn read_row(row: &Record) -> Result<(u32, Appointee), TableProblem> {
-    let line = row.line;
-    let excerpt = |column| row.text(column).chars().take(60).collect();
-    let station = row.figure_as(Noun::Station, STATION).ok().and_then(|number| u32::try_from(number).ok());
-    let station = station.ok_or_else(|| TableProblem::Station { line, text: excerpt(STATION) })?;
-    let name = match row.text(NAME) {
-        "" => plain(&NAME_PARTS.map(|column| row.text(column)).join(" ")),
-        name => name.to_owned(),
-    };
-    if !Seat::is_valid_name(&name) {
-        return Err(TableProblem::Name { line, letters: NAME_BYTES_MAX / 2 });
-    }
-    let role = parse_role(row.text(ROLE)).ok_or_else(|| TableProblem::Role { line, text: excerpt(ROLE) })?;
-    if row.text(PHONE).len() > PHONE_BYTES_MAX {
-        return Err(TableProblem::Phone { line });
-    }
-    Ok((station, Appointee { name, role, phone: row.text(PHONE).to_owned() }))
-}
-
-fn parse_role(text: &str) -> Option<Role> {
-    let words = words(text);
-    let found = ROLE_WORDS.iter().find(|(_, known)| words.iter().any(|word| is_one_of(word, known)));
-    found.map(|(role, _)| *role).or_else(|| text.is_empty().then_some(Role::Member))
 }

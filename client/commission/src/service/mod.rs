@@ -45,6 +45,8 @@ pub use calls::{Board, Contact, EnrolmentState, StationStatus};
 pub use client::ServiceClient;
 pub use mailbox::LETTER_BYTES_MAX;
 pub use member_table::{Appointee, MemberTable, TABLE_BYTES_MAX, TableProblem};
+#[doc(hidden)]
+pub use member_table::{Appointments, MemberImport, MemberWarning};
 pub use server::{EnrolmentService, ServicePlan};
 pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
 pub use tamga_station::enrolment::{

@@ -483,7 +483,7 @@ fn a_table_is_read_as_people_save_it_or_refused_with_its_row() {
     );
     for (rows, expected) in [
         ("1,Асанова,chair\n1,Беков,chair", "row 3: station 1 already has a chair"),
-        ("1,Асанова,chair\n1,АСАНОВА,member", "row 3: station 1 already has a member with this name"),
+        ("1,Асанова,member\n1,АСАНОВА,member", "row 3: station 1 already has a member with this name"),
         ("1,Асанова,резерв", "row 2: “резерв” is not a role"),
         ("1,,chair", "row 2: the name is missing"),
         ("первый,Асанова,chair", "row 2: “первый” is not a station number"),

@@ -148,7 +148,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/author/src/election/lists.rs", "letters that a wrong encoding loses"),
     ("client/author/src/election/second_round/mod.rs", "part of the election's files, in all languages at once"),
     ("client/author/src/registry/roll_file.rs", "column headings in input tables"),
-    ("client/commission/src/service/member_table.rs", "column headings and roles in input tables"),
+    ("client/commission/src/service/member_table/cells.rs", "column headings and roles in input tables"),
     ("client/station/src/pages/kit/layout.rs", "names of languages"),
     ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),

@@ -8,7 +8,8 @@ use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
 use super::{Routes, download};
 use crate::service::{
-    Board, EnrolmentError, EnrolmentState, MemberTable, PendingRequest, ServiceClient, Sheet, approve, render_sheets,
+    Board, EnrolmentError, EnrolmentState, MemberImport, MemberTable, PendingRequest, ServiceClient, Sheet,
+    TableProblem, approve, render_sheets,
 };
 use axum::extract::Path;
 use axum::response::Response;
@@ -20,6 +21,7 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
+use tamga_tables::read::{Format, TableError};
 use tamga_words::say;
 
 /// The maximum number of enrolment requests that the console displays. Pending requests that are not displayed can
@@ -48,22 +50,54 @@ async fn show(page: Page) -> Response {
 async fn import(page: Page, mut form: FormData) -> Response {
     let language = page.language;
     let Some(service) = service(&page) else { return page.not_found() };
-    let bytes = form.file("table").unwrap_or_default().to_vec();
-    let imported = match page.clone().blocking(move |_| MemberTable::read(&bytes)).await {
-        Ok(table) => {
-            service.import_members(&table).await.map(|()| table).map_err(|error| language.translate_error(&error))
+    let done = match import_table(&page, service, &form).await {
+        Ok(import) => {
+            let done = say!(
+                language,
+                "The table is imported. Stations: {stations}. Members: {members}.",
+                stations = import.table.stations(),
+                members = import.table.members()
+            );
+            html! { (notice(&done)) (render_remarks(&import.describe(language))) }
         }
-        Err(problem) => Err(language.translate_error(&problem)),
+        Err(errors) => {
+            form.reject("table", errors.first().cloned().unwrap_or_default());
+            html! { @if errors.len() > 1 { (render_remarks(&errors)) } }
+        }
     };
-    let done = imported.map_err(|error| form.reject("table", error)).ok().map(|table| {
-        say!(
+    respond(page, form, Some(done)).await
+}
+
+/// Checks the uploaded table of members and sends it to the service. Returns every error, translated.
+async fn import_table(page: &Page, service: &ServiceClient, form: &FormData) -> Result<MemberImport, Vec<String>> {
+    let language = page.language;
+    let unsent = |error: EnrolmentError| vec![language.translate_error(&error)];
+    let bytes = form.file("table").unwrap_or_default().to_vec();
+    let sheet = Some(form.text("sheet").to_owned()).filter(|name| !name.is_empty());
+    let format = Format { sheet, ..Format::default() };
+    let ignored: Vec<String> = form.text("ignored").lines().map(|line| line.trim().to_owned()).collect();
+    let current = service.appointments().await.map_err(unsent)?;
+    let import = page.clone().blocking(move |_| MemberTable::import(&bytes, &format, &ignored, current.as_ref())).await;
+    let describe = |problem: &TableProblem| match problem {
+        // These two errors name options of the command line, which are fields here.
+        TableProblem::Table(TableError::Sheets { names }) => {
+            say!(language, "The workbook has several sheets ({names}). Enter the name of one below.", names)
+        }
+        TableProblem::Table(TableError::Unconfirmed { columns }) => say!(
             language,
-            "The table is imported. Stations: {stations}. Members: {members}.",
-            stations = table.stations(),
-            members = table.members()
-        )
-    });
-    respond(page, form, done).await
+            "These columns were not read, but could change who is a member: {columns}. Check them, and then enter \
+             them below.",
+            columns
+        ),
+        other => language.translate_error(other),
+    };
+    let import = import.map_err(|problems| problems.iter().map(describe).collect::<Vec<_>>())?;
+    service.import_members(&import.table).await.map_err(unsent)?;
+    Ok(import)
+}
+
+fn render_remarks(remarks: &[String]) -> Markup {
+    html! { @if !remarks.is_empty() { ul id="remarks" { @for remark in remarks { li { (remark) } } } } }
 }
 
 async fn upload_request(page: Page, mut form: FormData) -> Response {
@@ -72,7 +106,7 @@ async fn upload_request(page: Page, mut form: FormData) -> Response {
     let uploaded = service.upload_request(form.file("request").unwrap_or_default()).await;
     let station = uploaded.map_err(|error| form.reject("request", language.translate_error(&error))).ok();
     let done = station.map(|station| say!(language, "The request of station {station} has been added.", station));
-    respond(page, form, done).await
+    respond(page, form, done.map(|done| notice(&done))).await
 }
 
 async fn submit_approval(page: Page, form: FormData) -> Response {
@@ -173,21 +207,19 @@ fn render_sheets_page(page: &Page, sheets: Result<Vec<Sheet>, EnrolmentError>) -
     page.render("/enrolment/sheets", language.say("Enrolment sheets"), &main)
 }
 
-async fn respond(page: Page, form: FormData, done: Option<String>) -> Response {
+async fn respond(page: Page, form: FormData, done: Option<Markup>) -> Response {
     let language = page.language;
     let Some(service) = service(&page) else {
         let hint = language.say("Start the console with --enrolment and a commission's access file to enrol stations.");
         return page.render("/enrolment", language.say("Enrolment"), &html! { p { (hint) } });
     };
     match tokio::try_join!(service.board(), service.requests()) {
-        Ok((board, requests)) => {
-            page.blocking(move |page| render(page, &board, &requests, &form, done.as_deref())).await
-        }
+        Ok((board, requests)) => page.blocking(move |page| render(page, &board, &requests, &form, done)).await,
         Err(error) => show_error(&page, &error),
     }
 }
 
-fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormData, done: Option<&str>) -> Response {
+fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormData, done: Option<Markup>) -> Response {
     let language = page.language;
     let count = |select: fn(EnrolmentState) -> bool| board.stations.iter().filter(|one| select(one.state)).count();
     let counts = [
@@ -200,7 +232,7 @@ fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormDa
         language.say("Type the code from each key form that the members have signed on paper, one per line.");
     let table_hint = language.say("A spreadsheet with the columns station, name, role and phone.");
     let main = html! {
-        @if let Some(done) = done { (notice(done)) }
+        @if let Some(done) = done { (done) }
         (form.render_errors(language))
         ul.summary id="progress" data-live {
             @for (title, count) in counts { li { span { strong { (count) } " " (title) } } }
@@ -210,6 +242,11 @@ fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormDa
                 h2 { (language.say("1. Import the members")) }
                 form method="post" action=(page.url("/enrolment/import")) enctype="multipart/form-data" {
                     (FormField::file("table", language.say("Table of appointed members")).hint(table_hint).state(form))
+                    details open[form.error("table").is_some()] {
+                        summary { (language.say("Sheet and unread columns")) }
+                        (FormField::text("sheet", language.say("Sheet of the workbook")).state(form))
+                        (FormField::textarea("ignored", language.say("Columns to ignore, one per line")).state(form))
+                    }
                     button id="import" { (language.say("Import")) }
                 }
                 h2 { (language.say("2. Hand out the sheets")) }

@@ -1,6 +1,6 @@
 //! Arguments of `tamga enrolment`.
 
-use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -86,6 +86,10 @@ pub(crate) struct EnrolmentImportArgs {
     /// The table, as a CSV file or a workbook. It replaces the members of the stations that it names.
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
+    #[command(flatten)]
+    pub(crate) input: InputSheetArgs,
+    #[command(flatten)]
+    pub(crate) ignored: IgnoredColumnArgs,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
 }

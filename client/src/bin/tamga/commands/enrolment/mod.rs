@@ -5,24 +5,26 @@ mod approve;
 pub(super) mod args;
 mod serve;
 
-use crate::support::error::{CliResult, Failure, invalid_file, library_error};
+use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::output::Output;
 use args::{
     AccessFileArgs, EnrolmentAccessArgs, EnrolmentAnswerArgs, EnrolmentArgs, EnrolmentCommand, EnrolmentImportArgs,
     EnrolmentRequestArgs, EnrolmentSheetsArgs,
 };
+use serde::Serialize;
 use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::time_in_words;
+use tamga_client::election::import::OmittedView;
 use tamga_commission::service::{
     ACCESS_BYTES_MAX, EnrolmentError, EnrolmentState, MemberTable, Party, REQUEST_BYTES_MAX, ServiceClient,
     StationStatus, TABLE_BYTES_MAX, issue_access_file, render_sheets_page,
 };
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_words::{Language, say};
+use tamga_words::{Language, error_code, say};
 
 const NAME: &str = "enrolment";
 
@@ -65,15 +67,34 @@ fn write_access_file(arguments: &EnrolmentAccessArgs, disk: &Arc<dyn Disk>, outp
     Ok(())
 }
 
+#[derive(Serialize)]
+struct MemberImportOutput<'a> {
+    stations: usize,
+    members: usize,
+    warnings: Vec<serde_json::Value>,
+    totals: &'a [u64],
+    #[serde(flatten)]
+    omitted: &'a OmittedView,
+}
+
 fn import_members(arguments: &EnrolmentImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let client = arguments.service.open(disk)?;
     let bytes = read_file(disk, &arguments.table, TABLE_BYTES_MAX as u64)?;
-    let table = MemberTable::read(&bytes).map_err(|error| invalid_file(&arguments.table, error))?;
-    wait_for(client.import_members(&table))?;
-    let stations = table.stations();
-    let members = table.members();
-    output.print(NAME, "imported", &json!({ "stations": stations, "members": members }), || {
-        say!(output.language(), "Imported. Stations: {stations}. Members: {members}.", stations, members)
+    let current = wait_for(client.appointments())?;
+    let import =
+        MemberTable::import(&bytes, &arguments.input.format(), &arguments.ignored.ignore_column, current.as_ref());
+    let import =
+        import.map_err(|problems| join_errors(problems.iter().map(|one| invalid_file(&arguments.table, one))))?;
+    wait_for(client.import_members(&import.table))?;
+    let stations = import.table.stations();
+    let members = import.table.members();
+    let view = |warning| json!({ "code": error_code(warning), "message": Language::En.translate_error(warning) });
+    let warnings = import.warnings.iter().map(view).collect();
+    let content = MemberImportOutput { stations, members, warnings, totals: &import.totals, omitted: &import.omitted };
+    output.print(NAME, "imported", &content, || {
+        let mut lines = import.describe(output.language());
+        lines.push(say!(output.language(), "Imported. Stations: {stations}. Members: {members}.", stations, members));
+        lines.join("\n")
     });
     Ok(())
 }

@@ -1,0 +1,104 @@
+//! Groups the rows of a table of members by station, and compares them with each other and with earlier imports.
+
+use super::cells::MemberRow;
+use super::{Appointee, Appointments, MemberWarning, TableProblem};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_station::enrolment::{MEMBERS_MAX, Role};
+use tamga_tables::read::same;
+
+/// The number of digits in a Kyrgyz phone number, without the country code or the leading zero.
+const PHONE_DIGITS: usize = 9;
+
+/// The members of each station in a table, and what is doubtful about them.
+#[derive(Default)]
+pub(super) struct MembersByStation {
+    pub(super) stations: BTreeMap<u32, Vec<Appointee>>,
+    pub(super) warnings: Vec<MemberWarning>,
+}
+
+impl MembersByStation {
+    /// Groups the rows, and adds an error to `problems` for each row that contradicts another or `current`.
+    pub(super) fn from_rows(
+        rows: Vec<MemberRow>,
+        current: Option<&Appointments>,
+        problems: &mut Vec<(u64, TableProblem)>,
+    ) -> Self {
+        let listed: BTreeSet<u32> = rows.iter().map(|row| row.station).collect();
+        let mut people = People::default();
+        let kept = current.iter().flat_map(|one| &one.stations).filter(|(station, _)| !listed.contains(station));
+        for (station, members) in kept {
+            for person in members {
+                people.add(person, *station);
+            }
+        }
+        let mut appointed = Self::default();
+        let mut names: BTreeMap<u32, Vec<String>> = BTreeMap::new();
+        for MemberRow { line, station, person } in rows {
+            let is_foreign = current.is_some_and(|current| !current.stations.contains_key(&station));
+            if is_foreign && !appointed.stations.contains_key(&station) {
+                problems.push((line, TableProblem::ForeignStation { line, station }));
+            }
+            let members = appointed.stations.entry(station).or_default();
+            let names = names.entry(station).or_default();
+            let name = same(&person.name);
+            let mut namesakes = members.iter().zip(&*names).filter(|(_, other)| **other == name).map(|(one, _)| one);
+            let is_sole_role = matches!(person.role, Role::Chair | Role::Secretary);
+            if members.len() == MEMBERS_MAX {
+                problems.push((line, TableProblem::TooManyMembers { line, station, max: MEMBERS_MAX }));
+            } else if namesakes.any(|other| is_repeated(other, &person)) {
+                problems.push((line, TableProblem::NameTwice { line, station }));
+            } else if is_sole_role && members.iter().any(|other| other.role == person.role) {
+                problems.push((line, TableProblem::RoleTwice { line, station }));
+            } else {
+                if names.contains(&name) {
+                    appointed.warnings.push(MemberWarning::Namesakes { line, station, name: person.name.clone() });
+                }
+                if let Some(other) = people.add(&person, station) {
+                    appointed.warnings.push(MemberWarning::TwoStations { line, name: person.name.clone(), other });
+                }
+                names.push(name);
+                members.push(person);
+            }
+        }
+        let quorum = current.map_or(0, |current| current.quorum);
+        for (station, members) in &mut appointed.stations {
+            members.sort_by_key(|member| member.role);
+            if members.len() < quorum as usize {
+                let warning = MemberWarning::BelowQuorum { station: *station, members: members.len(), quorum };
+                appointed.warnings.push(warning);
+            }
+        }
+        appointed
+    }
+}
+
+/// Returns the digits that identify a phone number however it is written, or `None` if it has none.
+fn phone_key(person: &Appointee) -> Option<String> {
+    Some(person.phone.chars().rev().filter(char::is_ascii_digit).take(PHONE_DIGITS).collect::<String>())
+        .filter(|digits| !digits.is_empty())
+}
+
+/// Returns whether two rows of one station with the same name are one person, who would get two keys. Namesakes differ
+/// in their phone numbers or, failing that, in their roles.
+fn is_repeated(one: &Appointee, other: &Appointee) -> bool {
+    phone_key(one).zip(phone_key(other)).map_or(one.role == other.role, |(one, other)| one == other)
+}
+
+/// For each name, the first station at which it appears with each phone number.
+#[derive(Default)]
+struct People(BTreeMap<String, BTreeMap<Option<String>, u32>>);
+
+impl People {
+    /// Adds a person. Returns another station that has a member with this name, unless their phone numbers differ.
+    fn add(&mut self, person: &Appointee, station: u32) -> Option<u32> {
+        let stations = self.0.entry(same(&person.name)).or_default();
+        let phone = phone_key(person);
+        let is_other = |other: &&u32| **other != station;
+        let other = match phone {
+            Some(_) => [&phone, &None].into_iter().filter_map(|key| stations.get(key)).find(is_other).copied(),
+            None => stations.values().find(is_other).copied(),
+        };
+        stations.entry(phone).or_insert(station);
+        other
+    }
+}
