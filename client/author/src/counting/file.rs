@@ -56,7 +56,8 @@ pub fn read_counts(
     if bytes.len() > COUNTS_BYTES_MAX {
         return Err(vec![fault(1, format!("{} bytes; a file of counts has at most {COUNTS_BYTES_MAX}", bytes.len()))]);
     }
-    let mut table = Table::open(bytes, &Format::default()).map_err(|error| vec![fault(1, error.to_string())])?;
+    let table = Table::open(bytes, &Format::default()).map_err(TableError::without_sheet_option);
+    let mut table = table.map_err(|error| vec![fault(1, error.to_string())])?;
     let mut reader = CountsReader::default();
     let mut faults = Vec::new();
     while faults.len() < FAULTS_MAX {

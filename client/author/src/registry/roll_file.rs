@@ -119,6 +119,9 @@ const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "
 const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
 const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
 
+/// Headings of a column that says whether each voter is to be added or removed.
+const ACTIONS: &[&str] = &["действие", "операция", "изменение", "аракет", "өзгөртүү", "action", "operation", "change"];
+
 /// The maximum number of line numbers recorded for skipped totals rows.
 const SUMS_LISTED_MAX: usize = 100;
 
@@ -296,7 +299,7 @@ impl<R: Read> RollFile<R> {
     /// Runs the checks that need the whole table, once the last row has been read. Returns the first error found.
     fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
         let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
-        omitted.require_confirmation(&[], &self.ignored).map_err(RollFileError::Table)?;
+        omitted.require_confirmation(ACTIONS, &self.ignored).map_err(RollFileError::Table)?;
         self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
         self.omitted = Some(omitted);
         let fault = |(line, defect)| RollFault { line, what: RollFaultKind::Row(defect) };

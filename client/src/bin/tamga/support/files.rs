@@ -43,8 +43,7 @@ pub(crate) fn hash_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Fai
     Ok(Digest(*blake3::hash(&read_file(disk, path, HASHED_FILE_BYTES_MAX)?).as_bytes()))
 }
 
-/// Returns the path of a companion file, such as `FILE.entry` or `FILE.genesis`, that `tamga prove` writes next to a
-/// proof for other tools.
+/// Returns the path of a companion file, such as the `FILE.entry` that `tamga prove` writes next to a proof.
 pub(crate) fn companion_path(path: &Path, what: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(format!(".{what}"));

@@ -132,6 +132,13 @@ pub(crate) struct RollAmendArgs {
     /// Only add the voters in the table, and remove nobody.
     #[arg(long)]
     pub(crate) add_only: bool,
+    /// The roll that was submitted, to check that both have the same tag keys. Default: it is looked for next to the
+    /// corrected roll.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) submitted: Option<PathBuf>,
+    /// Confirm that this unread column of the table marks no voter for removal. May be repeated.
+    #[arg(long, value_name = "COLUMN", requires = "add_only")]
+    pub(crate) ignore_column: Vec<String>,
     /// Confirm the total number of voters to be removed. Required if a station loses more than one voter and more than
     /// 0.5 % of its roll.
     #[arg(long, value_name = "N")]

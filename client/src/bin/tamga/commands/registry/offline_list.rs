@@ -3,7 +3,7 @@
 use super::args::RegistryPackArgs;
 use super::tag_key::load_tag_keys;
 use super::{NAME, read_station_card};
-use crate::support::error::{CliResult, invalid_file, library_error, read_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
@@ -12,7 +12,7 @@ use std::io::BufReader;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::registry::RollFile;
-use tamga_client::station::{OfflineVoterList, VoterListFile};
+use tamga_client::station::{OfflineVoterList, VoterListError, VoterListFile};
 use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -28,6 +28,14 @@ struct OfflineListOutput<'a> {
     file: &'a Path,
 }
 
+/// Returns the failure for an invalid table of voters' names, for which no option selects a sheet.
+pub(super) fn invalid_names(table: &Path, error: VoterListError) -> Failure {
+    match error {
+        VoterListError::Names(error) => invalid_file(table, error.without_sheet_option()),
+        other => invalid_file(table, other),
+    }
+}
+
 pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let RegistryPackArgs { table, keys, out, .. } = arguments;
     let card = read_station_card(&arguments.card, disk)?;
@@ -35,12 +43,13 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let key = arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
     let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
     let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
+    let voters = voters.ignoring_columns(arguments.input.ignore_column.clone());
     let list = OfflineVoterList::make_of(voters, &tags, card.station, &OsEntropy);
     let mut list = list.map_err(|error| invalid_file(table, error))?;
     let mut names = 0;
     if let Some(table) = &arguments.names {
         let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-        names = list.add_names(BufReader::new(file)).map_err(|error| invalid_file(table, error))?;
+        names = list.add_names(BufReader::new(file)).map_err(|error| invalid_names(table, error))?;
     }
     let encrypted = list.seal(&card, &keys.pinned.genesis, &OsEntropy).map_err(library_error)?;
     match &key {

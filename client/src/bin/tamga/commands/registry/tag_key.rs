@@ -3,7 +3,7 @@
 use super::NAME;
 use super::args::{RegistryTagKeyArgs, TagKeyArgs};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
-use crate::support::files::read_text;
+use crate::support::files::{companion_path, read_text};
 use crate::support::output::Output;
 use serde::Serialize;
 use std::io::IsTerminal as _;
@@ -117,10 +117,17 @@ pub(super) fn require_encrypted(disk: &dyn Disk, keys: &TagKeyArgs) -> CliResult
     Ok(())
 }
 
+/// The extension that the file with a roll's key fingerprint adds to the roll's name.
+pub(super) const FINGERPRINT_EXTENSION: &str = "fingerprint";
+
 fn fingerprint_path(roll: &Path) -> PathBuf {
-    let mut path = roll.as_os_str().to_owned();
-    path.push(".fingerprint");
-    path.into()
+    companion_path(roll, FINGERPRINT_EXTENSION)
+}
+
+/// Returns the fingerprint of the tag keys that a roll was imported with, or `None` if it has none.
+pub(super) fn read_fingerprint(disk: &dyn Disk, roll: &Path) -> Result<Option<String>, Failure> {
+    let path = fingerprint_path(roll);
+    path.exists().then(|| Ok(read_text(disk, &path, KEY_FILE_BYTES_MAX)?.trim().to_owned())).transpose()
 }
 
 /// Writes a fingerprint of the tag keys next to an imported roll, to record which keys it was imported with.
@@ -132,11 +139,8 @@ pub(super) fn write_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) ->
 /// Checks that the roll was imported with these tag keys. With other keys, every voter would be reported as not listed.
 /// Returns `false` if the roll has no key fingerprint to check against.
 pub(super) fn check_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) -> Result<bool, Failure> {
-    let path = fingerprint_path(roll);
-    if !path.exists() {
-        return Ok(false);
-    }
-    if read_text(disk, &path, KEY_FILE_BYTES_MAX)?.trim() != keys.fingerprint().to_string() {
+    let Some(fingerprint) = read_fingerprint(disk, roll)? else { return Ok(false) };
+    if fingerprint != keys.fingerprint().to_string() {
         return Err(usage_error!(
             "cli.other_tag_keys",
             "{path} was imported with other tag keys. Check that the two key files are the right ones and not swapped",

@@ -2,6 +2,8 @@
 //! struck off before doing so.
 
 use super::read_roll_for_ledger;
+use super::same_keys::require_same_tag_keys;
+use super::unread_columns::confirm_unread_columns;
 use crate::commands::registry::args::{AmendmentBasisName, RollAmendArgs};
 use crate::support::error::{CliResult, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
@@ -30,6 +32,9 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
+    if arguments.add_only {
+        confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**disk)?;
+    }
     let bar = output.progress("reading");
     let (recorded, sealed) = rolls_and_seal(&opened, |done, all| advance(&bar, done, all))?;
     bar.finish_and_clear();
@@ -40,9 +45,11 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
             other
         ));
     }
+    require_same_tag_keys((&arguments.roll, &roll), arguments.submitted.as_deref(), &recorded, &**disk)?;
     let changes = diff_rolls(&roll, &recorded, arguments.add_only);
     let preview = AmendmentPreview::new(&changes);
     if arguments.dry_run {
+        check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
         output.print("roll", "shown", &preview, || preview.text(output.language()));
         return Ok(());
     }

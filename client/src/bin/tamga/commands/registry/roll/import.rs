@@ -1,8 +1,9 @@
 //! `tamga roll import` turns a table of voters into a roll without personal numbers.
 
+use super::unread_columns::{collect_unread_columns, write_unread_columns};
 use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
 use crate::commands::registry::args::RollImportArgs;
-use crate::commands::registry::tag_key::{load_tag_keys, write_fingerprint};
+use crate::commands::registry::tag_key::{check_fingerprint, load_tag_keys, write_fingerprint};
 use crate::support::definition::MAIN_FILE;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::output::{Output, advance};
@@ -145,7 +146,11 @@ pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &
     let keys = load_tag_keys(disk, &arguments.keys, output)?;
     let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
     let earlier = match &arguments.earlier {
-        Some(path) => Some(read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?),
+        Some(path) => {
+            let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?;
+            check_fingerprint(disk, path, &keys)?;
+            Some(earlier)
+        }
         None => None,
     };
     let unread = |error: io::Error| read_error(&arguments.table, error);
@@ -162,11 +167,13 @@ pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &
         Err(RollFileError::Faults { faults, total }) => return Err(report_roll_errors(&faults, total, output)),
         Err(other) => return Err(library_error(other)),
     };
+    let unread = collect_unread_columns(&omitted, arguments, disk)?;
     let unwritten = |error: io::Error| write_error(&arguments.out, error);
     let file = StagedFile::create(disk, &arguments.out).map_err(unwritten)?;
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
     let digest = roll.write(&mut writer).map_err(unwritten)?;
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
+    write_unread_columns(&arguments.out, &unread, disk)?;
     // A crash before this point leaves the earlier roll, or no file, at the output path.
     file.finish(disk).map_err(unwritten)?;
     write_fingerprint(disk, &arguments.out, &keys)?;

@@ -2,7 +2,7 @@
 
 use super::{NAME, read_roll};
 use crate::commands::registry::args::{RollFindArgs, RollListedArgs};
-use crate::commands::registry::tag_key::load_tag_keys;
+use crate::commands::registry::tag_key::{check_fingerprint, load_tag_keys};
 use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
@@ -10,10 +10,11 @@ use crate::support::sender::NodeClient;
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::io::{self, BufRead as _};
+use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::time_in_words;
 use tamga_client::device::Question;
-use tamga_client::registry::{PersonalNumber, RegistryAdapter as _};
+use tamga_client::registry::{ImportedRegistry, PersonalNumber, RegistryAdapter as _, TagKeys};
 use tamga_client::verify::{FailureKind, VerifiedSource, prove};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::record::{Scope, UnitId};
@@ -78,6 +79,13 @@ fn look_up_identification(opened: &VerifiedSource<'_>, leaf: LeafIndex) -> Optio
     Some(IdentificationView { time_ms: entry.time_ms, unit })
 }
 
+/// Opens an imported roll for look-ups. With other tag keys than its own, every voter would seem to be missing.
+fn open_registry(roll: &Path, keys: &TagKeys, disk: &dyn Disk) -> Result<ImportedRegistry, Failure> {
+    let registry = read_roll(roll, disk)?.0.into_registry(keys.clone()).map_err(library_error)?;
+    check_fingerprint(disk, roll, keys)?;
+    Ok(registry)
+}
+
 /// Runs `tamga roll listed`, which asks a node whether a voter is on the roll and has been identified.
 pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let keys = load_tag_keys(&**disk, &arguments.keys, output)?;
@@ -85,7 +93,7 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     let tag = keys.tag(&number);
     let station = match (&arguments.location.roll, arguments.location.station) {
         (Some(roll), _) => {
-            let registry = read_roll(roll, &**disk)?.0.into_registry(keys).map_err(library_error)?;
+            let registry = open_registry(roll, &keys, &**disk)?;
             registry.find(&number).map_err(library_error)?.map(|entry| entry.home_station)
         }
         (None, station) => station,
@@ -145,11 +153,10 @@ impl InquiryOutput {
 pub(super) fn find_voter(arguments: &RollFindArgs, disk: &dyn Disk, output: &Output) -> CliResult {
     let language = output.language();
     let keys = load_tag_keys(disk, &arguments.keys, output)?;
-    let (roll, _) = read_roll(&arguments.roll, disk)?;
+    let registry = open_registry(&arguments.roll, &keys, disk)?;
     let number = read_personal_number()?;
     // A voter whom an amendment added is not in the imported roll, but has a code too.
     let code = arguments.code.then(|| keys.tag(&number).to_string());
-    let registry = roll.into_registry(keys).map_err(library_error)?;
     let entry = registry.find(&number).map_err(library_error)?;
     let found = FindOutput { listed: entry.is_some(), station: entry.map(|entry| entry.home_station), code };
     let outcome = if found.listed { "listed" } else { "not-listed" };

@@ -4,6 +4,8 @@
 mod amend;
 mod import;
 mod lookup;
+mod same_keys;
+mod unread_columns;
 
 use super::args::{RollCommand, RollSubmitArgs};
 use crate::support::confirm::confirm;
