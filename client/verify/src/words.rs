@@ -283,6 +283,18 @@ fn opening(body: &TotalOpening, scope: Scope, wording: TextOptions) -> String {
     format!("{what}\n  {source}\n  {papers}: {sum}{}", figures(&[], &body.counts, language))
 }
 
+/// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
+#[doc(hidden)]
+#[must_use]
+pub fn time_in_words(ms: u64) -> String {
+    let local = tamga_platform::calendar::BishkekTime::new(ms);
+    if local.is_in_range() {
+        format!("{} {} (UTC+6)", local.date(), local.hour_minute())
+    } else {
+        local.date().to_owned()
+    }
+}
+
 fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
     let language = wording.language;
     let basis = match ProtocolBasis::from_number(body.basis) {
@@ -300,6 +312,9 @@ fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
     text += &figures(&body.lines, &body.counts, language);
     for cell in &body.cells {
         text += &format!("\n  {}: {}", wording.label_hidden_cell(cell.constituency), cell.papers);
+    }
+    if let Some(digest) = body.scan.0 {
+        text += &format!("\n  {}: {digest}", language.say("BLAKE3 digest of the scan"));
     }
     text
 }

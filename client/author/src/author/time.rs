@@ -1,7 +1,7 @@
 //! Parses and formats times for users. Local time is Bishkek time, which has been UTC+6 all year round since 2005.
 
 use std::str::FromStr;
-use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, BishkekTime, instant};
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, instant};
 
 /// The offset of the election's local time from UTC, in minutes.
 pub const CLOCK_OFFSET_MINUTES: i64 = BISHKEK_OFFSET_MINUTES;
@@ -140,12 +140,7 @@ fn parse_digits(text: &str, count: usize) -> Option<u16> {
 /// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
-    let local = BishkekTime::new(ms);
-    if local.is_in_range() {
-        format!("{} {} (UTC+6)", local.date(), local.hour_minute())
-    } else {
-        local.date().to_owned()
-    }
+    tamga_verify::words::time_in_words(ms)
 }
 
 #[cfg(test)]

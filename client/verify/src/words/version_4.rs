@@ -1,6 +1,6 @@
 //! Describes the kinds of record that rules version 4 adds.
 
-use super::{TextOptions, class_word, figures, rotation_word, table};
+use super::{TextOptions, class_word, figures, rotation_word, table, time_in_words};
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
@@ -8,7 +8,6 @@ use tamga_ledger::kinds::{
     Kind, ProtocolNotice, RotationReason, Setup, SummaryTable, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::record::Record;
-use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// Describes a record whose kind was introduced in rules version 4. Returns `None` for any other kind.
@@ -80,7 +79,7 @@ fn describe_plan(body: &AuditPlan, wording: TextOptions) -> String {
     let language = wording.language;
     let percent = format!("{}.{:04}", body.risk_limit_ppm / 10_000, body.risk_limit_ppm % 10_000);
     let percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned();
-    let time = iso_utc(body.roll_ms);
+    let time = time_in_words(body.roll_ms);
     if matches!(body.constituencies[..], [only] if wording.omits(only)) {
         return say!(
             language,
