@@ -11,6 +11,10 @@ use toml::value::{Date, Datetime, Offset, Time};
 /// The message for curly quotes, which word processors substitute for plain ones.
 const TYPOGRAPHIC: &str = "typographic quotation marks: write plain ones, like \"08:00\"";
 
+/// The message for a Windows path in double quotes, where TOML reads each backslash as the start of an escape.
+const BACKSLASH: &str = "a backslash in double quotation marks starts an escape: put the path in single quotation marks, \
+                         or write it with forward slashes";
+
 /// The maximum size of a TOML file, in bytes.
 pub const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
@@ -66,8 +70,17 @@ impl<'t> Document<'t> {
     }
 
     fn syntax_problems(&self, errors: &[toml::de::Error]) {
+        let mut path_line = 0;
         for error in errors {
             let span = error.span().unwrap_or_default();
+            if error.message().contains("escape") || error.message().contains("unicode") {
+                // One path gives an error for nearly every backslash.
+                let line = self.lines.partition_point(|start| *start <= span.start);
+                if std::mem::replace(&mut path_line, line) != line {
+                    self.problem(&span, BACKSLASH);
+                }
+                continue;
+            }
             let typographic =
                 self.text.get(span.start..).is_some_and(|rest| rest.starts_with(['“', '”', '„', '«', '»', '‘', '’']));
             let what = if typographic { TYPOGRAPHIC } else { error.message() };

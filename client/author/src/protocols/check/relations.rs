@@ -22,9 +22,12 @@ impl Checker<'_> {
     ) -> io::Result<()> {
         let mut hard = false;
         let mut soft = false;
+        let mut breaks_equation = false;
         for (number, relation) in self.form.form.relations.iter().enumerate() {
             let Some(figures) = self.sides(number, relation, &self.figures) else { continue };
             let broken = !holds(relation, figures);
+            let is_equation = Comparator::from_number(relation.comparator) == Some(Comparator::Equal);
+            breaks_equation |= broken && is_equation;
             if let Some(report) = self.report.relations.get_mut(number) {
                 report.tested += 1;
                 report.broken += u64::from(broken);
@@ -39,16 +42,14 @@ impl Checker<'_> {
                     left: figures.left,
                     right: figures.right,
                 }))?;
-            } else if Comparator::from_number(relation.comparator) != Some(Comparator::Equal)
-                && relation.hard == 0
-                && are_far_apart(figures)
-            {
+            } else if !is_equation && relation.hard == 0 && are_far_apart(figures) {
                 self.note(Unlikely::Apart { relation: self.form.relations[number].expression.clone() }, row);
             }
         }
         self.report.broken_hard += u64::from(accepted && hard);
         self.report.broken_soft_only += u64::from(accepted && soft && !hard);
-        if hard && self.report.broken_hard <= EXCHANGES_MAX && self.collector.is_none() {
+        // Swapping the two sides of an inequality always satisfies it, so that would be no evidence of a swap.
+        if hard && breaks_equation && self.report.broken_hard <= EXCHANGES_MAX && self.collector.is_none() {
             self.note_swapped_lines(row);
         }
         Ok(())

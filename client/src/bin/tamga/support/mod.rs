@@ -6,6 +6,7 @@ pub(crate) mod audit_cache;
 pub(crate) mod checkpoint_view;
 pub(crate) mod concurrent;
 pub(crate) mod confirm;
+pub(crate) mod dates;
 pub(crate) mod definition;
 pub(crate) mod embargo;
 pub(crate) mod error;

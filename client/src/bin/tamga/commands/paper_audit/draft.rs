@@ -5,6 +5,7 @@ use super::size::{estimate_selected, format_estimates};
 use super::with_audited_ledger;
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::propose::write_draft;
+use crate::support::dates::check_dice_roll;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
@@ -31,6 +32,7 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
                 "the dice must be rolled after the plan is published: give a later time with --roll-at"
             ));
         }
+        check_dice_roll(roll_ms, now_ms)?;
         let estimates = estimate_selected(size, state)?;
         let wording = TextOptions::for_election(state.definition(), output.language());
         output.print_early(&format_estimates(&estimates, size.risk_limit.ppm, wording));

@@ -6,6 +6,7 @@ pub(crate) mod waiting;
 use super::output::Output;
 use super::pins::resolve_addresses;
 use fallback::FallbackSource;
+use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_client::source::{DirectorySource, HttpSource, Source, SourceError};
@@ -45,6 +46,18 @@ fn open_with_fallback(place: &str, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Sourc
     Ok(if sources.len() == 0 { first } else { Arc::new(FallbackSource::new(first, sources.collect())) })
 }
 
+/// The error for a copy of a ledger that has not been unpacked.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("packed_copy")]
+#[error("this is an archive: unpack it, and give the folder that has the file “checkpoint”")]
+struct PackedCopy;
+
+fn is_archive(path: &Path) -> bool {
+    let is_packed =
+        |end: &OsStr| ["zip", "7z", "rar", "tar", "gz", "tgz"].iter().any(|one| end.eq_ignore_ascii_case(one));
+    path.extension().is_some_and(is_packed) && path.is_file()
+}
+
 fn open_address(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceError> {
     if !place.contains("://") {
         // `HOST:PORT` without a scheme would be taken for a folder.
@@ -52,6 +65,9 @@ fn open_address(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, 
         if !host.is_empty() && port.parse::<u16>().is_ok() && disk.list(Path::new(&place)).is_err() {
             let what = format!("write https://{place} or http://{place}");
             return Err(SourceError::Address { address: place, what });
+        }
+        if is_archive(Path::new(&place)) {
+            return Err(SourceError::Unreadable { place, what: PackedCopy.to_string() });
         }
         return Ok(Arc::new(DirectorySource::new(Arc::clone(disk), Path::new(&place))));
     }

@@ -66,6 +66,15 @@ impl CeremonyFolder {
         }
         let first = |card: &OrganisationCard| card.nodes.iter().map(|node| node.id).min().unwrap_or(u32::MAX);
         cards.sort_by_key(|(_, card)| (first(card), card.name.clone()));
+        if let Some([(one, card), (other, _)]) = cards.windows(2).find(|pair| pair[0].1.name == pair[1].1.name) {
+            return Err(usage_error!(
+                "cli.two_cards",
+                "{one} and {other} are both cards of the organisation {name}: remove one",
+                one = one.display(),
+                other = other.display(),
+                name = card.name
+            ));
+        }
         let has_draft = has(DRAFT_FILE);
         let founded = has(GENESIS_FILE);
         Ok(Self { path: path.to_owned(), election, cards, nodes, shares, has_draft, founded })

@@ -8,6 +8,7 @@ use crate::commands::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, 
 use crate::commands::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use crate::commands::record::propose::{propose, write_draft};
 use crate::commands::record::warning::print_warning;
+use crate::support::dates::warn_of_distant_date;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
 use crate::support::ledger::{
@@ -19,7 +20,7 @@ use crate::support::signers::{commission_names, organisation_record_keys, requir
 use crate::support::source::open_source;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::Draft;
+use tamga_client::author::{Draft, TypedTime};
 use tamga_client::drafting::{act_effective_ms, acts_to_record};
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::warnings::late_recount_warning;
@@ -112,6 +113,9 @@ pub(crate) fn draft_act(
         final_act: u8::from(arguments.final_act),
         document: hash_file(disk, &arguments.document)?,
     };
+    if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", act.date).parse() {
+        warn_of_distant_date(date_ms, SystemClock.now_ms(), output);
+    }
     if let ActEffect::Extend { until_ms } = act.effect {
         warn_of_early_counts(until_ms, &opened, output.language());
     }
@@ -200,6 +204,7 @@ pub(crate) fn draft_case(
         act: Maybe(arguments.act),
         document: hash_file(disk, &arguments.document)?,
     };
+    warn_of_distant_date(case.deadline_ms, SystemClock.now_ms(), output);
     let scope = match (scope_from_args(&arguments.about), arguments.opened_by) {
         // Every step must have the case's scope. If the case is not published yet, the node reports the mismatch.
         (Scope::Election, Some(filed)) => {

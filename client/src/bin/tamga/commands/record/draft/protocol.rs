@@ -7,7 +7,7 @@ use crate::support::files::hash_file;
 use crate::support::ledger::{has_rules_4, require_definition, require_parts};
 use crate::support::signers::resolve_key_ids;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, lines_of, swapped_lines};
+use tamga_client::author::{AuthorError, BrokenRelation, lines_of, swapped_lines};
 use tamga_client::counting::{Opening, Part, UnitSeed, commit_cells, hide_cells, protocol_number};
 use tamga_client::drafting::{collect_hidden_counts, counts_to_show, order_lines};
 use tamga_client::protocols::Unlikely;
@@ -18,7 +18,7 @@ use tamga_ledger::kinds::{Election, Form, Form as ProtocolForm, LineValue, Proto
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 /// Returns the protocol form with this code and version. If there is none, the error message lists the election's
 /// forms.
@@ -186,7 +186,22 @@ pub(crate) fn explain_broken_protocol(
     protocol: &Protocol,
     language: Language,
 ) -> String {
-    let what = language.translate_error(&error);
+    let mut what = language.translate_error(&error);
+    if let AuthorError::RelationsBroken(relations) = error {
+        // The error carries its relations as English text, which the catalogue cannot look up.
+        for broken @ BrokenRelation { relation, left, right, .. } in relations {
+            let number = broken.number.saturating_add(1);
+            let translated = say!(
+                language,
+                "relation R{number} ({relation}) does not hold: {left} against {right}",
+                number,
+                relation,
+                left,
+                right
+            );
+            what = what.replace(&broken.to_string(), &translated);
+        }
+    }
     match swapped_lines(form, protocol).filter(|_| matches!(error, AuthorError::RelationsBroken(_))) {
         Some((one, other)) => format!("{what}\n{}", Unlikely::Exchanged { one, other }.in_words(language)),
         None => what,
