@@ -173,6 +173,10 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
         std::fs::rename(desk.path(&format!("{name}.card.json")), desk.path(&format!("round/{file}.card.json")))
             .unwrap();
     }
+    std::fs::copy(desk.path("round/z.card.json"), desk.path("round/z (1).card.json")).unwrap();
+    let twice = desk.tamga(&["ceremony", "draft", "round"]);
+    assert!(twice.code == 2 && twice.err.contains("z (1).card.json and round/z.card.json are both cards"), "{twice:?}");
+    std::fs::remove_file(desk.path("round/z (1).card.json")).unwrap();
     assert_eq!(step("draft", "tamga ceremony draft round")["organisations"], json!(cards::ORGANISATIONS));
     fine(&["ceremony", "draft", "round"]);
     let drafted = step("signatures", "tamga ceremony sign round");

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use crate::cards::{Desk, Ran};
+use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
 use std::process::Command;
 use tamga_client::counting::{AuditCode, CountsByConstituency, UnitSeed, hide_cells};
@@ -11,6 +11,8 @@ use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCon
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::trust::Trust;
 use tamga_paper_audit::{ConstituencyAudit, Decision, Finding, remaining_units, status};
+use tamga_platform::calendar::BishkekTime;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_test_election::audited::publish;
 use tamga_test_election::copy::Copy;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
@@ -169,17 +171,26 @@ impl Election {
     }
 }
 
-#[track_caller]
-fn assert_prints(ran: &Ran, code: i32, parts: &[&str]) {
-    assert_eq!(ran.code, code, "{ran:?}");
-    for part in parts {
-        assert!(ran.out.contains(part) || ran.err.contains(part), "{part:?} is not in {ran:?}");
-    }
-}
-
 #[test]
 fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
     play_growing_sample(Election::assert_audit_agrees);
+}
+
+#[test]
+fn the_dice_roll_is_shown_in_local_time_and_a_mistyped_year_is_refused() {
+    let election = Election::presidential();
+    let desk = election.write_copy();
+    let plan = |time: &str| {
+        let options = format!("--roll-at {time} --by org1 --by org2 --by org3 --sequence 900 --out plan.cbor");
+        election.tamga(&desk, "paper-audit plan", &options)
+    };
+    assert_prints(&plan("2702-01-26T14:00"), 2, &["2702-01-26 14:00 (UTC+6)", "check the date in --roll-at"]);
+    assert!(!desk.path("plan.cbor").exists());
+
+    let tomorrow = BishkekTime::new(SystemClock.now_ms() + 86_400_000);
+    assert_prints(&plan(&format!("{}T14:00", tomorrow.date())), 0, &[]);
+    let shown = desk.tamga(&["record", "show", "plan.cbor"]);
+    assert_prints(&shown, 0, &[&format!("rolled at {} 14:00 (UTC+6)", tomorrow.date())]);
 }
 
 fn play_growing_sample(assert_agrees: fn(&Election, Decision)) {

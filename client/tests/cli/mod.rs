@@ -22,10 +22,13 @@ use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
 mod acts;
+mod amend;
 mod batches;
 mod damaged;
 mod embargo;
+mod enter;
 mod holders;
+mod members;
 mod pinned;
 mod protocols;
 mod roll;

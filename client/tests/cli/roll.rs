@@ -1,6 +1,7 @@
 //! Tests the voter roll against a ledger.
 
 use super::{ledger, tamga};
+use crate::cards::{Desk, assert_prints};
 
 /// The first of two tables is submitted too early. A station's roll is accepted only once, even if it is empty.
 #[test]
@@ -31,4 +32,27 @@ fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
     assert!(output.contains("(2, 4)") && output.contains("--continue"), "{output}");
     let output = submitted("10000000000001,1\n10000000000002,2\n10000000000003,4\n");
     assert!(!output.contains("--continue"), "{output}");
+}
+
+#[test]
+fn an_offline_list_accepts_the_options_that_its_errors_name() {
+    let desk = Desk::new();
+    desk.write("registry.hex", &"11".repeat(32));
+    desk.write("commission.hex", &"22".repeat(32));
+    desk.write("voters.csv", "ПИН;УИК;Примечание\n10000000000001;1;переехал сюда\n");
+    desk.write("names.xls", &format!("<html>{}</html>", "<table><tr><td>ПИН</td><td>ФИО</td></tr></table>".repeat(2)));
+    let run = |line: &str| desk.tamga(&line.split_whitespace().collect::<Vec<_>>());
+    let card = format!("station card --folder station --key {} --station 1 --out device.card", desk.keys("device"));
+    assert_prints(&run(&card), 0, &[]);
+    let pack = format!(
+        "registry pack voters.csv --pin-column ПИН --station-column УИК --card device.card --out list --genesis {} \
+         --registry-key registry.hex --commission-key commission.hex",
+        "ab".repeat(32)
+    );
+    assert_prints(&run(&pack), 2, &["--ignore-column"]);
+    assert_prints(&run(&format!("{pack} --ignore-column Примечание")), 0, &[]);
+    // `--sheet` applies to the table of voters, so it must not be suggested for the table of names.
+    let names = run(&format!("{pack} --ignore-column Примечание --names names.xls"));
+    assert_prints(&names, 2, &["several sheets"]);
+    assert!(!names.err.contains("--sheet"), "{names:?}");
 }

@@ -23,6 +23,15 @@ pub struct Ran {
     pub err: String,
 }
 
+/// Checks a command's exit code, and that it printed each of `parts`.
+#[track_caller]
+pub fn assert_prints(ran: &Ran, code: i32, parts: &[&str]) {
+    assert_eq!(ran.code, code, "{ran:?}");
+    for part in parts {
+        assert!(ran.out.contains(part) || ran.err.contains(part), "{part:?} is not in {ran:?}");
+    }
+}
+
 impl Desk {
     pub fn new() -> Self {
         let desk = Self(tempfile::tempdir().unwrap());

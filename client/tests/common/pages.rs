@@ -59,7 +59,11 @@ pub struct Browser {
 
 impl Browser {
     pub async fn open(host: &str) -> Self {
-        let (head, _) = http(host, "GET /?start=browser", &format!("Host: {host}\r\n"), "").await;
+        Self::open_with_token(host, "browser").await
+    }
+
+    pub async fn open_with_token(host: &str, token: &str) -> Self {
+        let (head, _) = http(host, &format!("GET /?start={token}"), &format!("Host: {host}\r\n"), "").await;
         let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
         let cookie = cookie.split(';').next().unwrap();
         Self { host: host.to_owned(), headers: format!("Host: {host}\r\nCookie: {cookie}\r\n") }

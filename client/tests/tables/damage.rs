@@ -1,10 +1,14 @@
 //! Valid tables of each kind are damaged at random. The result is the clean one, or an error that names the cause.
 
+use super::members::members;
 use super::{PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, protocols, roll, stations, workbook};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use std::sync::LazyLock;
 use tamga_client::election::import;
 use tamga_client::protocols::{TableFinding, Unlikely};
+use tamga_test_election::World;
+use tamga_test_election::version_4::Plan4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -12,9 +16,25 @@ enum Kind {
     Stations,
     Candidates,
     Counts,
+    Members,
+    /// Observers' copies of protocols.
+    Copies,
+    /// The paper protocols that a commission enters.
     TypedProtocols,
     CheckedProtocols,
 }
+
+const KINDS: [Kind; 8] = {
+    use Kind::*;
+    [Roll, Stations, Candidates, Counts, Members, Copies, TypedProtocols, CheckedProtocols]
+};
+
+/// An election with a station for every row of a sample, because a commission enters each protocol only once.
+static MANY_STATIONS: LazyLock<World> = LazyLock::new(|| {
+    let mut plan = Plan4::new();
+    plan.founding.stations = (1..=9).map(|station| (station, 0, 1 + station % 2)).collect();
+    World::defined_4(&plan)
+});
 
 /// A valid table.
 struct Sample {
@@ -39,7 +59,8 @@ impl Kind {
                 format!(";;{sum};{};{};{count};{}", 2 * sum, 3 * sum, 7 * count),
                 2,
             ),
-            Self::TypedProtocols => (
+            Self::Members => ("УИК;ФИО;Должность;Телефон", format!(";{count};;"), 0),
+            Self::Copies | Self::TypedProtocols => (
                 "УИК;К1;К2;К3;Против всех;Недействительные",
                 format!(";{sum};{};{};{count};{}", 2 * sum, 3 * sum, 7 * count),
                 1,
@@ -53,7 +74,9 @@ impl Kind {
                 format!("{};Мисалов {seed}-{number};м;{}", 1 + seed % 2, ["", "выбыл"][(seed % 3 / 2) as usize])
             }
             Self::Counts => format!("{number};1;{seed};{};{};1;7", 2 * seed, 3 * seed),
-            Self::TypedProtocols => format!("{};{seed};{};{};1;7", [1, 3][(number % 2) as usize], 2 * seed, 3 * seed),
+            Self::Members => format!("{};Мисалов {seed}-{number};Член;0555{seed:06}", 1 + seed % 3),
+            Self::TypedProtocols => format!("{number};{seed};{};{};1;7", 2 * seed, 3 * seed),
+            Self::Copies => format!("{};{seed};{};{};1;7", [1, 3][(number % 2) as usize], 2 * seed, 3 * seed),
             Self::CheckedProtocols => protocol_row(&(1000 + number).to_string(), &[*seed]),
         };
         Sample { heading: heading.to_owned(), rows: (1..).zip(seeds).map(row).collect(), total, number_column }
@@ -66,10 +89,13 @@ impl Kind {
             Self::Stations => stations(table).map(|(file, _)| file),
             Self::Candidates => candidates(table).map(|(file, _)| file),
             Self::Counts => counts(table).map(|counts| format!("{counts:?}")),
-            Self::TypedProtocols => {
-                let form = SMALL.definition().forms().values().next().unwrap();
-                let typed = import::copies(open(table.as_bytes())?, SMALL.definition(), form);
-                let typed = typed.map_err(|error| error.to_string())?;
+            Self::Members => members(table).map(|members| members.join("\n")),
+            Self::Copies | Self::TypedProtocols => {
+                let several = self == Self::Copies;
+                let known = if several { SMALL.definition() } else { MANY_STATIONS.state.definition() };
+                let form = known.forms().values().next().unwrap();
+                let typed = import::read_confirmed_protocols(open(table.as_bytes())?, known, form, several, &[]);
+                let (typed, _) = typed.map_err(|error| error.to_string())?;
                 if let Some((row, fault)) = typed.illegible.first() {
                     return Err(format!("row {row}: {fault}"));
                 }
@@ -106,9 +132,11 @@ enum Damage {
     RepeatedHeading,
     SwappedColumns,
     Transposed,
+    /// A new column says that one row must not be imported.
+    Withdrawn,
 }
 
-const DAMAGES: [Damage; 17] = {
+const DAMAGES: [Damage; 18] = {
     use Damage::*;
     [
         ExtraCell,
@@ -128,6 +156,7 @@ const DAMAGES: [Damage; 17] = {
         RepeatedHeading,
         SwappedColumns,
         Transposed,
+        Withdrawn,
     ]
 };
 
@@ -210,7 +239,7 @@ impl Damage {
                 rows.iter_mut().chain([&mut heading]).for_each(|row| edit_cells(row, |cells| cells.swap(2, 3)));
                 &[]
             }
-            Self::Transposed if matches!(kind, Kind::TypedProtocols | Kind::CheckedProtocols) => {
+            Self::Transposed if matches!(kind, Kind::Copies | Kind::TypedProtocols | Kind::CheckedProtocols) => {
                 let columns: Vec<String> = rows.iter().map(|row| format!("УИК № {row}")).collect();
                 let line = |(place, title): (usize, &str)| {
                     let cells = columns.iter().map(|column| column.split(';').nth(place).unwrap());
@@ -218,7 +247,14 @@ impl Damage {
                 };
                 return (heading.split(';').enumerate().map(line).collect(), &[]);
             }
-            Self::SwappedColumns | Self::Transposed => &[],
+            // A mapping says which columns matter.
+            Self::Withdrawn if kind != Kind::CheckedProtocols => {
+                heading += ";Прочее";
+                rows.iter_mut().for_each(|row| row.push(';'));
+                rows[at] += "исключить";
+                &["Прочее", "исключить"]
+            }
+            Self::SwappedColumns | Self::Transposed | Self::Withdrawn => &[],
         };
         let text = format!("{heading}\n{}\n", rows.join("\n"));
         let needs_workbook =
@@ -243,13 +279,14 @@ proptest! {
         total_name in prop::sample::select(vec!["Итого", "По району всего", "Район боюнча бардыгы", "Grand total"]),
     ) {
         let mut failures = Vec::new();
-        for kind in [Kind::Roll, Kind::Stations, Kind::Candidates, Kind::Counts, Kind::TypedProtocols, Kind::CheckedProtocols] {
+        for kind in KINDS {
             let sample = kind.sample(&seeds);
             let clean = kind.import(&format!("{}\n{}\n", sample.heading, sample.rows.join("\n"))).unwrap();
             for damage in DAMAGES {
                 let (table, causes) = damage.apply(kind, kind.sample(&seeds), at.index(seeds.len() - 1), total_name);
                 // A person who looks at the sheet does not see the clean table.
-                let must_fail = matches!(damage, Damage::HiddenRow | Damage::StruckRow);
+                let must_fail = matches!(damage, Damage::HiddenRow | Damage::StruckRow)
+                    || (matches!(damage, Damage::Withdrawn) && kind != Kind::CheckedProtocols);
                 match kind.import(&table) {
                     Ok(result) if result == clean && !must_fail => {}
                     Err(error) if causes.iter().any(|cause| error.contains(cause)) => {}

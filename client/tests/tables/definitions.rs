@@ -62,3 +62,9 @@ fn the_limit_on_stations_holds_for_single_entries() {
     let found = problems(&format!("{SMALL}{many}{}{}", one(50_001), one(50_002)));
     assert!(found.total == 1 && found.to_string().contains("at most 50000 stations"), "{found}");
 }
+
+#[test]
+fn a_windows_path_in_double_quotes_gives_one_error_with_advice() {
+    let found = problems(&format!("{SMALL}\n[decree2]\nfile = \"C:\\Users\\cec\\decree.pdf\"\n"));
+    assert!(found.total == 1 && found.list[0].what.contains("single quotation marks"), "{found}");
+}

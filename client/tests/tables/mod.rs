@@ -6,6 +6,7 @@ mod counts;
 mod damage;
 mod definitions;
 mod lists;
+mod members;
 mod protocols;
 mod rolls;
 mod windows;

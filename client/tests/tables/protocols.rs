@@ -2,8 +2,9 @@
 
 use super::{MAPPING, PROTOCOL_HEADING, SMALL, assert_error, open, protocol_row, protocols, tamga, workbook};
 use tamga_client::author;
+use tamga_client::election::FormFile;
 use tamga_client::election::import::copies;
-use tamga_client::protocols::{CheckReport, TableFinding, Unlikely};
+use tamga_client::protocols::{CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::Protocol;
 
@@ -141,4 +142,15 @@ fn the_summary_accounts_for_the_details() {
     for expected in ["1   of them also break a relation", "broken in 1 of 1", "(rows: 1, errors in them: 2)"] {
         assert!(printed.contains(expected), "{expected}\n{printed}");
     }
+}
+
+#[test]
+fn no_swap_is_suggested_for_a_row_that_breaks_only_an_inequality() {
+    let form = "code = \"f\"\nversion = 1\nsource = \"s\"\n[[relation]]\nexpression = \"L1 >= L2\"\nhard = true\n";
+    let line = |code| format!("[[line]]\ncode = \"{code}\"\ntitle = {{ ky = \"с\", ru = \"с\", en = \"l\" }}\n");
+    let form = FormFile::parse("form", &format!("{form}{}{}", line(1), line(2))).unwrap();
+    let mapping = Mapping::parse("mapping", "[identify]\nprecinct = 1\n[lines]\n1 = 2\n2 = 3\n", &form.form).unwrap();
+    let report = check("УИК;В списке;Явка\n1;500;900\n".as_bytes(), &form, &mapping, |_| Ok(()), |_, _| {}).unwrap();
+    assert_eq!(report.broken_hard, 1);
+    assert!(!report.notices.iter().any(|notice| matches!(notice.what, Unlikely::Exchanged { .. })), "{report:?}");
 }

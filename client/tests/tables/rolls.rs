@@ -47,3 +47,12 @@ fn hidden_voters_and_formulas_without_values_are_errors() {
     assert_error(roll(table("=;=")), "line 3: the workbook has formulas that were never computed");
     assert_error(roll(table("10101199000002;1.512")), "line 3: the station is not a number");
 }
+
+#[test]
+fn a_list_of_additions_and_removals_is_refused() {
+    for (heading, removal) in [("Действие", "-"), ("Решение", "исключить"), ("Чечим", "чыгаруу"), ("Todo", "Remove")]
+    {
+        let table = format!("ПИН;УИК;{heading}\n10101199000001;1;+\n10101199000002;1;{removal}\n");
+        assert_error(roll(table), &format!("could change the result: \"{heading}\""));
+    }
+}

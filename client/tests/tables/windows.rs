@@ -111,3 +111,15 @@ fn an_acts_date_and_number_are_checked_by_their_options() {
     assert!(draft("12#3", "05.12.2025").contains("--number"));
     assert!(!draft("12/3", "05.12.2025").contains("--date"));
 }
+
+#[test]
+fn a_zipped_copy_of_a_ledger_is_named_as_an_archive() {
+    let folder = tempfile::tempdir().unwrap();
+    let copy = folder.path().join("copy.ZIP");
+    std::fs::write(&copy, b"PK\x03\x04").unwrap();
+    for (language, expected) in [("en", "unpack it"), ("ru", "распакуйте")] {
+        let (code, printed) =
+            tamga(&["results", copy.to_str().unwrap(), "--genesis", &"ab".repeat(32), "--lang", language]);
+        assert!(code == 2 && printed.contains(expected), "{printed}");
+    }
+}

@@ -1,0 +1,150 @@
+//! Tests that paper protocols are entered with the right scans, and that doubtful rows are held back.
+
+use crate::cards::{Desk, Ran, assert_prints};
+use serde_json::Value;
+use tamga_ledger::definition::{VisitorCounts, Visitors};
+use tamga_ledger::trust::Trust;
+use tamga_test_election::audited::publish;
+use tamga_test_election::copy::Copy;
+use tamga_test_election::version_4::Plan4;
+use tamga_test_election::{World, sign_genesis};
+
+const HEADING: &str = "УИК;L1;L2;L9;L10;К1;К2;К3;Против всех;Недействительные";
+const FIGURES: [&str; 2] = ["90;31;1;30;15;10;4;1;1", "80;42;2;40;20;15;5;0;2"];
+
+/// A commission's folder in a presidential election. Station 4 has no constituency of its own.
+struct Commission {
+    desk: Desk,
+    genesis: String,
+}
+
+impl Commission {
+    /// Creates the folder, with scans given by their names and contents.
+    fn new(scans: &[(&str, &str)]) -> Self {
+        let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
+        plan.choices().visitors = Visitors::Everybody;
+        plan.choices().visitor_counts = VisitorCounts::Joined;
+        let world = World::defined_4(&plan);
+        let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
+        let desk = Desk::new();
+        Copy { note: publish(&trust, &world, 4), ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+        scans.iter().for_each(|(name, text)| desk.write(&format!("scans/{name}"), text));
+        Self { desk, genesis: world.state.election_id().to_string() }
+    }
+
+    fn run(&self, line: &str) -> Ran {
+        self.desk.tamga(&line.split_whitespace().collect::<Vec<_>>())
+    }
+
+    fn enter(&self, table: &str, options: &str) -> Ran {
+        self.desk.write("table.csv", table);
+        let files = "copy table.csv --scans scans --out drafts --by org1 --by org2 --sequence 100";
+        self.run(&format!("protocols enter {files} --genesis {} {options}", self.genesis))
+    }
+}
+
+fn table(rows: &[(u32, &str)]) -> String {
+    rows.iter().fold(format!("{HEADING}\n"), |table, (station, figures)| format!("{table}{station};{figures}\n"))
+}
+
+#[test]
+fn a_station_abroad_is_entered_and_the_signers_see_each_scan() {
+    let commission = Commission::new(&[("1.pdf", "first"), ("4-1.jpg", "abroad"), ("10.pdf", "other")]);
+    let table = table(&[(1, FIGURES[0]), (4, FIGURES[1])]);
+    assert_prints(&commission.enter(&table, ""), 0, &["1.pdf → ", "4-1.jpg → ", "2 drafts"]);
+    let printed: Value = serde_json::from_str(&commission.enter(&table, "--json").out).unwrap();
+    let digest = blake3::hash(b"abroad").to_string();
+    assert_eq!(
+        (&printed["drafts"][1]["scan"], &printed["drafts"][1]["scan_digest"]),
+        (&"4-1.jpg".into(), &digest.as_str().into())
+    );
+    assert_prints(&commission.run("record show drafts/protocols.drafts"), 0, &[&digest]);
+
+    let list = "protocols scans drafts/protocols.drafts --scans scans";
+    assert_prints(&commission.run(list), 0, &["1/1      1.pdf\n4/1      4-1.jpg"]);
+    commission.desk.write("scans/4-1.jpg", "replaced");
+    assert_prints(&commission.run(list), 1, &["4/1      no file in the folder"]);
+}
+
+#[test]
+fn several_files_for_one_unit_are_an_error_that_lists_them() {
+    for names in [
+        ["1-1.old.pdf", "1-1.pdf"],
+        ["1-1.1.jpg", "1-1.2.jpg"],
+        ["1.2.pdf", "1.pdf"],
+        ["1-1.pdf", "1.pdf"],
+        ["1-1 (2).pdf", "1-1.pdf"],
+        ["1-1.jpg", "1-1_2.jpg"],
+        ["1-1.jpg", "1-2.jpg"],
+    ] {
+        let commission = Commission::new(&names.map(|name| (name, name)));
+        let expected = format!("row 2: unit 1/1 has several scans: {}.", names.join(", "));
+        assert_prints(&commission.enter(&table(&[(1, FIGURES[0])]), ""), 2, &[&expected]);
+        assert!(!commission.desk.path("drafts").exists());
+    }
+}
+
+#[test]
+fn copied_and_empty_rows_and_scans_need_confirmation() {
+    let commission = Commission::new(&[("1.pdf", "same"), ("2.pdf", "same"), ("3.pdf", "")]);
+    let table = table(&[(1, FIGURES[0]), (2, FIGURES[0]), (3, "0;0;0;0;0;0;0;0;0")]);
+    let doubts = [
+        "row 3: all figures are the same as in row 2",
+        "row 3: the scan 2.pdf is a copy of 1.pdf",
+        "row 4: all figures are zero",
+        "row 4: the scan 3.pdf is an empty file",
+        "--confirm-rows",
+    ];
+    assert_prints(&commission.enter(&table, ""), 2, &doubts);
+    let partly = commission.enter(&table, "--confirm-rows 3");
+    assert_prints(&partly, 2, &doubts[2..]);
+    assert!(!partly.out.contains("row 3") && !commission.desk.path("drafts").exists(), "{partly:?}");
+    assert_prints(&commission.enter(&table, "--confirm-rows 3,4"), 0, &["3 drafts"]);
+}
+
+#[test]
+fn a_column_of_notes_stops_the_entry_until_it_is_confirmed() {
+    let commission = Commission::new(&[("1.pdf", "first"), ("2.pdf", "second")]);
+    for (heading, notes) in
+        [("Примечание", ["ок", "ждём"]), ("Итог проверки", ["ок", "не вводить"]), ("X", ["", "hold"])]
+    {
+        let table = format!("{HEADING};{heading}\n1;{};{}\n2;{};{}\n", FIGURES[0], notes[0], FIGURES[1], notes[1]);
+        assert_prints(&commission.enter(&table, ""), 2, &[&format!("\"{heading}\""), "--ignore-column"]);
+        assert_prints(&commission.enter(&table, "--ignore-column 11"), 0, &[heading, "2 drafts"]);
+    }
+}
+
+#[test]
+fn a_filled_in_template_is_entered_in_every_language() {
+    let commission = Commission::new(&[("1.pdf", "first")]);
+    for language in ["ky", "ru", "en"] {
+        let write =
+            format!("protocols template copy --genesis {} --out {language}.csv --lang {language}", commission.genesis);
+        assert_prints(&commission.run(&write), 0, &[]);
+        let template = std::fs::read_to_string(commission.desk.path(&format!("{language}.csv"))).unwrap();
+        let entered = commission.enter(&format!("{template}1;;{}\r\n", FIGURES[0]), "");
+        assert_prints(&entered, 0, &["1 draft"]);
+        assert!(!entered.out.contains("not read") && !entered.err.contains("WARNING"), "{entered:?}");
+        assert_prints(&commission.run(&write), 2, &[&format!("{language}.csv")]);
+    }
+}
+
+#[test]
+fn the_warning_about_a_broken_relation_is_translated() {
+    let commission = Commission::new(&[("1.pdf", "first")]);
+    let ran = commission.enter(&table(&[(1, "90;33;1;30;15;10;4;1;1")]), "--lang ru");
+    assert_prints(&ran, 0, &["ВНИМАНИЕ: строка 2"]);
+    assert!(!ran.err.contains("relation"), "{ran:?}");
+}
+
+#[test]
+fn an_act_with_a_mistyped_year_is_drafted_with_a_warning() {
+    let commission = Commission::new(&[("act.pdf", "act")]);
+    let draft = |date: &str| {
+        let act = "record draft act annul copy --station 1 --number 7 --issuer central --document scans/act.pdf";
+        commission.run(&format!("{act} --date {date} --sequence 100 --out act.cbor --genesis {}", commission.genesis))
+    };
+    assert_prints(&draft("05.12.2205"), 0, &["2205-12-05 00:00 (UTC+6) is far in the future"]);
+    let ran = draft("05.12.2025");
+    assert!(ran.code == 0 && !ran.err.contains("far in the future"), "{ran:?}");
+}
