@@ -84,6 +84,8 @@ use tamga::{commands, support};
 #[path = "../../node/src/bin/tamga-node/arguments.rs"]
 mod tamga_node_arguments;
 
+#[path = "manual/options.rs"]
+mod options;
 #[path = "manual/sources.rs"]
 mod sources;
 
