@@ -6,7 +6,7 @@
 use crate::cases::FiledCase;
 use crate::encrypted_file::FileContent;
 use crate::scanner::ScannerCount;
-use crate::scanner_secrecy::Withholding;
+use crate::scanner_secrecy::WithheldReason;
 use crate::{Desk, DeskError, ReportOutcome};
 use minicbor::{Decode, Encode};
 use std::io;
@@ -161,7 +161,7 @@ impl Desk {
     /// not queued for delivery. Scanner counts that will not be published are not counted.
     pub(crate) fn tracked_not_sent(&self) -> usize {
         let queued = self.device().waiting();
-        let is_withheld = self.scanner_withholding() == Some(Withholding::WhileProtocolStands);
+        let is_withheld = self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
         let annex = self.annex();
         let unsent = annex.content().records().filter(|record| record.is_pending() && !queued.contains(&record.id));
         unsent.filter(|record| !(is_withheld && annex.content().scanner.is_opening(&record.id))).count()

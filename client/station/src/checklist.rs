@@ -1,6 +1,6 @@
 //! Works out what remains to be done before the station's machine may be switched off.
 
-use crate::scanner_secrecy::Withholding;
+use crate::scanner_secrecy::WithheldReason;
 use crate::{Count, Day, Desk, DeskError, ProofStatus};
 use tamga_ledger::ids::RecordId;
 
@@ -49,7 +49,7 @@ impl Desk {
     fn is_scanner_done(&self, day: &Day) -> bool {
         let scanner = self.scanner_count();
         if scanner.is_signed() {
-            let is_withheld = self.scanner_withholding() == Some(Withholding::WhileProtocolStands);
+            let is_withheld = self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
             return scanner.is_recorded()
                 && (is_withheld || scanner.opening.is_none_or(|opening| !opening.is_pending()));
         }

@@ -12,7 +12,7 @@ use tamga_ledger::kinds::Protocol;
 
 /// The reason why the scanner's counts are not published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Withholding {
+pub(crate) enum WithheldReason {
     /// The scanner may have missed ballots, and only the hand protocol can show how many.
     UntilHandProtocol,
     /// The counts lack a few of the ballots of the hand protocol in force, or the nodes have refused them as unsafe.
@@ -30,7 +30,7 @@ pub(crate) struct HandBallots {
 impl Desk {
     /// Returns why the scanner's counts stay on this machine, or `None` if they are safe to publish or there are none
     /// left to send.
-    pub(crate) fn scanner_withholding(&self) -> Option<Withholding> {
+    pub(crate) fn scanner_withholding(&self) -> Option<WithheldReason> {
         let scanner = self.scanner_count();
         scanner.opening.as_ref().filter(|opening| opening.is_pending() && scanner.is_signed())?;
         let day = self.day();
@@ -46,13 +46,13 @@ impl Desk {
             Some(hand) => {
                 let small = 1..u64::from(self.election().cell_papers_min);
                 if is_refused || small.contains(&hand.own.saturating_sub(scanned_own)) {
-                    return Some(Withholding::WhileProtocolStands);
+                    return Some(WithheldReason::WhileProtocolStands);
                 }
                 is_typed_higher
             }
             None => is_refused || is_typed_higher || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
         };
-        must_wait.then_some(Withholding::UntilHandProtocol)
+        must_wait.then_some(WithheldReason::UntilHandProtocol)
     }
 
     /// Holds the scanner's counts back until there is a new hand protocol, because they were refused as too revealing.

@@ -5,7 +5,7 @@ use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redire
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::scanner::ScannerCount;
-use crate::scanner_secrecy::Withholding;
+use crate::scanner_secrecy::WithheldReason;
 use crate::{Field, Figures};
 use axum::Router;
 use axum::extract::State;
@@ -71,11 +71,11 @@ fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
 pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup {
     match site.desk().scanner_withholding() {
         None => html! {},
-        Some(Withholding::UntilHandProtocol) => notice(
+        Some(WithheldReason::UntilHandProtocol) => notice(
             language
                 .say("The scanner may have missed ballots, so its counts wait until the protocol is in the ledger."),
         ),
-        Some(Withholding::WhileProtocolStands) => notice(language.say(
+        Some(WithheldReason::WhileProtocolStands) => notice(language.say(
             "The scanner's counts are not published, because comparing them with the hand count could reveal how a \
              few people voted.",
         )),
