@@ -7,7 +7,7 @@ use tamga_paper_audit::{
 };
 
 use super::frame::{PageContent, not_found, organisation};
-use super::{Lang, Response, Scene, by_station, check, find, words};
+use super::{Lang, Response, Scene, by_station, certain, check, find, race, words};
 
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
@@ -35,6 +35,7 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         @if let Some(status) = status {
             (conclusion(&scene, status))
+            (certain::national_doubts(&scene, &race::all(&scene)))
             (key_figures(&scene, status))
             p.aside {
                 (scene.say(

@@ -41,7 +41,9 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
 
 /// Returns the warning that belongs beside a doubtful outcome, followed by its causes. Returns no lines if there are no
 /// doubts.
-pub(crate) fn doubt_lines(result: &CertainResult, language: Language) -> Vec<String> {
+#[doc(hidden)]
+#[must_use]
+pub fn doubt_lines(result: &CertainResult, language: Language) -> Vec<String> {
     if result.doubts.is_empty() {
         return Vec::new();
     }

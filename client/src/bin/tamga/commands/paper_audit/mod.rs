@@ -18,6 +18,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::counting::AuditCode;
 use tamga_client::report::audit::paper_audit_details;
+use tamga_client::report::doubt_lines;
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -61,15 +62,22 @@ fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output) -
     struct StatusOutput {
         checkpoint: CheckpointView,
         paper_audit: AuditStatus,
+        /// The constituencies whose outcome is doubtful, whatever the sample has found.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        doubtful: Vec<u32>,
     }
     with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, checkpoint, state| {
         let paper_audit = tamga_paper_audit::status(state).ok_or_else(|| {
             usage_error!("cli.no_paper_audit", "no paper audit has been planned: start with tamga paper-audit plan")
         })?;
-        let content = StatusOutput { checkpoint, paper_audit };
+        let mut results = tamga_ledger::tally::certain_results(state);
+        results.retain(|result| !result.doubts.is_empty());
+        let doubtful = results.iter().map(|result| result.constituency).collect();
+        let content = StatusOutput { checkpoint, paper_audit, doubtful };
         let decision = content.paper_audit.decision;
         output.print(NAME, decision.slug(), &content, || {
             let mut lines = paper_audit_details(&content.paper_audit, state.definition(), output.language());
+            lines.extend(results.iter().flat_map(|result| doubt_lines(result, output.language())));
             lines.push(content.checkpoint.describe(output.language()));
             lines.join("\n  ")
         });
