@@ -2,32 +2,47 @@
 
 use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
+use tamga_client::author::DraftSet;
 use tamga_ledger::definition::{VisitorCounts, Visitors};
+use tamga_ledger::kinds::{Body as _, Kind, Protocol};
 use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::copy::Copy;
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{World, sign_genesis};
+use tamga_test_election::{World, record_key, sign_genesis, unit};
 
 const HEADING: &str = "УИК;L1;L2;L9;L10;К1;К2;К3;Против всех;Недействительные";
 const FIGURES: [&str; 2] = ["90;31;1;30;15;10;4;1;1", "80;42;2;40;20;15;5;0;2"];
 
-/// A commission's folder in a presidential election. Station 4 has no constituency of its own.
+/// A commission's folder. Station 4 has no constituency of its own.
 struct Commission {
     desk: Desk,
     genesis: String,
 }
 
 impl Commission {
-    /// Creates the folder, with scans given by their names and contents.
+    /// Creates the folder for a presidential election, with scans given by their names and contents.
     fn new(scans: &[(&str, &str)]) -> Self {
         let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
         plan.choices().visitors = Visitors::Everybody;
         plan.choices().visitor_counts = VisitorCounts::Joined;
-        let world = World::defined_4(&plan);
+        Self::from_world(&plan, &World::defined_4(&plan), scans)
+    }
+
+    /// Creates the folder for a parliamentary election in which stations 1 and 4 have closed. Also returns its ledger.
+    fn parliamentary() -> (Self, World) {
+        let plan = Plan4::new();
+        let mut world = World::open_4(&plan, &[1, 4]);
+        world.close_4(1, [0, 0]);
+        world.close_4(4, [0, 0]);
+        assert!(world.seal_voting_4().is_accepted());
+        (Self::from_world(&plan, &world, &[("1.pdf", "home"), ("4.pdf", "remote")]), world)
+    }
+
+    fn from_world(plan: &Plan4, world: &World, scans: &[(&str, &str)]) -> Self {
         let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
         let desk = Desk::new();
-        Copy { note: publish(&trust, &world, 4), ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+        Copy { note: publish(&trust, world, 4), ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
         scans.iter().for_each(|(name, text)| desk.write(&format!("scans/{name}"), text));
         Self { desk, genesis: world.state.election_id().to_string() }
     }
@@ -147,4 +162,75 @@ fn an_act_with_a_mistyped_year_is_drafted_with_a_warning() {
     assert_prints(&draft("05.12.2205"), 0, &["2205-12-05 00:00 (UTC+6) is far in the future"]);
     let ran = draft("05.12.2025");
     assert!(ran.code == 0 && !ran.err.contains("far in the future"), "{ran:?}");
+}
+
+fn read_drafts(commission: &Commission, file: &str) -> DraftSet {
+    DraftSet::from_bytes(&std::fs::read(commission.desk.path(file)).unwrap()).unwrap().unwrap()
+}
+
+fn protocols_in(set: &DraftSet) -> Vec<Protocol> {
+    let records = set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16);
+    records.map(|record| Protocol::from_bytes(&record.body).unwrap()).collect()
+}
+
+#[test]
+fn votes_for_other_constituencies_are_committed_proven_and_never_shown() {
+    let (commission, mut world) = Commission::parliamentary();
+    let genesis = &commission.genesis;
+    let rows = "4;;1;0;1500;7;1493;613;271;5;0;3\n4;;Округ № 2;;;;;431;173;0;0;4\n\
+                1;;;90;31;1;30;15;10;4;1;1\n1;;2;90;31;1;30;2;1;0;0;0\n";
+    for language in ["ky", "ru", "en"] {
+        let write = format!("protocols template copy --genesis {genesis} --out {language}.csv --lang {language}");
+        assert_prints(&commission.run(&write), 0, &[]);
+        let template = std::fs::read_to_string(commission.desk.path(&format!("{language}.csv"))).unwrap();
+        let entered = commission.enter(&format!("{template}{rows}"), "--secrets secrets");
+        assert_prints(&entered, 0, &["4.pdf → ", "1.pdf → ", "2 drafts"]);
+        let printed = entered.out + &entered.err;
+        assert!(["613", "271", "431", "173", "WARNING", "not read"].iter().all(|text| !printed.contains(text)));
+    }
+
+    let set = read_drafts(&commission, "drafts/protocols.drafts");
+    let protocols = protocols_in(&set);
+    let ballots = |one: &Protocol| one.cells.iter().map(|cell| (cell.constituency, cell.papers)).collect::<Vec<_>>();
+    assert_eq!(ballots(&protocols[0]), [(1, 892), (2, 608)]);
+    assert!(protocols[0].counts.is_empty());
+    assert_eq!(protocols[0].lines.iter().map(|line| line.value).collect::<Vec<_>>(), [0, 1500, 0, 0]);
+    assert_eq!(ballots(&protocols[1]), [(2, 3)]);
+    assert_eq!(protocols[1].counts, [15, 10, 4, 1, 1]);
+
+    // With the same seed, the command for a single protocol commits to the same counts.
+    let single = format!(
+        "record draft protocol copy --genesis {genesis} --station 4 --unit 1 --by org1 --by org2 --sequence 100 \
+         --basis transcribed --scan scans/4.pdf --lines 0,1500,0,0 --remote 1=613,271,5,0,3 --remote 2=431,173,0,0,4 \
+         --seed secrets/4-1.seed --out single.cbor"
+    );
+    assert_prints(&commission.run(&single), 0, &[]);
+    assert_eq!(protocols_in(&read_drafts(&commission, "single.cbor")), protocols[..1]);
+
+    for draft in set.drafts() {
+        let verdict = world.submit(&draft.clone().sign(&[&record_key(1), &record_key(2)]).unwrap());
+        assert!(verdict.is_accepted(), "{verdict:?}");
+    }
+    assert!(world.state.unproven_cells(unit(4)).is_empty() && world.state.unproven_cells(unit(1)).is_empty());
+}
+
+#[test]
+fn ambiguous_rows_for_other_constituencies_are_rejected() {
+    let (commission, _) = Commission::parliamentary();
+    let heading = HEADING.replace("УИК", "УИК;Округ бюллетеня");
+    let first = "4;1;0;9;0;9;3;2;1;0;0";
+    for (rows, error) in [
+        ("4;;0;9;0;9;3;2;1;0;0".to_owned(), "row 2: station 4 has no constituency of its own: give the votes"),
+        ("4;;0;9;0;9;;;;;".to_owned(), "row 2: station 4 has no constituency of its own"),
+        ("4;1;0;9;0;9;3;2;1;0;".to_owned(), "row 2: Недействительные"),
+        ("1;2;9;9;0;9;3;2;1;0;0".to_owned(), "votes are missing"),
+        (format!("{first}\n4;1;;;;;1;1;1;0;0"), "row 3: the votes for constituency 1 are already in row 2"),
+        (format!("{first}\n4;3;;;;;1;1;1;0;0"), "row 3: “3”"),
+        (format!("{first}\n4;2;0;8;0;9;1;1;1;0;0"), "row 3: the form's lines differ from those in row 2"),
+        (format!("{first}\n4;2;;;;;1;;1;0;0"), "row 3: К2"),
+        (format!("{first}\n1;;{}\n4;2;;;;;1;1;1;0;0", FIGURES[0]), "row 4: station 4"),
+    ] {
+        assert_prints(&commission.enter(&format!("{heading}\n{rows}\n"), ""), 2, &[error]);
+        assert!(!commission.desk.path("drafts").exists());
+    }
 }

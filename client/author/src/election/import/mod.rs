@@ -9,6 +9,7 @@
 
 mod candidates;
 mod folder;
+mod hidden_counts;
 mod omitted;
 mod protocols;
 mod scans;
@@ -19,10 +20,12 @@ mod territories;
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
+pub use hidden_counts::HiddenCounts;
+#[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
 #[doc(hidden)]
-pub use protocols::{protocol_headings, read_confirmed_protocols};
+pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols, read_entered_protocols};
 #[doc(hidden)]
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
 pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
@@ -288,6 +291,20 @@ pub enum RowFault {
     /// Every figure is zero.
     #[error("all figures are zero")]
     Zeros,
+    /// Two rows of one unit have votes for the same constituency.
+    #[error("the votes for constituency {constituency} are already in row {line}")]
+    RepeatedBallot {
+        /// The constituency's number.
+        constituency: u32,
+        /// The earlier row.
+        line: u64,
+    },
+    /// A later row of a unit contradicts the form lines in the unit's first row.
+    #[error("the form's lines differ from those in row {line}: fill them in only in the unit's first row")]
+    OtherLines {
+        /// The unit's first row.
+        line: u64,
+    },
 }
 
 impl Serialize for RowFault {

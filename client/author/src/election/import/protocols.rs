@@ -5,9 +5,11 @@
 //! | a column headed by a candidate's name | votes for the candidate of that name on the unit's own ballot |
 //! | a figure in a column that is not on the unit's ballot | an error: votes have slipped into a neighbouring column |
 //! | no column for invalid ballots | the figure comes from the form line that must equal it |
+//! | a row that names another constituency's ballot | hidden counts, which join the unit's protocol in the rows above |
 //! | a row without any figure | a protocol that has not been typed in yet |
 //! | a figure that is illegible on a copy | skipped and reported; a commission must enter every figure |
 
+use super::hidden_counts::{HiddenCounts, JoinedRows};
 use super::{ImportError, RowFault, RowFaults, import_rows, number_in};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -22,8 +24,10 @@ use tamga_words::Language;
 
 const STATION: usize = 0;
 const UNIT: usize = 1;
-/// The index of the first column that holds a form line. It follows the station and unit columns.
-const LINES: usize = 2;
+/// The index of the column that says which constituency's ballots a row counts.
+const BALLOT: usize = 2;
+/// The index of the first column that holds a form line.
+const LINES: usize = 3;
 /// How many rows at the top of a table are searched for candidates' names. No table's header is this long.
 const HEAD_ROWS: usize = 50;
 /// The maximum number of rows in a table of protocols. It allows four rows per station in the largest supported
@@ -32,6 +36,27 @@ const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
 /// Headings of notes, besides those that stop every import.
 const NOTE_HEADINGS: &[&str] = &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "comment*"];
+
+/// The headings of the [`BALLOT`] column in Kyrgyz, Russian and English. A plain "constituency" is not accepted,
+/// because tables use it for the constituency in which a station lies.
+const BALLOT_HEADINGS: [&str; 3] = ["Бюллетендин округу", "Округ бюллетеня", "Ballot constituency"];
+
+/// The kind of table, which decides how many rows a unit may have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Layout {
+    /// One row per unit.
+    Protocols,
+    /// One row per observer's copy.
+    Copies,
+    /// One row per unit and constituency.
+    WithHiddenCounts,
+}
+
+impl Layout {
+    const fn new(several: bool) -> Self {
+        if several { Self::Copies } else { Self::Protocols }
+    }
+}
 
 /// One protocol read from a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -90,7 +115,8 @@ pub fn read_protocols(
     form: &Form,
     several: bool,
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
-    import_protocols(table, known, form, several, &|_| false, &[])
+    let ((typed, _), omitted) = import_protocols(table, known, form, Layout::new(several), &|_| false, &[])?;
+    Ok((typed, omitted))
 }
 
 /// Like [`read_protocols`], but stops at an unread column that may hold notes on the rows, unless `ignored` has its
@@ -106,20 +132,38 @@ pub fn read_confirmed_protocols(
     several: bool,
     ignored: &[String],
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
-    let is_important = |column: &UnreadColumn| {
-        if several { column.mentions_removal } else { column.is_sparse || column.looks_important(NOTE_HEADINGS) }
-    };
-    import_protocols(table, known, form, several, &is_important, ignored)
+    let is_important = |column: &UnreadColumn| if several { column.mentions_removal } else { may_hold_notes(column) };
+    let ((typed, _), omitted) = import_protocols(table, known, form, Layout::new(several), &is_important, ignored)?;
+    Ok((typed, omitted))
+}
+
+/// Like [`read_confirmed_protocols`] for a commission's table, in which a unit may have a row for each constituency
+/// whose ballots it counted.
+///
+/// # Errors
+/// Same as [`protocols`].
+#[doc(hidden)]
+pub fn read_entered_protocols(
+    table: Table<impl Read>,
+    known: &Definition,
+    form: &Form,
+    ignored: &[String],
+) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
+    import_protocols(table, known, form, Layout::WithHiddenCounts, &may_hold_notes, ignored)
+}
+
+fn may_hold_notes(column: &UnreadColumn) -> bool {
+    column.is_sparse || column.looks_important(NOTE_HEADINGS)
 }
 
 fn import_protocols(
     mut table: Table<impl Read>,
     known: &Definition,
     form: &Form,
-    several: bool,
+    layout: Layout,
     is_important: &dyn Fn(&UnreadColumn) -> bool,
     ignored: &[String],
-) -> Result<(TypedProtocols, Omissions), ImportError> {
+) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
     table.transpose_station_columns()?;
     let mut names = accepted_headings(known, form);
     let end = names.len();
@@ -133,7 +177,7 @@ fn import_protocols(
         let named = called.into_keys().zip(end..).filter(|(_, column)| is_present(*column)).collect();
         let invalid = invalid_line(form).filter(|column| is_present(*column));
         let ballot = VoteColumns { known, first: LINES + form.lines.len(), end, invalid, named };
-        convert_protocols(table, &columns, &ballot, form, several, faults)
+        convert_protocols(table, &columns, &ballot, form, layout, faults)
     })
 }
 
@@ -142,9 +186,10 @@ fn convert_protocols(
     columns: &[Column<'_>],
     ballot: &VoteColumns<'_>,
     form: &Form,
-    several: bool,
+    layout: Layout,
     faults: &mut RowFaults,
-) -> Result<TypedProtocols, TableError> {
+) -> Result<(TypedProtocols, HiddenCounts), TableError> {
+    let several = layout == Layout::Copies;
     let TableContents { records, omitted, .. } = table;
     let heading = &records.heading;
     let at = |column: usize| heading.places.get(column).copied().flatten();
@@ -154,6 +199,7 @@ fn convert_protocols(
     };
     let mut typed = TypedProtocols { totals: records.totals.clone(), ..Default::default() };
     let mut used: BTreeSet<usize> = (0..ballot.end).filter_map(at).collect();
+    let mut joined = JoinedRows::default();
     let mut seen = BTreeMap::new();
     let mut columns_of_ballot = BTreeMap::new();
     for row in &records.rows {
@@ -161,28 +207,25 @@ fn convert_protocols(
             typed.blank.push(row.line);
             continue;
         }
-        let unit = match parse_unit(row) {
-            Ok(unit) => unit,
+        let (unit, constituency) = match ballot.locate(row, layout, || title(BALLOT)) {
+            Ok(found) => found,
             Err(fault) => {
                 faults.add(row.line, fault);
                 continue;
             }
         };
-        if !ballot.known.has_unit(unit) {
-            faults.add(row.line, RowFault::Unit { unit: unit.to_string() });
-            continue;
-        }
-        if let Some(line) = seen.insert(unit, row.line).filter(|_| !several) {
+        let continues = layout == Layout::WithHiddenCounts && !row.text(BALLOT).is_empty() && joined.ends_with(unit);
+        if let Some(line) = seen.insert(unit, row.line).filter(|_| !several && !continues) {
             faults.add(row.line, RowFault::Again { number: unit.station, line });
         }
         let home = ballot.known.shown_constituency(unit.station);
-        let own = columns_of_ballot.entry(home).or_insert_with(|| ballot.own(unit));
-        let counts = ballot.columns(own, |column| !row.text(column).is_empty());
+        let own = columns_of_ballot.entry(constituency).or_insert_with(|| ballot.own(constituency));
+        let counts = ballot.columns(own, constituency == home, |column| !row.text(column).is_empty());
         used.extend(own.iter().filter_map(|column| at(*column)));
         // Report a missing column once. Otherwise every row would report a missing figure and hide the cause.
         let absent = counts.iter().enumerate().filter(|(_, column)| at(**column).is_none());
         let absent: Vec<String> =
-            absent.map(|(index, column)| ballot.suggest_heading(unit, index, &title(*column))).collect();
+            absent.map(|(index, column)| ballot.suggest_heading(constituency, index, &title(*column))).collect();
         if !absent.is_empty() {
             let missing = absent.join(", ");
             let there = listed(&heading.names);
@@ -212,12 +255,18 @@ fn convert_protocols(
                 faults.add(row.line, RowFault::NotOnBallot { column: title(column) });
             }
         }
-        typed.protocols.push(TypedProtocol { row: row.line, unit, lines, counts });
+        if continues {
+            joined.check_lines(row.line, &lines, faults);
+        } else {
+            joined.start(row.line, unit, lines);
+        }
+        joined.add_votes(row.line, (constituency, home), counts, faults);
     }
+    typed.protocols = joined.protocols;
     let unused = heading.names.iter().enumerate().filter(|(index, name)| !name.is_empty() && !used.contains(index));
     let unnamed = omitted.columns.iter().filter(|column| column.name.is_empty()).map(|column| column.label());
     typed.unused = unused.map(|(_, name)| name.clone()).chain(unnamed).collect();
-    Ok(typed)
+    Ok((typed, joined.hidden))
 }
 
 /// Checks that every row is a complete protocol that a commission could record: it must have a figure for each line of
@@ -226,13 +275,29 @@ fn convert_protocols(
 /// # Errors
 /// [`ImportError::Rows`] with every incomplete row.
 pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Result<(), ImportError> {
+    check_complete(typed, &HiddenCounts::new(), known, form)
+}
+
+/// Like [`complete`], but accepts a station without a constituency of its own if it has `hidden` counts.
+///
+/// # Errors
+/// Same as [`complete`].
+#[doc(hidden)]
+pub fn check_complete(
+    typed: &TypedProtocols,
+    hidden: &HiddenCounts,
+    known: &Definition,
+    form: &Form,
+) -> Result<(), ImportError> {
     let mut faults = RowFaults::default();
     for one in &typed.protocols {
         for line in form.lines.iter().filter(|line| !one.lines.iter().any(|(code, _)| *code == line.code)) {
             faults.add(one.row, RowFault::Line { code: line.code.clone() });
         }
         if known.shown_constituency(one.unit.station) == 0 {
-            faults.add(one.row, RowFault::Homeless { station: one.unit.station });
+            if !hidden.contains_key(&one.unit) {
+                faults.add(one.row, RowFault::Homeless { station: one.unit.station });
+            }
         } else if one.counts.is_empty() {
             faults.add(one.row, RowFault::Votes);
         }
@@ -263,11 +328,9 @@ fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
     Ok(UnitId { station, unit })
 }
 
-/// Returns the candidates of the constituency whose counts the unit's station publishes. Returns an empty slice if the
-/// station publishes no counts.
-fn candidates(known: &Definition, unit: UnitId) -> &[Candidate] {
-    let home = known.constituency(known.shown_constituency(unit.station));
-    home.map_or(&[][..], |home| &home.candidates)
+/// Returns a constituency's candidates, or an empty slice for 0, which stands for no constituency.
+fn candidates(known: &Definition, constituency: u32) -> &[Candidate] {
+    known.constituency(constituency).map_or(&[][..], |found| &found.candidates)
 }
 
 /// Returns the normalised headings that a candidate's column may have, from the most specific to the least: the full
@@ -326,27 +389,51 @@ struct VoteColumns<'a> {
 }
 
 impl VoteColumns<'_> {
-    /// Returns the table column for each candidate in the unit's own constituency. Columns are matched by candidate
-    /// name, falling back to ballot order.
-    fn own(&self, unit: UnitId) -> Vec<usize> {
+    /// Returns a row's unit, and the constituency whose ballots the row counts. That is the station's own, or 0 if it
+    /// has none, unless the [`BALLOT`] column names another.
+    fn locate(&self, row: &Record, layout: Layout, title: impl Fn() -> String) -> Result<(UnitId, u32), RowFault> {
+        let unit = parse_unit(row)?;
+        if !self.known.has_unit(unit) {
+            return Err(RowFault::Unit { unit: unit.to_string() });
+        }
+        let home = self.known.shown_constituency(unit.station);
+        let allows_hidden = layout == Layout::WithHiddenCounts;
+        if row.text(BALLOT).is_empty() {
+            let has_votes = (self.first..row.cells.len()).any(|column| !row.text(column).is_empty());
+            if allows_hidden && home == 0 && has_votes {
+                return Err(RowFault::Homeless { station: unit.station });
+            }
+            return Ok((unit, home));
+        }
+        let number = number_in(row, Noun::Constituency, BALLOT);
+        match number.filter(|number| self.known.constituency(*number).is_some()) {
+            Some(number) if allows_hidden || number == home => Ok((unit, number)),
+            Some(_) => Err(RowFault::NotOnBallot { column: title() }),
+            None => Err(RowFault::Constituency { text: row.text(BALLOT).to_owned() }),
+        }
+    }
+
+    /// Returns the table column for each candidate in a constituency. Columns are matched by candidate name, falling
+    /// back to ballot order.
+    fn own(&self, constituency: u32) -> Vec<usize> {
         let by_name = |one: &Candidate| spellings(one).find_map(|name| self.named.get(&name).copied());
-        let named: Vec<Option<usize>> = candidates(self.known, unit).iter().map(by_name).collect();
+        let named: Vec<Option<usize>> = candidates(self.known, constituency).iter().map(by_name).collect();
         // A name that two candidates share identifies neither.
         let is_alone = |column: &usize| named.iter().flatten().filter(|other| *other == column).count() == 1;
         let column = |(named, index): (&Option<usize>, usize)| named.filter(is_alone).unwrap_or(index);
         named.iter().zip(self.first..).map(column).collect()
     }
 
-    /// Returns the columns that hold the counts for the unit's own constituency, or an empty list if the row has no
-    /// votes.
-    fn columns(&self, own: &[usize], has: impl Fn(usize) -> bool) -> Vec<usize> {
+    /// Returns the columns that hold a row's counts, or an empty list if the row has no votes. The form's line of
+    /// invalid ballots describes the whole protocol, so it only stands in for those of the home constituency.
+    fn columns(&self, own: &[usize], is_home: bool, has: impl Fn(usize) -> bool) -> Vec<usize> {
         let against_all = self.end - 2;
         let invalid = self.end - 1;
         let own: Vec<usize> = own.iter().copied().chain([against_all]).collect();
         if own.len() == 1 || !own.iter().any(|column| has(*column)) {
             return Vec::new();
         }
-        let invalid = if has(invalid) { invalid } else { self.invalid.unwrap_or(invalid) };
+        let invalid = if has(invalid) || !is_home { invalid } else { self.invalid.unwrap_or(invalid) };
         own.into_iter().chain([invalid]).collect()
     }
 
@@ -357,8 +444,8 @@ impl VoteColumns<'_> {
     }
 
     /// Suggests a heading for a count column that the table lacks.
-    fn suggest_heading(&self, unit: UnitId, index: usize, title: &str) -> String {
-        let name = candidates(self.known, unit).get(index).map(|one| format!(" ({})", one.name_ru));
+    fn suggest_heading(&self, constituency: u32, index: usize, title: &str) -> String {
+        let name = candidates(self.known, constituency).get(index).map(|one| format!(" ({})", one.name_ru));
         format!("\"{title}\"{}", name.unwrap_or_default())
     }
 }
@@ -379,6 +466,7 @@ fn invalid_line(form: &Form) -> Option<usize> {
 fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let mut all = vec![owned(super::STATION_HEADINGS), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];
+    all.push(owned(&BALLOT_HEADINGS));
     all.extend(form.lines.iter().map(|line| {
         let code = &line.code;
         let title = &line.title;
@@ -409,7 +497,8 @@ fn line_heading(line: &FormLine, language: Language) -> String {
 }
 
 /// Returns the headings of an empty table of protocols. They name the `candidates` of one ballot if these are given,
-/// and otherwise number the positions of the election's longest ballot.
+/// and otherwise number the positions of the election's longest ballot. With several constituencies, such a
+/// table also has the columns that hidden counts need.
 #[doc(hidden)]
 #[must_use]
 pub fn protocol_headings(
@@ -420,6 +509,10 @@ pub fn protocol_headings(
 ) -> Vec<String> {
     let select = |ky, ru, en| language.select(ky, ru, en).to_owned();
     let mut headings = vec![select("ШУК", "УИК", "Station"), select("Бирдик", "Пункт", "Unit")];
+    let has_hidden_counts = candidates.is_none() && known.constituencies().len() > 1;
+    if has_hidden_counts {
+        headings.push(select(BALLOT_HEADINGS[0], BALLOT_HEADINGS[1], BALLOT_HEADINGS[2]));
+    }
     headings.extend(form.lines.iter().map(|line| line_heading(line, language)));
     if let Some(candidates) = candidates {
         let name = |one: &Candidate| {
@@ -431,7 +524,7 @@ pub fn protocol_headings(
         headings.extend((1..=longest_ballot(known)).map(|place| format!("{word} {place}")));
     }
     headings.push(select("Баарына каршы", "Против всех", "Against all"));
-    if invalid_line(form).is_none() {
+    if has_hidden_counts || invalid_line(form).is_none() {
         headings.push(select("Жараксыз", "Недействительные", "Invalid"));
     }
     headings

@@ -8,7 +8,9 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::election::import::{ImportError, OmittedView, TypedProtocols, read_confirmed_protocols};
+use tamga_client::election::import::{
+    HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols, read_entered_protocols,
+};
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
 use tamga_client::protocols::Mapping;
 use tamga_client::verify::FailureKind;
@@ -76,20 +78,40 @@ impl SkippedRows {
     }
 }
 
-/// Reads a table of protocols for an election whose definition is known. `several` allows more than one row per unit,
-/// which is right for observers' copies but not for the protocols that a commission enters. `ignored` lists the
+/// Reads a table of observers' copies of protocols, in which a unit may appear several times. `ignored` lists the
 /// unread columns that the user has confirmed.
 pub(crate) fn read_protocol_table(
     (table, format, ignored): (&Path, &Format, &[String]),
     (known, form): (&Definition, &Form),
-    several: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<(TypedProtocols, SkippedRows), Failure> {
     let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
     let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
-    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, several, ignored));
+    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, true, ignored));
     let (typed, omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
+    require_figures(table, &typed)?;
+    let left_out = SkippedRows::new(&typed, omitted);
+    Ok((typed, left_out))
+}
+
+/// Like [`read_protocol_table`] for a commission's table, which may also hold votes for other constituencies.
+pub(crate) fn read_entered_table(
+    (table, format, ignored): (&Path, &Format, &[String]),
+    (known, form): (&Definition, &Form),
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
+    let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
+    let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
+    let typed = opened.and_then(|rows| read_entered_protocols(rows, known, form, ignored));
+    let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
+    require_figures(table, &typed)?;
+    let left_out = SkippedRows::new(&typed, omitted);
+    Ok((typed, hidden, left_out))
+}
+
+fn require_figures(table: &Path, typed: &TypedProtocols) -> Result<(), Failure> {
     if typed.protocols.is_empty() {
         let table = table.display();
         let columns = typed.unused.join(", ");
@@ -100,8 +122,7 @@ pub(crate) fn read_protocol_table(
             columns
         ));
     }
-    let left_out = SkippedRows::new(&typed, omitted);
-    Ok((typed, left_out))
+    Ok(())
 }
 
 /// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.

@@ -58,7 +58,7 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
         let input = (&**path, &arguments.input.format(), &*arguments.ignored.ignore_column);
-        let (typed, skipped) = read_protocol_table(input, (&definition, form), true, disk, output)?;
+        let (typed, skipped) = read_protocol_table(input, (&definition, form), disk, output)?;
         skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
         copies = typed.protocols;
     }

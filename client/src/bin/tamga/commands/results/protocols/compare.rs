@@ -124,7 +124,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
-    let (typed, left_out) = read_protocol_table(input, (definition, form), true, disk, output)?;
+    let (typed, left_out) = read_protocol_table(input, (definition, form), disk, output)?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();

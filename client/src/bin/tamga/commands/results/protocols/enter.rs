@@ -21,7 +21,7 @@ use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
-use crate::support::protocol_tables::{SkippedRows, read_protocol_table, report_unusable_table};
+use crate::support::protocol_tables::{SkippedRows, read_entered_table, report_unusable_table};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -32,7 +32,7 @@ use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_client::counting::Opening;
 use tamga_client::election::import::{
-    ImportError, ScanDigest, TypedProtocol, complete, find_doubtful_rows, find_scans,
+    HiddenCounts, ImportError, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows, find_scans,
 };
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
@@ -88,10 +88,10 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
-    let (typed, left_out) = read_protocol_table(input, (&definition, form), false, disk, output)?;
+    let (typed, hidden, left_out) = read_entered_table(input, (&definition, form), disk, output)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, output);
-    complete(&typed, &definition, form).map_err(unusable)?;
+    check_complete(&typed, &hidden, &definition, form).map_err(unusable)?;
     let rows = typed.protocols.len();
     if rows > DRAFTS_MAX {
         let most = DRAFTS_MAX;
@@ -102,7 +102,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             most
         ));
     }
-    let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
+    let scans = read_scans(&typed.protocols, &hidden, &definition, arguments, disk, output)?;
     let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
@@ -112,7 +112,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let mut drafts = Vec::new();
     let bar = output.progress("reading");
     for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
-        let (body, openings) = transcribe(one, *scan, arguments, (&opened, &definition, form), disk, output)?;
+        let remote = hidden.get(&one.unit).cloned().unwrap_or_default();
+        let (body, openings) = transcribe(one, remote, *scan, arguments, (&opened, &definition, form), disk, output)?;
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
@@ -206,6 +207,7 @@ fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
 /// Finds and hashes each protocol's scan. Fails if a row looks like a mistake and the user has not confirmed it.
 fn read_scans(
     protocols: &[TypedProtocol],
+    hidden: &HiddenCounts,
     definition: &Definition,
     arguments: &ProtocolsEnterArgs,
     disk: &Arc<dyn Disk>,
@@ -218,7 +220,13 @@ fn read_scans(
     let hash = |name: String| hash_file(disk, &folder.join(&name)).map(|digest| (name, digest));
     let scans = names.into_iter().map(hash).collect::<Result<Vec<_>, _>>()?;
     let confirmed: BTreeSet<u64> = arguments.confirm_rows.iter().copied().collect();
-    let mut doubts = find_doubtful_rows(protocols, &scans);
+    // Protocols that differ only in their hidden counts are not copies of each other.
+    let mut compared = protocols.to_vec();
+    for one in &mut compared {
+        let counts = hidden.get(&one.unit).into_iter().flatten().flat_map(|(_, counts)| counts);
+        one.counts.extend(counts.copied().map(Some));
+    }
+    let mut doubts = find_doubtful_rows(&compared, &scans);
     doubts.list.retain(|(row, _)| !confirmed.contains(row));
     if doubts.list.is_empty() {
         return Ok(scans);
@@ -231,10 +239,11 @@ fn read_scans(
     Err(failure)
 }
 
-/// Builds the protocol for one row of the table. Also returns the counts and blinding factors of the cells that need a
-/// cell proof.
+/// Builds one unit's protocol, with its `remote` counts for other constituencies. Also returns the counts and blinding
+/// factors of the cells that need a cell proof.
 fn transcribe(
     one: &TypedProtocol,
+    mut remote: Vec<(u32, Vec<u64>)>,
     scan: Digest,
     arguments: &ProtocolsEnterArgs,
     (opened, known, form): (&VerifiedSource<'_>, &Definition, &Form),
@@ -253,22 +262,27 @@ fn transcribe(
     let home = known.shown_constituency(one.unit.station);
     // With few ballots the counts could reveal how individuals voted, so they are committed but not shown.
     let hidden = papers > 0 && papers < u64::from(opened.trust.election().cell_papers_min);
+    // Lines such as the number of invalid ballots would reveal part of the hidden counts if no counts are shown.
+    let withholds = hidden || (papers == 0 && !remote.is_empty());
+    if hidden {
+        remote.push((home, counts.clone()));
+    }
     let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
     let lines =
-        one.lines.iter().map(|(code, value)| (code.clone(), if hidden && discloses(code) { 0 } else { *value }));
+        one.lines.iter().map(|(code, value)| (code.clone(), if withholds && discloses(code) { 0 } else { *value }));
     let figures = FiguresArgs {
         form: Some(form.code.clone()),
         form_version: form.version,
         lines: lines.collect(),
         in_order: Vec::new(),
-        counts: if hidden { Vec::new() } else { counts.clone() },
+        counts: if hidden { Vec::new() } else { counts },
         dissenting: Vec::new(),
         scan: None,
     };
     let protocol = ProtocolArgs {
         figures,
         basis: BasisName::Transcribed,
-        remote: if hidden { vec![(home, counts)] } else { Vec::new() },
+        remote,
         seed,
         part: secret("part").filter(|_| !has_rules_4(opened)),
         seals: Vec::new(),
