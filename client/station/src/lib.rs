@@ -85,6 +85,7 @@ mod error;
 mod journal;
 mod known_lines;
 mod ledger_facts;
+mod name_table;
 pub mod pages;
 mod scanner;
 mod scanner_secrecy;
@@ -108,6 +109,8 @@ pub use desk::{DELIVER_EVERY, Desk, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WIT
 pub use directory::VoterDirectory;
 pub use error::{DeskError, ReportOutcome};
 pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
+#[doc(hidden)]
+pub use name_table::SkippedNames;
 pub use sheet::{Field, Figures, Remark, Sheet};
 pub use surname::{SurnameCheck, SurnameFuture};
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};

@@ -13,13 +13,12 @@
 //! Lists are therefore made for a single device shortly before election day, and destroyed afterwards.
 
 use super::card::StationCard;
+use super::name_table::{SkippedNames, read_name_rows};
 use ed25519_dalek::SigningKey;
 use std::fmt;
 use std::io::{BufRead, Read};
 use tamga_author::counting::{HolderError, OpeningKey, encrypt_to};
-use tamga_author::registry::{
-    PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, find_name_columns, parse_number_cell,
-};
+use tamga_author::registry::{PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, find_name_columns};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};
@@ -135,18 +134,31 @@ impl OfflineVoterList {
     /// now have a name.
     ///
     /// # Errors
-    /// [`VoterListError::Names`] if the table cannot be read or lacks those columns.
+    /// [`VoterListError::Names`] if the table cannot be read, lacks those columns, or has a damaged row or a wrong
+    /// total.
     pub fn add_names(&mut self, table: impl Read) -> Result<usize, VoterListError> {
+        self.import_names(table).map(|(named, _)| named)
+    }
+
+    /// Like [`add_names`](Self::add_names), but also returns what was left out, which the user must be shown.
+    ///
+    /// # Errors
+    /// The same as for [`add_names`](Self::add_names).
+    #[doc(hidden)]
+    pub fn import_names(&mut self, table: impl Read) -> Result<(usize, SkippedNames), VoterListError> {
         let mut table = Table::open(table, &Format::default())?;
-        let (pin, names) = find_name_columns(&mut table)?;
-        self.names = vec![String::new(); self.voters.len()];
-        while let Some(row) = table.next_row()? {
-            let Some(found) = parse_number_cell(&row.text(pin)).ok().and_then(|number| self.index_of(&number)) else {
-                continue;
-            };
-            self.names[found] = read_name(&row, &names);
-        }
-        Ok(self.names.iter().filter(|name| !name.is_empty()).count())
+        let (heading, pin, columns) = find_name_columns(&mut table)?;
+        let mut names: Zeroizing<Vec<Option<String>>> = Zeroizing::new(vec![None; self.voters.len()]);
+        let mut repeated = 0;
+        let mut skipped = read_name_rows(table, (&heading, pin, &columns), |number, row| {
+            if let Some(index) = self.index_of(number) {
+                repeated += u64::from(names[index].replace(read_name(row, &columns)).is_some());
+            }
+            Ok(())
+        })?;
+        skipped.repeated = repeated;
+        self.names = names.iter_mut().map(|name| name.take().unwrap_or_default()).collect();
+        Ok((self.names.iter().filter(|name| !name.is_empty()).count(), skipped))
     }
 
     /// Encrypts the list for one device.

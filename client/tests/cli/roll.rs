@@ -35,7 +35,7 @@ fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
 }
 
 #[test]
-fn an_offline_list_accepts_the_options_that_its_errors_name() {
+fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_name() {
     let desk = Desk::new();
     desk.write("registry.hex", &"11".repeat(32));
     desk.write("commission.hex", &"22".repeat(32));
@@ -55,4 +55,16 @@ fn an_offline_list_accepts_the_options_that_its_errors_name() {
     let names = run(&format!("{pack} --ignore-column Примечание --names names.xls"));
     assert_prints(&names, 2, &["several sheets"]);
     assert!(!names.err.contains("--sheet"), "{names:?}");
+
+    let with_names = |table: &str| {
+        desk.write("names.csv", table);
+        run(&format!("{pack} --ignore-column Примечание --names names.csv"))
+    };
+    let voter = "10000000000001;Асанова";
+    let skipped = with_names(&format!("ПИН;ФИО;Адрес\n{voter};Ош\n1000000000002;Бекова;Ош\n{voter};Ош\nВсего: 3;;\n"));
+    let notices = ["valid personal number: rows 3", "repeat a voter: 1", "totals: rows 5", "not read: Адрес"];
+    assert_prints(&skipped, 0, &notices);
+    assert!(!skipped.err.contains("Бекова") && !skipped.err.contains("1000000000002"), "{skipped:?}");
+    assert_prints(&with_names(&format!("ПИН;ФИО\n{voter}\nВсего: 2;\n")), 2, &["line 3"]);
+    assert_prints(&with_names(&format!("ПИН;ФИО\n10000000000002;Бекова\n{voter};Айгүл\n")), 2, &["line 3"]);
 }

@@ -11,7 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Defect, Format, Marks, NotWhole, Noun, Omissions, Role, Row, Screen, Table, TableError, Usage, plain,
+    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Role, Row, Screen, Table, TableError, Usage,
+    plain,
 };
 use zeroize::Zeroizing;
 
@@ -308,10 +309,10 @@ impl<R: Read> RollFile<R> {
     }
 }
 
-/// Returns the index of the personal-number column and the indexes of the name columns. The table may have one column
-/// for the full name, or separate ones for the surname, given name and patronymic.
+/// Returns the heading, the index of the personal-number column and the indexes of the name columns. The table may have
+/// one column for the full name, or separate ones for the surname, given name and patronymic.
 #[doc(hidden)]
-pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
+pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     let mut columns = [
         Column::due("pin", PINS),
         Column::due("name", NAMES),
@@ -327,20 +328,21 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usi
         }
         found => found?,
     };
-    let mut places = heading.places.into_iter();
+    let mut places = heading.places.iter().copied();
     let pin = places.next().flatten();
     let whole = places.next().flatten();
     let names = whole.map_or_else(|| places.flatten().collect(), |whole| vec![whole]);
-    Ok((pin.unwrap_or_default(), names))
+    Ok((heading, pin.unwrap_or_default(), names))
 }
 
 /// Like [`find_name_columns`], but also accepts a table without names.
 #[doc(hidden)]
-pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
+pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     match find_name_columns(table) {
         Err(TableError::Columns { .. }) => {
             let heading = table.heading(&[Column::due("pin", PINS)])?;
-            Ok((heading.places.into_iter().next().flatten().unwrap_or_default(), Vec::new()))
+            let pin = heading.places.first().copied().flatten().unwrap_or_default();
+            Ok((heading, pin, Vec::new()))
         }
         found => found,
     }

@@ -22,7 +22,7 @@ pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
 pub use hidden_counts::HiddenCounts;
 #[doc(hidden)]
-pub use omitted::{OmittedView, format_skipped_totals};
+pub use omitted::{OmittedView, format_skipped_totals, list_rows};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
 #[doc(hidden)]
 pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols, read_entered_protocols};

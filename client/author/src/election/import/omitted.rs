@@ -73,7 +73,8 @@ impl OmittedView {
 }
 
 /// Formats a list of row numbers for use in a sentence.
-fn list_rows(rows: &[u64]) -> String {
+#[must_use]
+pub fn list_rows(rows: &[u64]) -> String {
     abbreviate(rows.iter().map(u64::to_string))
 }
 

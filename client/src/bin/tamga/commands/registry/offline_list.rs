@@ -12,7 +12,7 @@ use std::io::BufReader;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::registry::RollFile;
-use tamga_client::station::{OfflineVoterList, VoterListError, VoterListFile};
+use tamga_client::station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
 use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -36,6 +36,13 @@ pub(super) fn invalid_names(table: &Path, error: VoterListError) -> Failure {
     }
 }
 
+/// Tells the user what was left out of a table of voters' names.
+pub(super) fn report_skipped_names(table: &Path, skipped: &SkippedNames, output: &Output) {
+    for line in skipped.text(output.language()).lines() {
+        output.print_notice(&format!("{}: {line}", table.display()));
+    }
+}
+
 pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let RegistryPackArgs { table, keys, out, .. } = arguments;
     let card = read_station_card(&arguments.card, disk)?;
@@ -49,7 +56,9 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let mut names = 0;
     if let Some(table) = &arguments.names {
         let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-        names = list.add_names(BufReader::new(file)).map_err(|error| invalid_names(table, error))?;
+        let (named, skipped) = list.import_names(BufReader::new(file)).map_err(|error| invalid_names(table, error))?;
+        report_skipped_names(table, &skipped, output);
+        names = named;
     }
     let encrypted = list.seal(&card, &keys.pinned.genesis, &OsEntropy).map_err(library_error)?;
     match &key {

@@ -1,7 +1,7 @@
 //! `tamga registry serve`: attests voters to the stations' devices (docs/guides/registry.md).
 
 use super::args::RegistryServeArgs;
-use super::offline_list::invalid_names;
+use super::offline_list::{invalid_names, report_skipped_names};
 use super::roll::read_roll_for_ledger;
 use super::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
 use super::{NAME, read_station_card};
@@ -177,9 +177,10 @@ fn load_directory(
     let on_roll = registry.summary().voters;
     let bar = output.progress("reading voters");
     let progress = |done| advance(&bar, done, on_roll);
-    let directory = VoterDirectory::read(BufReader::new(file), registry, registry.tag_keys(), progress);
+    let directory = VoterDirectory::import(BufReader::new(file), registry, registry.tag_keys(), progress);
     bar.finish_and_clear();
-    let directory = directory.map_err(|error| invalid_names(table, error))?;
+    let (directory, skipped) = directory.map_err(|error| invalid_names(table, error))?;
+    report_skipped_names(table, &skipped, output);
     let path = table.display();
     let missing = on_roll.saturating_sub(directory.voters());
     if missing > 0 {
