@@ -1,4 +1,4 @@
-//! What `tamga record` tells the signers of confirmations, seals, recount orders and protocols.
+//! The warnings of `tamga record` for the signers of confirmations, seals, recount orders and protocols.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 

@@ -121,9 +121,10 @@ pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
     let mut found = BTreeMap::new();
     for unit in state.units_of(crate::record::Scope::Station(station)) {
         for class in [HolderClass::Member, HolderClass::Device, HolderClass::Scanner] {
-            let originals = state.original_keys(unit, class);
-            let expected = expected_keys(state, unit, class, &originals);
-            found.extend(originals.iter().skip(expected).map(|(id, _)| (*id, KeyIrregularity::Surplus)));
+            for originals in state.key_groups(unit, class) {
+                let expected = expected_keys(state, unit, class, &originals);
+                found.extend(originals.iter().skip(expected).map(|(id, _)| (*id, KeyIrregularity::Surplus)));
+            }
         }
     }
     for successor in state.keys.of_station(station).filter_map(|(id, _)| state.replacement_of(id)) {

@@ -1,4 +1,4 @@
-//! What signers must know before they sign a record that the ledger would accept. The console and the `tamga` program
+//! Warnings for the signers of a record that the ledger would accept. The console and the `tamga` program
 //! share these warnings, which are not part of the API.
 
 use crate::console::abbreviate;
@@ -136,7 +136,7 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
         let mut added_signers = members;
         if state.rules() >= 5 {
             let seats = limits.seats as usize;
-            let vacant = seats.saturating_sub(state.seated_keys(unit).len());
+            let vacant = state.vacant_seats(unit);
             added_signers = members.min(vacant);
             if members > vacant {
                 warnings.push(say!(
@@ -148,7 +148,7 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
                     surplus = members - vacant
                 ));
             }
-        } else if members > 0 && registered.originals(unit, HolderClass::Member) > 0 {
+        } else if members > 0 && !unit.is_mobile() && registered.originals(unit, HolderClass::Member) > 0 {
             let warning = say!(language, "Unit {unit} already has member keys. The new ones will be reported.", unit);
             warnings.push(warning);
         }

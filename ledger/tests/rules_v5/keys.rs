@@ -7,7 +7,7 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::StationLimits;
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes};
 use tamga_ledger::kinds::{HolderClass, KeyRegistration, Kind, Protocol};
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::BlockReason;
 use tamga_ledger::tally::{Outcome, Reason};
 use tamga_ledger::verdict::{Refusal, Verdict};
@@ -96,4 +96,31 @@ fn protocol_signed_with_imposed_keys_counts_only_once_confirmed() {
     assert_eq!(confirm(&mut world, &[1, 2], unit(1)), clean());
     assert_eq!(result(&world, 1).elected[0].position, 3);
     check_story(&world);
+}
+
+#[test]
+fn members_who_enrol_with_a_mobile_boxs_first_device_have_seats_of_their_own() {
+    for rules in [4, 5] {
+        let plan = under(rules, Plan4 { mobile_boxes: vec![1], ..presidential() });
+        let mut world = counted(&plan, [[20, 0, 10, 0, 0], EMPTY, EMPTY]);
+        let mobile = UnitId { station: 1, unit: 2 };
+        let enrol = |world: &mut World, seed: u32| {
+            let keys = [seed, seed + 1, seed + 2].map(key);
+            let grant = |key| world.grant(key, HolderClass::Member, Scope::Unit(mobile), &member_kinds());
+            let mut grants: Vec<_> = keys.iter().map(grant).collect();
+            grants.push(world.grant(&key(seed + 3), HolderClass::Device, Scope::Unit(mobile), &[Kind::Identification]));
+            assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+            keys
+        };
+        let empty = protocol_4(1, &[], &[(1, EMPTY)]);
+        let first = enrol(&mut world, 900);
+        assert_eq!(key_notes(&world.state), []);
+        assert!(world.file_protocol_by(mobile, &first[..2], &empty).is_accepted());
+        assert!(world.file_protocol_by(mobile, &members(1), &empty).is_accepted());
+
+        let later = enrol(&mut world, 910);
+        assert!(irregularities(&world).contains(&KeyIrregularity::Surplus));
+        assert_eq!(world.file_protocol_by(mobile, &later, &empty).is_accepted(), rules == 4);
+        check_story(&world);
+    }
 }

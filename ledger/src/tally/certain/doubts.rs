@@ -7,11 +7,12 @@ use super::calculation::Calculation;
 use super::contest::Conclusion;
 use super::units::TallyUnits;
 use super::{Cause, CertainResult, Reason};
+use crate::ids::KeyId;
 use crate::irregularities::expected_keys;
 use crate::kinds::{HolderClass, ProtocolBasis};
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
-use crate::state::{Legal, ProtocolInForce, State};
+use crate::state::{KeyEntry, Legal, ProtocolInForce, State};
 
 /// Fills in [`CertainResult::doubts`].
 pub(super) fn add_doubts(state: &State, legal: &Legal, results: &mut [CertainResult]) {
@@ -38,10 +39,12 @@ pub(super) fn find_doubt(state: &State, unit: UnitId, protocol: &ProtocolInForce
         // The commission alone can hide negative votes in a cell, even in one without ballots.
         protocol.cells.is_empty()
     } else {
-        let mut members = state.original_keys(unit, HolderClass::Member);
-        members.truncate(expected_keys(state, unit, HolderClass::Member, &members));
-        let is_first = |signer| members.iter().any(|(id, _)| id == signer);
-        protocol.basis == ProtocolBasis::Transcribed || protocol.signers.iter().all(is_first)
+        let has_all_signers = |mut members: Vec<(KeyId, &KeyEntry)>| {
+            members.truncate(expected_keys(state, unit, HolderClass::Member, &members));
+            protocol.signers.iter().all(|signer| members.iter().any(|(id, _)| id == signer))
+        };
+        protocol.basis == ProtocolBasis::Transcribed
+            || state.key_groups(unit, HolderClass::Member).into_iter().any(has_all_signers)
     };
     (!is_usual).then_some(Reason::UnusualSigners)
 }

@@ -30,9 +30,8 @@ def is_set_aside(state: State, unit: UnitId, protocol: Protocol) -> bool:
     if own_cell is not None and state.may_show(own_cell[0]):
         return True
     # Under version 4, a transcribed protocol always has two signers.
-    appointed = list_appointed(state, unit)
-    first_members = {id_ for leaf, id_ in appointed if leaf == appointed[0][0]}
-    return not protocol["transcribed"] and not first_members.issuperset(protocol["signers"])
+    first_members = [{id_ for leaf, id_ in group if leaf == group[0][0]} for group in list_appointed(state, unit)]
+    return not protocol["transcribed"] and not any(first.issuperset(protocol["signers"]) for first in first_members)
 
 
 def has_doubts(state: State, constituency: int, outcome: Outcome, time: int) -> bool:

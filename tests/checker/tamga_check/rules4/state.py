@@ -138,6 +138,8 @@ class State(Judge):
         self.paper_audits: list[PaperAudit] = []
         # The entry number and id of each member key that a grant or the definition registered, in ascending order.
         self.appointed_members: list[tuple[int, bytes]] = []
+        # The entry that registered each unit's first device, by scope.
+        self.first_devices: dict[tuple[int, ...], int] = {}
         # The id of each replaced key's successor.
         self.replaced_keys: dict[bytes, bytes] = {}
         self.imposed_keys: set[bytes] = set()
@@ -216,6 +218,9 @@ class State(Judge):
         """Registers granted or carried keys."""
         self.keys.update(keys)
         self.appointed_members += sorted((leaf, id_) for id_, key in keys.items() if key.holder == MEMBER)
+        for key in keys.values():
+            if key.holder == DEVICE:
+                self.first_devices.setdefault(tuple(key.scope), leaf)
 
     def key_covers(self, key: Key, record: Record) -> bool:
         if key.holder != TERRITORIAL:
