@@ -9,6 +9,7 @@ use super::member_table::{Appointments, MemberTable};
 use super::server::{EnrolmentService, encode_result};
 use super::sheets::Sheet;
 use super::store::{Computer, StationFile, Store};
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -150,7 +151,9 @@ impl EnrolmentService {
     fn appointments(&self, party: &Party) -> Appointments {
         let store = self.store.lock();
         let with_members = |station: u32| (station, store.members().members_of(station).to_vec());
-        Appointments { quorum: self.quorum, stations: self.stations_of(party).into_iter().map(with_members).collect() }
+        let stations: BTreeMap<u32, _> = self.stations_of(party).into_iter().map(with_members).collect();
+        let with_quorum = |station: &u32| (*station, self.definition.protocol_quorum(&self.genesis, *station));
+        Appointments { quorums: stations.keys().map(with_quorum).collect(), stations }
     }
 
     fn import_members(&self, party: &Party, table: MemberTable) -> Result<(), Rejection> {

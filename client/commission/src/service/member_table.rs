@@ -94,8 +94,8 @@ pub enum MemberWarning {
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appointments {
-    /// The number of members who must sign a station's records.
-    pub quorum: u32,
+    /// The number of members who must sign each station's protocol.
+    pub quorums: BTreeMap<u32, u32>,
     /// Every station for which the commission may appoint members, with those that it has now.
     pub stations: BTreeMap<u32, Vec<Appointee>>,
 }

@@ -60,9 +60,9 @@ impl MembersByStation {
                 members.push(person);
             }
         }
-        let quorum = current.map_or(0, |current| current.quorum);
         for (station, members) in &mut appointed.stations {
             members.sort_by_key(|member| member.role);
+            let quorum = current.and_then(|current| current.quorums.get(station)).copied().unwrap_or(0);
             if members.len() < quorum as usize {
                 let warning = MemberWarning::BelowQuorum { station: *station, members: members.len(), quorum };
                 appointed.warnings.push(warning);
