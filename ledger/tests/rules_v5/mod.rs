@@ -2,6 +2,7 @@
 //! the election simulator also finds.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod definitions;
 mod hidden_counts;
 mod keys;
 mod lists;

@@ -50,8 +50,15 @@ fn failure_of_released_version_4_shrinks_to_a_short_story() {
     let rules = Rules::released_version_4();
     let failure = (1..=200).find_map(|seed| shrink(&rules, seed, Symptom::RecountRejected)).unwrap();
     let story = failure.to_string();
-    assert!(story.lines().count() <= 10, "{story}");
-    assert!(story.contains("The Results seal is signed.") && story.contains("orders a recount"), "{story}");
+    let moves: Vec<&str> = story.lines().skip(1).map(str::trim).collect();
+    let expected = [
+        "1. The polls close.",
+        "2. The remaining units are closed, and voting is sealed.",
+        "3. The Results seal is signed.",
+        "The honest procedure follows.",
+        "Invariant 6 fails: unit 1/1's ordered recount is refused: stage-closed.",
+    ];
+    assert_eq!(moves, expected);
 }
 
 #[test]
