@@ -336,10 +336,11 @@ await navigate(central, "/next");
 await shows(central, "#step-seal-results.done");
 await inspect(central, "next-results");
 
-step("anybody can verify the election, and only the closure of the lost station is flagged");
+step("anybody can verify the election, and only the lost station's closure and the club's new keys are reported");
 const irregularities = await world.irregularities();
 const findings = /** @type {{ findings: { station: number, code: string }[] }[]} */ (irregularities).flatMap((group) => group.findings);
-expect(findings.map(({ station, code }) => `${station} ${code}`).join() === "5003 closed-by-commission", JSON.stringify(irregularities));
+const reported = findings.map(({ station, code }) => `${station} ${code}`).sort();
+expect(reported.join() === "5002 replaced-keys,5003 closed-by-commission", JSON.stringify(irregularities));
 const [result] = JSON.parse(await world.run(tamga, "--json", "results", ELECTION)).certain.constituencies;
 expect(result.outcome === "elected" && result.counts.join() === "4,1,2,0,0", JSON.stringify(result));
 
