@@ -5,8 +5,8 @@
 //! key, because a station must be able to continue after losing all of them. Such a key is *imposed*: it signs like any
 //! other, but a protocol whose majority depends on it needs a confirmation.
 //!
-//! A mobile box that enrols with a computer of its own also gets keys for the members who go with it. They hold a second
-//! set of seats for that box alone, if they are registered no later than its first device.
+//! A mobile box that enrols with a computer of its own also gets keys for the members who go with it. They hold a
+//! second set of seats for that box alone, if they are registered no later than its first device.
 
 use super::{HolderClass, KeyEntry};
 use crate::ids::KeyId;

@@ -3,7 +3,7 @@
 //! The act names the protocol only by its id. So `draft` saves the protocol beside the draft, and `show` and `sign`
 //! read it from there. The id is the protocol's hash, so that file needs no trust.
 
-use super::describe::describe_record;
+use super::describe::{RecordSummary, describe_record};
 use crate::support::audit::require_audit;
 use crate::support::error::{Failure, usage_error};
 use crate::support::files::write_file;
@@ -56,9 +56,17 @@ pub(super) fn prepare_confirmation(
     Ok(ActEffect::Confirm { protocol })
 }
 
+impl RecordSummary<'_> {
+    /// Adds the figures of the protocol that `draft` confirms, if it is a confirmation. `path` is the draft's file.
+    pub(super) fn with_confirmed(mut self, draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Self {
+        self.confirmed_protocol = describe_confirmed(draft, path, disk, wording);
+        self
+    }
+}
+
 /// Describes the protocol that `draft` confirms, or says which file is missing. `path` is the draft's own file. Returns
 /// `None` if the draft is not a confirmation.
-pub(super) fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
+fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
     let record = Some(draft.record()).filter(|record| record.kind == Kind::LegalAct as u16)?;
     let ActEffect::Confirm { protocol } = LegalAct::from_bytes(&record.body).ok()?.effect else { return None };
     let path = protocol_path(path, &protocol);

@@ -1,11 +1,9 @@
 //! Describes a record in plain language, for its signers to read before they sign.
 
-use super::confirmation::describe_confirmed;
 use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
 use crate::support::preview::DraftOutlook;
 use serde::Serialize;
-use std::path::Path;
 use tamga_client::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
 use tamga_client::report::issuer_word;
 use tamga_client::verify::{VerifiedSource, definition};
@@ -15,7 +13,6 @@ use tamga_ledger::kinds::{
     RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
-use tamga_platform::disk::Disk;
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
 
@@ -201,7 +198,7 @@ pub(crate) struct RecordSummary<'a> {
     soft_relations_broken: Option<&'a [BrokenRelation]>,
     /// The description of the protocol that the record confirms.
     #[serde(skip_serializing_if = "Option::is_none")]
-    confirmed_protocol: Option<String>,
+    pub(super) confirmed_protocol: Option<String>,
     #[serde(flatten)]
     pub(super) outlook: Option<DraftOutlook>,
     /// The record's description in the requested language.
@@ -241,11 +238,6 @@ impl<'a> RecordSummary<'a> {
             outlook: None,
             description,
         })
-    }
-
-    /// Adds the figures of the protocol that `draft` confirms, if it is a confirmation. `path` is the draft's file.
-    pub(super) fn with_confirmed(self, draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Self {
-        Self { confirmed_protocol: describe_confirmed(draft, path, disk, wording), ..self }
     }
 
     /// Formats the summary, with `done` as its last line.
