@@ -28,6 +28,7 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "client/author/src/election/checks.rs",
     "client/author/src/election/extras.rs",
     "client/author/src/election/form.rs",
+    "client/author/src/election/limits.rs",
     "client/author/src/election/main_file.rs",
     "client/author/src/election/hours.rs",
     "client/author/src/election/law.rs",
