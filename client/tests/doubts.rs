@@ -148,6 +148,8 @@ fn every_output_warns_when_a_mistyped_line_elects_the_wrong_candidate() {
     let ledger = SavedLedger::new(&plan.election(), &world);
     let warned = ["Elected: ", WARNING, LINE, "2/1"];
     assert_says(&ledger.output("results copy"), &warned, &[]);
+    assert_says(&ledger.output("results copy --since 00:00"), &warned[1..], &[]);
+    assert_eq!(ledger.json("results copy --since 00:00")["doubtful"], json!([1]));
     assert_says(&ledger.output("audit copy --html audit.html"), &warned, &[]);
     assert_says(&ledger.file("audit.html"), &warned, &[]);
     ledger.output("bundle copy --station 1 --out bundle");
@@ -166,6 +168,7 @@ fn every_output_warns_when_a_mistyped_line_elects_the_wrong_candidate() {
     count(&mut world, 30);
     let ledger = SavedLedger::new(&plan.election(), &world);
     assert_says(&ledger.output("audit copy"), &["Second round"], &[WARNING, "Worth checking"]);
+    assert_says(&ledger.output("results copy --since 00:00"), &[], &[WARNING]);
     assert_says(&ledger.output("export copy --out tables"), &[], &["doubts.csv"]);
 }
 

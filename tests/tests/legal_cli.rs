@@ -93,6 +93,8 @@ async fn moments_outlast_a_start(rehearsal: &mut Rehearsal) {
     let changes = found(rehearsal.public(1), "/api/v1/changes").await.json();
     let moments = changes["moments"].as_array().unwrap();
     assert!(moments.len() > 4, "before and after each act: {changes:#}");
+    let results = found(rehearsal.public(1), "/api/v1/results").await.json();
+    assert_eq!(changes["doubtful"].as_array().unwrap(), results["doubtful"].as_array().unwrap());
     rehearsal.node_mut(1).kill().await;
     rehearsal.restart(1).await;
     let size = &moments[0]["size"];

@@ -11,7 +11,6 @@ use crate::{CheckpointInfo, PublishedState};
 #[must_use]
 pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
     let view = &published.view;
-    let doubtful = supplement.certain.iter().filter(|result| !result.doubts.is_empty());
     json!({
         "checkpoint": CheckpointInfo::new(published),
         // Machine counts are always preliminary. The overall result is too, while any hand count is missing or being
@@ -19,8 +18,16 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
         "preliminary": !supplement.is_counted(view),
         "results": view.results,
         "certain": supplement.certain,
-        "doubtful": doubtful.map(|result| result.constituency).collect::<Vec<_>>(),
+        "doubtful": doubtful(supplement),
     })
+}
+
+/// Returns the field `doubtful`: the constituencies whose outcome needs a warning.
+#[doc(hidden)]
+#[must_use]
+pub fn doubtful(supplement: &Supplement) -> Vec<u32> {
+    let doubtful = supplement.certain.iter().filter(|result| !result.doubts.is_empty());
+    doubtful.map(|result| result.constituency).collect()
 }
 
 /// Returns the field `notes` of `/api/v1/stations/{number}`.

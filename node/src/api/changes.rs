@@ -51,6 +51,7 @@ pub(super) async fn changes(
         "acts": changes.acts,
         "corrections": corrections,
         "constituencies": changes.moved.iter().map(moved).collect::<Vec<_>>(),
+        "doubtful": tamga_site::json::doubtful(&site.pages.supplement(&now)),
         "moments": site.moments.all(),
     });
     Ok(listed(&headers, &now, &format!("changes-{}", then.checkpoint.size), covered, answer))

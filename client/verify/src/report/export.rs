@@ -40,7 +40,7 @@ pub struct CsvExport {
     pub csv: Vec<u8>,
 }
 
-/// Exports all result tables as machine-readable CSV.
+/// Exports the tables of [`result_tables`] as machine-readable CSV.
 ///
 /// # Errors
 /// Never fails in practice, because it writes to memory.
@@ -53,6 +53,8 @@ pub fn tables(results: &ResultsView, definition: &Definition, stamp: &Stamp) -> 
 }
 
 /// Builds the result tables without serialising them, each with its CSV file name. Labels are in `language`.
+///
+/// These tables cannot warn of a doubtful outcome. Use [`all_result_tables`] for anything that is published.
 #[must_use]
 pub fn result_tables(
     results: &ResultsView,

@@ -73,6 +73,8 @@ fn unit(unit: &UnitResult) -> String {
 
 /// Builds the results report in the NIST SP 1500-100 format. `made_ms` is the ledger time of the last entry that the
 /// results cover.
+///
+/// This report cannot warn of a doubtful outcome. Use [`nist_report_with`] for anything that is published.
 #[must_use]
 pub fn nist_report(
     results: &ResultsView,

@@ -9,11 +9,11 @@ use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::author::time_in_words;
-use tamga_client::report::{describe_act_subject, effect_word, issuer_word};
-use tamga_client::verify::{ActView, VerifiedSource, audit_keeping, results};
+use tamga_client::report::{describe_act_subject, doubt_lines, effect_word, issuer_word};
+use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::{CertainResult, ConstituencyResult};
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 use tamga_words::{Language, say};
 
@@ -28,6 +28,8 @@ struct ChangesOutput {
     acts: Vec<ActView>,
     /// The constituencies whose figures changed.
     constituencies: Vec<ConstituencyChange>,
+    /// The constituencies whose present outcome needs a warning, whether or not their figures changed.
+    doubtful: Vec<u32>,
 }
 
 #[derive(Serialize)]
@@ -82,15 +84,34 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
             same.unwrap_or_else(|| ConstituencyResult { constituency: after.constituency, ..Default::default() });
         (before != *after).then(|| ConstituencyChange { before, after: after.clone() })
     };
+    let mut doubtful = CertainView::new(&audited.state).constituencies;
+    doubtful.retain(|result| !result.doubts.is_empty());
+    doubtful.retain(|result| arguments.constituency.is_none_or(|number| result.constituency == number));
     let changes = ChangesOutput {
         checkpoint,
         since_size: since.get(),
         since_ms,
         acts: after.acts.iter().filter(|act| act.leaf >= since.get()).cloned().collect(),
         constituencies: after.tally.constituencies.iter().filter(is_selected).filter_map(changed).collect(),
+        doubtful: doubtful.iter().map(|result| result.constituency).collect(),
     };
-    output.print_verified("results-since", &changes, || format_changes(&changes, definition, output.language()));
+    let language = output.language();
+    output.print_verified("results-since", &changes, || {
+        format_changes(&changes, definition, language) + &format_doubts(&doubtful, definition, language)
+    });
     Ok(())
+}
+
+fn format_doubts(doubtful: &[CertainResult], definition: &Definition, language: Language) -> String {
+    let mut text = String::new();
+    for result in doubtful {
+        let Some(constituency) = definition.constituency(result.constituency) else { continue };
+        let _ = writeln!(text, "\n{}", constituency_heading(constituency, definition, language));
+        for line in doubt_lines(result, language) {
+            let _ = writeln!(text, "  {line}");
+        }
+    }
+    text
 }
 
 fn format_changes(changes: &ChangesOutput, definition: &Definition, language: Language) -> String {
