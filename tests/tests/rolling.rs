@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tamga_client::device::{
     DeviceClient, DeviceError, DeviceOptions, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream, TcpDial,
 };
@@ -47,6 +48,8 @@ impl StationTransport {
 /// Stations that resubmit each record until it is answered.
 struct Stations {
     answered: Arc<AtomicUsize>,
+    /// The stations pause once they have this many answers.
+    answers_max: Arc<AtomicUsize>,
     failed: Arc<Mutex<Vec<String>>>,
     promises: Arc<Mutex<Vec<AcknowledgedRecord>>>,
     stop: Arc<AtomicBool>,
@@ -57,6 +60,7 @@ impl Stations {
     fn begin(rehearsal: &Rehearsal) -> Self {
         let mut stations = Self {
             answered: Arc::default(),
+            answers_max: Arc::new(AtomicUsize::new(usize::MAX)),
             failed: Arc::default(),
             promises: Arc::default(),
             stop: Arc::default(),
@@ -77,11 +81,15 @@ impl Stations {
             };
             let world = Arc::clone(&rehearsal.world);
             let answered = Arc::clone(&stations.answered);
+            let answers_max = Arc::clone(&stations.answers_max);
             let failed = Arc::clone(&stations.failed);
             let promises = Arc::clone(&stations.promises);
             let stop = Arc::clone(&stations.stop);
             stations.tasks.spawn(async move {
                 for voter in voters(&world, station).into_iter().cycle() {
+                    while answered.load(Ordering::Relaxed) >= answers_max.load(Ordering::Relaxed) {
+                        tokio::time::sleep(Duration::from_millis(20)).await;
+                    }
                     if stop.load(Ordering::Relaxed) {
                         return;
                     }
@@ -142,7 +150,11 @@ async fn restarted(rehearsal: &mut Rehearsal, stations: &Stations, id: u32) -> b
         assert!(count_transfers(rehearsal) > transfers_before, "{}", rehearsal.log(id));
     }
     stations.more(SOME).await;
+    // The stations submit as fast as the other nodes answer. On a busy machine the restarted node is no faster than
+    // those, so it only catches up if the load is bounded.
+    stations.answers_max.store(stations.answered.load(Ordering::Relaxed) + 10 * SOME, Ordering::Relaxed);
     rehearsal.restart(id).await;
+    stations.answers_max.store(usize::MAX, Ordering::Relaxed);
     led
 }
 
