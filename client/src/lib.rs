@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | `tamga-author` | [`author`], [`counting`], [`document`], [`drafting`], [`election`], [`holder`], [`protocols`], [`registry`], [`streams`] | builds and signs records |
 //! | `tamga-device` | [`device`], [`pin`], [`proto`] | submits records, and collects promises and receipts |
-//! | `tamga-station` | [`station`] | a polling station's desk and pages, and the registry's server |
+//! | `tamga-station` | [`station`] | a polling station's desk and pages, and the registry's items from `tamga-registry` |
 //! | `tamga-verify` | [`court`], [`evidence`], [`mirror`], [`monitor`], [`report`], [`source`], [`verify`] | reads and verifies a ledger |
 //!
 //! Its only module of its own is [`site`], which renders a node's pages as static files for a mirror.

@@ -1,4 +1,4 @@
-//! Checks the direction of imports in the node and in the `tamga` program, by reading their sources.
+//! Checks the direction of imports in the node, the station and the `tamga` program, by reading their sources.
 //!
 //! Paths are followed through `crate`, `super`, `self`, grouped `use` trees and re-exports, both in `use` items and in
 //! code. A glob counts as an import of the module that it names. Comments, strings and test modules are ignored.
@@ -12,6 +12,9 @@ use std::path::Path;
 /// other, and none imports `core` or a listener.
 const NODE_LAYERS: [&str; 9] =
     ["proto", "view", "shared", "roster", "evidence", "publish", "leader", "apply", "intake"];
+
+/// The station's modules, from the bottom up.
+const STATION_LAYERS: [&str; 6] = ["storage", "desk", "count", "delivery", "pages", "enrolment"];
 
 /// The longest chain of re-exports that is followed.
 const REEXPORTS_MAX: usize = 8;
@@ -110,6 +113,10 @@ struct SourceTree {
     aliases: BTreeMap<(Segments, String), Segments>,
     /// Every path, with the module that mentions it.
     mentions: Vec<(Segments, Segments)>,
+    /// The modules that define a function of each name.
+    functions: BTreeMap<String, BTreeSet<Segments>>,
+    /// The name of every method that is called on `self`, with the module that calls it.
+    calls: Vec<(Segments, String)>,
 }
 
 impl SourceTree {
@@ -158,6 +165,14 @@ impl SourceTree {
                 ["mod", name, "{", rest @ ..] => {
                     let (block, rest) = split_block(rest);
                     self.add_module(file, &[module.clone(), vec![(*name).to_owned()]].concat(), block);
+                    rest
+                }
+                ["fn", name, rest @ ..] => {
+                    self.functions.entry((*name).to_owned()).or_default().insert(module.clone());
+                    rest
+                }
+                ["self", ".", name, "(", rest @ ..] => {
+                    self.calls.push((module.clone(), (*name).to_owned()));
                     rest
                 }
                 ["use", rest @ ..] => {
@@ -226,10 +241,28 @@ fn forbidden_imports(imports: &Imports, is_forbidden: impl Fn(&str, &str) -> boo
     forbidden.map(|(from, to)| format!("{} -> {}", from.join("::"), to.join("::"))).collect()
 }
 
+/// Lists the calls on `self` of methods that only forbidden modules define. Such a call needs no import if the type has
+/// `impl` blocks in several modules.
+fn forbidden_calls(tree: &SourceTree, is_forbidden: impl Fn(&str, &str) -> bool) -> Vec<String> {
+    let is_bad = |(from, name): &&(Segments, String)| {
+        let is_above = |to: &Segments| from.first().zip(to.first()).is_some_and(|(from, to)| is_forbidden(from, to));
+        tree.functions.get(name).is_some_and(|modules| modules.iter().all(is_above))
+    };
+    tree.calls.iter().filter(is_bad).map(|(from, name)| format!("{} calls {name}", from.join("::"))).collect()
+}
+
 /// Any layer may re-export its former names from `compat`. The modules that those aliases lead to are still checked.
+fn breaks_layers(layers: &[&str], from: &str, to: &str) -> bool {
+    let rank = layers.iter().position(|layer| *layer == from);
+    to != "compat" && rank.is_some_and(|rank| !layers[..=rank].contains(&to))
+}
+
 fn breaks_node_layers(from: &str, to: &str) -> bool {
-    let rank = NODE_LAYERS.iter().position(|layer| *layer == from);
-    to != "compat" && rank.is_some_and(|rank| !NODE_LAYERS[..=rank].contains(&to))
+    breaks_layers(&NODE_LAYERS, from, to)
+}
+
+fn breaks_station_layers(from: &str, to: &str) -> bool {
+    breaks_layers(&STATION_LAYERS, from, to)
 }
 
 /// Lists the imports that are part of a cycle.
@@ -262,6 +295,32 @@ fn node_stages_only_import_lower_layers() {
     assert_has_modules(&tree, &NODE_LAYERS);
     let forbidden = forbidden_imports(&tree.imports(), breaks_node_layers);
     assert!(forbidden.is_empty(), "move what both sides need to a lower layer: {forbidden:#?}");
+}
+
+#[test]
+fn station_modules_only_import_and_call_lower_layers() {
+    let tree = SourceTree::read("client/station/src");
+    assert_has_modules(&tree, &STATION_LAYERS);
+    let mut forbidden = forbidden_imports(&tree.imports(), breaks_station_layers);
+    forbidden.extend(forbidden_calls(&tree, breaks_station_layers));
+    assert!(forbidden.is_empty(), "move what both sides need to a lower layer: {forbidden:#?}");
+}
+
+#[test]
+fn registry_and_web_files_import_each_other_without_cycles() {
+    for folder in ["client/registry/src", "client/web/src"] {
+        let cyclic = cyclic_imports(&SourceTree::read(folder).imports());
+        assert!(cyclic.is_empty(), "these imports in {folder} form a cycle: {cyclic:#?}");
+    }
+}
+
+#[test]
+fn a_method_of_a_higher_layer_is_found_without_an_import() {
+    let tree = SourceTree::from_sources(&[
+        ("desk/mod.rs", "impl Desk { fn open(&self) { self.send_count(); self.open(); self.clone(); } }"),
+        ("count/mod.rs", "impl Desk { fn send_count(&self) { self.open(); } }"),
+    ]);
+    assert_eq!(forbidden_calls(&tree, breaks_station_layers), ["desk calls send_count"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The tests of devices and stations, in one program so that their shared code is compiled only once.
+//! The tests of devices, in one program so that their shared code is compiled only once.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -9,4 +9,3 @@ mod client;
 mod crash;
 mod node;
 mod spool;
-mod station;

@@ -4,6 +4,8 @@ use crate::{Count, Desk, DeskError, Field, Figures};
 use tamga_ledger::ids::RecordId;
 
 pub(crate) mod root {
+    pub use super::connection;
+    pub use super::connection as line;
     pub use crate::AttestationFuture as Attesting;
     pub use crate::AttestationRequest as Asking;
     pub use crate::AttestationResponse as Attested;
@@ -16,11 +18,15 @@ pub(crate) mod root {
     pub use crate::VOTER_LIST_BYTES_MAX as PACK_BYTES_MAX;
     pub use crate::VisitState as Progress;
     pub use crate::VoterListError as PackError;
-    pub use crate::connection as line;
 }
 
-pub(crate) mod connection {
-    pub use crate::connection::RegistryClient as RegistryLine;
+/// The registry's client and server, which are now in `tamga-registry`.
+pub mod connection {
+    pub use tamga_registry::RegistryClient as RegistryLine;
+    pub use tamga_registry::{
+        DEFAULT_REQUESTS_PER_MINUTE, IdentityError, RegistryClient, RegistryFailover, RegistryServer, ServerError,
+        TlsIdentity,
+    };
 }
 
 pub(crate) mod pages {
@@ -46,6 +52,3 @@ impl Desk {
         self.mark_ballot_given(identification)
     }
 }
-
-// Earlier versions were `Unpin` for every adapter. The server never pins its adapter.
-impl<A> Unpin for crate::connection::RegistryServer<A> {}

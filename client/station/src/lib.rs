@@ -33,92 +33,44 @@
 //!
 //! # Modules
 //!
+//! Each module imports only those above it, and calls only their methods of [`Desk`].
+//!
 //! | module | purpose |
 //! |---|---|
+//! | `storage` | the station journal, its annex and the other files in the desk's folder |
 //! | `desk` | [`Desk`]: identifies voters one at a time, and sends the members' reports |
-//! | `error` | [`DeskError`]: why a desk fails; [`ReportOutcome`]: the outcome of a report |
-//! | `answer` | [`DeskAnswer`]: what to do with the voter, in three languages |
-//! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
-//! | `voter_list` | [`OfflineVoterList`]: the station's own voters, encrypted for one device |
-//! | `directory` | [`VoterDirectory`]: the registry's lists and names, for downloads and surname checks |
-//! | `surname` | compares the first letters of a surname |
-//! | `voter_list_file` | [`VoterListFile`]: the registry's signature on that list |
-//! | `card` | [`StationCard`]: a device's public details, for the registry |
-//! | [`connection`] | the client and server for the registry, over mutual TLS |
-//! | `journal` | the station journal, encrypted on disk |
-//! | `annex` | the members' records that are not reports or protocols, from signing to verdict |
-//! | `encrypted_file` | the file format of the journal and its annex |
-//! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
-//! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
-//! | `cases` | complaints, incidents, dissenting opinions and disputed admissions |
-//! | `checklist` | what remains to be done before the machine may be switched off |
-//! | `ballots` | tracks who has received a ballot, and who left without one |
-//! | `unanswered` | identifications that were in flight when the connection failed |
-//! | `catch_up` | reads the unit's records that were not signed on this machine |
-//! | `ledger_facts` | reads the holders and the legal acts (rules version 4) |
-//! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
-//! | `sequence_numbers` | lets a station's machines choose sequence numbers without coordinating |
-//! | `known_lines` | recognises the form lines that the station can fill in itself |
-//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
-//! | `count` | [`Count`]: the hand count, entered twice, reconciled, signed and sent |
-//! | `pages` | the browser interface, and the API for devices on this machine |
+//! | `count` | the scanner's counts, and the hand count: entered twice, reconciled, signed and sent |
+//! | `delivery` | delivers stored records, and says when the machine may be switched off |
+//! | [`pages`] | the browser interface, and the API for devices on this machine |
+//! | [`enrolment`] | registers a computer's keys, and then starts its desk and its pages |
+//!
+//! The registry's client and the offline voter list come from `tamga-registry`, and the page components from
+//! `tamga-web`.
 //!
 //! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
 //! is never linked to an individual ballot, only to the constituency whose ballot they receive.
 
-mod annex;
-mod answer;
-mod attestor;
-mod ballots;
-mod card;
-mod cases;
-mod catch_up;
-mod checklist;
 mod compat;
-pub mod connection;
 mod count;
+mod delivery;
 mod desk;
-mod directory;
-mod encrypted_file;
 pub mod enrolment;
-mod error;
-mod journal;
-mod known_lines;
-mod ledger_facts;
-mod name_table;
 pub mod pages;
-mod scanner;
-mod scanner_secrecy;
-mod sequence_numbers;
-mod setup;
-mod sheet;
-mod surname;
-mod unanswered;
-mod voter_list;
-mod voter_list_file;
-
-use tamga_author::author::time_in_words;
+mod storage;
 
 #[doc(hidden)]
 pub use crate::compat::root::*;
-pub use answer::DeskAnswer;
-pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, LocalRegistry};
-pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
-pub use count::{Count, MemberFigures, ProofStatus};
-pub use desk::{DELIVER_EVERY, Desk, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WITHIN};
-pub use directory::VoterDirectory;
-pub use error::{DeskError, ReportOutcome};
-pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
-#[doc(hidden)]
-pub use name_table::SkippedNames;
-pub use sheet::{Field, Figures, Remark, Sheet};
-pub use surname::{SurnameCheck, SurnameFuture};
+pub use count::{Remark, Sheet};
+pub use delivery::DELIVER_EVERY;
+pub use desk::{Desk, DeskAnswer, DeskError, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WITHIN, ReportOutcome};
+pub use storage::{
+    Conflict, Count, Day, Elsewhere, Field, Figures, MemberFigures, MemberReport, ProofStatus, Visit, VisitState,
+};
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
-pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListError};
-pub use voter_list_file::VoterListFile;
-
-/// Formats a local time of day, such as `10:12`, for contexts in which the date is obvious.
-fn format_time_of_day(at_ms: u64) -> String {
-    let time = time_in_words(at_ms);
-    time.split(' ').nth(1).unwrap_or(&time).to_owned()
-}
+#[doc(hidden)]
+pub use tamga_registry::SkippedNames;
+pub use tamga_registry::{
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, CARD_BYTES_MAX, CardInvalid, LocalRegistry,
+    OfflineVoterList, StationCard, SurnameCheck, SurnameFuture, VOTER_LIST_BYTES_MAX, VoterDirectory, VoterListError,
+    VoterListFile,
+};

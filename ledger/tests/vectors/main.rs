@@ -18,6 +18,7 @@
 //! | `day/` | `ledger.json`: a whole small ledger, a record of every kind; `second.json`: one of five organisations, the other verdicts |
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
 //! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
+//! | `day/version5` | `version5.json`: a paper audit under version 5, with delegated keys and second counts |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
@@ -136,6 +137,11 @@ fn the_committed_ledger_of_version_4_is_what_the_code_gives() {
 }
 
 #[test]
+fn the_committed_ledger_of_version_5_is_what_the_code_gives() {
+    compare("version5.json", &Day::version_5().vectors());
+}
+
+#[test]
 fn every_kind_is_shown() {
     let days = [Day::whole(), Day::version_2(), Day::version_4()];
     let leaves = || days.iter().flat_map(|day| &day.world.leaves);
@@ -243,6 +249,7 @@ fn every_context_is_in_the_format() {
         "node/src",
         "client/src",
         "client/author/src",
+        "client/registry/src",
         "client/station/src",
         "client/commission/src",
         "client/analysis/src",

@@ -1,10 +1,10 @@
 //! A holder gets all of its ciphertexts as long as each one is intact on some node.
 
 use super::*;
-use crate::node::generated::shares_server::{Shares, SharesServer};
-use crate::node::generated::{GetSharesReply, GetSharesRequest};
 use bytes::Bytes;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use tamga_device::proto::shares_server::{Shares, SharesServer};
+use tamga_device::proto::{GetSharesReply, GetSharesRequest};
 use tamga_device::{FetchedShares, WantedShare};
 use tamga_ledger::hidden::digest_ciphertext;
 use tamga_ledger::ids::RecordId;

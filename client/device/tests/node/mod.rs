@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_device::proto::submit_reply::Answer;
-use tamga_device::proto::{SubmitReply, SubmitRequest, Unavailable};
+use tamga_device::proto::{self as generated, Unavailable};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::inquiry::Inquiry;
@@ -31,11 +31,6 @@ use tokio::time::{Instant, sleep_until};
 use tokio_stream::wrappers::{TcpListenerStream, UnboundedReceiverStream};
 use tokio_stream::{Stream, StreamExt as _};
 use tonic::{Request, Response, Status, Streaming};
-
-#[allow(clippy::all, unused_qualifications, reason = "generated")]
-pub mod generated {
-    include!(concat!(env!("OUT_DIR"), "/server/tamga.v1.rs"));
-}
 
 /// How a node behaves.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -360,16 +355,6 @@ fn promise_key(node: u32) -> ed25519_dalek::SigningKey {
 }
 
 fn reply(correlation: u64, answer: Answer) -> generated::SubmitReply {
-    use generated::submit_reply::Answer as Out;
-    let answer = match answer {
-        Answer::Promise(bytes) => Out::Promise(bytes),
-        Answer::Refusal(bytes) => Out::Refusal(bytes),
-        Answer::Unavailable(busy) => Out::Unavailable(generated::Unavailable {
-            text: busy.text,
-            retry_after_ms: busy.retry_after_ms,
-            code: busy.code,
-        }),
-    };
     generated::SubmitReply { correlation, answer: Some(answer) }
 }
 
@@ -513,9 +498,6 @@ impl generated::reading_server::Reading for Service {
         Err(Status::unimplemented("not played"))
     }
 }
-
-/// Names the client's request and reply types, so that the types of both sides are used.
-pub type Wire = (SubmitRequest, SubmitReply);
 
 #[derive(Debug)]
 pub struct TlsIo(tokio_rustls::server::TlsStream<tokio::net::TcpStream>);

@@ -3,8 +3,10 @@
 //! A form's control relations only cover the unit's own constituency, and the votes for other constituencies are never
 //! published. These checks are therefore the only chance to catch a mistake in them.
 
-use crate::known_lines::{LineQuantity, line_quantity};
-use crate::{Desk, Field, Figures, Sheet};
+use super::Sheet;
+use super::known_lines::{LineQuantity, line_quantity};
+use crate::desk::Desk;
+use crate::storage::{Field, Figures};
 use std::collections::BTreeMap;
 use tamga_words::{Language, say};
 

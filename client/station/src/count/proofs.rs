@@ -4,10 +4,8 @@
 //! signed ─► notice, while the embargo lasts ─► protocol ─► accepted ─► proofs, with the holders' encrypted shares
 //! ```
 
-use super::Count;
-use super::attachments::{Attachment, ProofStatus};
-use crate::Desk;
-use crate::error::{DeskError, ReportOutcome};
+use crate::desk::{Desk, DeskError, ReportOutcome};
+use crate::storage::{Attachment, Count, ProofStatus};
 use tamga_author::author::Draft;
 use tamga_author::counting::{Opening, ShareRecipients};
 use tamga_device::DeliveryStage;

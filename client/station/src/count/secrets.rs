@@ -9,7 +9,7 @@
 //!
 //! A correction's part has the suffix `.next` until the ledger accepts the correction, because members may give it up.
 
-use crate::Desk;
+use crate::desk::Desk;
 use std::io;
 use tamga_author::counting::{AuditCode, ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
 use tamga_platform::entropy::random_bytes;
@@ -44,7 +44,9 @@ impl Desk {
     /// Reads the list of holders from the station's folder. Returns an error if the file is damaged, because treating
     /// it as missing would make the station write its hidden cells' counts to disk unencrypted.
     pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
-        let Some(bytes) = self.read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else { return Ok(None) };
+        let Some(bytes) = self.storage().read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else {
+            return Ok(None);
+        };
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
     }
 
@@ -53,20 +55,20 @@ impl Desk {
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
         let mut bytes = Zeroizing::new([0; 32]);
         let key = OpeningKey::from_record_key(&self.key);
-        if let Some(text) = self.read_if_present(SEED, SEED_BYTES_MAX)? {
+        if let Some(text) = self.storage().read_if_present(SEED, SEED_BYTES_MAX)? {
             hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice())
                 .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "unit.seed has not 64 hexadecimal digits"))?;
-        } else if let Some(encrypted) = self.read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
+        } else if let Some(encrypted) = self.storage().read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
             let plain = key.decrypt(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
             *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
         } else if encrypt {
             *bytes = random_bytes(self.entropy());
             let encrypted =
                 encrypt_to(key.public(), &*bytes, SEED_CONTEXT, self.entropy()).map_err(io::Error::other)?;
-            self.disk().replace(&self.folder().join(ENCRYPTED_SEED), &encrypted)?;
+            self.storage().replace(ENCRYPTED_SEED, &encrypted)?;
         } else {
             *bytes = random_bytes(self.entropy());
-            self.disk().replace(&self.folder().join(SEED), Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
+            self.storage().replace(SEED, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
         }
         Ok(UnitSeed::new(*bytes))
     }
@@ -93,19 +95,19 @@ impl Desk {
     ) -> io::Result<()> {
         let name = |names: PartNames| if is_correction { names.next } else { names.current };
         let Some(holders) = holders else {
-            self.disk().replace(&self.folder().join(name(CLEAR)), part.to_json().as_bytes())?;
-            return self.remove_if_present(name(SEALED));
+            self.storage().replace(name(CLEAR), part.to_json().as_bytes())?;
+            return self.storage().remove_if_present(name(SEALED));
         };
         let sealed = SealedPart::for_holders(part, holders, self.entropy());
         let sealed = sealed.map_err(|error| invalid(ConfirmedHolders::FILE, error))?;
-        self.disk().replace(&self.folder().join(name(SEALED)), &serde_json::to_vec(&sealed)?)?;
-        self.remove_if_present(name(CLEAR))
+        self.storage().replace(name(SEALED), &serde_json::to_vec(&sealed)?)?;
+        self.storage().remove_if_present(name(CLEAR))
     }
 
     /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.
     pub(crate) fn read_part(&self) -> io::Result<Option<SecretFile>> {
         for name in [SEALED.current, CLEAR.current] {
-            if let Some(bytes) = self.read_if_present(name, PART_FILE_BYTES_MAX)? {
+            if let Some(bytes) = self.storage().read_if_present(name, PART_FILE_BYTES_MAX)? {
                 return Ok(Some((name, bytes)));
             }
         }
@@ -115,37 +117,19 @@ impl Desk {
     /// Deletes the secret file that holds the counts and blinding factors for a pending correction of the protocol.
     /// Called when the members abandon the correction.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
-        self.remove_if_present(CLEAR.next)?;
-        self.remove_if_present(SEALED.next)
+        self.storage().remove_if_present(CLEAR.next)?;
+        self.storage().remove_if_present(SEALED.next)
     }
 
     /// Replaces the current protocol's secret file of counts and blinding factors with the file for the corrected
     /// protocol. This function can safely be called again after a crash.
     pub(super) fn promote_next_part(&self) -> io::Result<()> {
-        let files = self.disk().list(self.folder())?;
         for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {
-            if files.iter().any(|file| file == names.next) {
-                self.remove_if_present(other.current)?;
-                self.disk().rename(&self.folder().join(names.next), &self.folder().join(names.current))?;
-                self.disk().sync_dir(self.folder())?;
+            if self.storage().contains(names.next)? {
+                self.storage().remove_if_present(other.current)?;
+                self.storage().rename(names.next, names.current)?;
             }
         }
         Ok(())
-    }
-
-    fn read_if_present(&self, name: &str, bytes_max: u64) -> io::Result<Option<Zeroizing<Vec<u8>>>> {
-        match self.disk().read(&self.folder().join(name), bytes_max) {
-            Ok(bytes) => Ok(Some(Zeroizing::new(bytes))),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    fn remove_if_present(&self, name: &str) -> io::Result<()> {
-        match self.disk().remove(&self.folder().join(name)) {
-            Ok(()) => self.disk().sync_dir(self.folder()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            Err(error) => Err(error),
-        }
     }
 }

@@ -1,8 +1,8 @@
 //! Drafts the hand protocol, collects the members' signatures, and sends it once the embargo has ended.
 
-use super::{Count, MemberSignature};
-use crate::error::{DeskError, ReportOutcome};
-use crate::{Desk, Sheet};
+use super::Sheet;
+use crate::desk::{Desk, DeskError, ReportOutcome};
+use crate::storage::{Count, MemberSignature};
 use std::io;
 use std::sync::PoisonError;
 use tamga_author::author::{Share, check_protocol};

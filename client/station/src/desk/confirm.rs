@@ -3,9 +3,8 @@
 
 use super::Desk;
 use super::identify::REGISTRY_WITHIN;
-use crate::surname::SurnameStart;
-use crate::{AttestationRequest, SurnameCheck};
 use tamga_author::registry::PersonalNumber;
+use tamga_registry::{AttestationRequest, SurnameCheck, SurnameStart};
 use tokio::time::timeout;
 
 /// How the clerk confirms that a personal number belongs to the person at the desk.

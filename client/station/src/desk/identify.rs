@@ -9,12 +9,9 @@
 //! A power cut between any two steps neither costs a voter their ballot nor gives them a second one. An unanswered
 //! identification is retried, and an admitted voter is shown as still being due a ballot.
 
-use super::{Desk, attested_secret};
-use crate::answer::DeskAnswer;
-use crate::attestor::{AttestationRequest, AttestationResponse};
-use crate::ballots::{AnnouncedBallot, AnswerSubject};
-use crate::error::DeskError;
-use crate::journal::{Day, Visit, VisitState};
+use super::ballots::{AnnouncedBallot, AnswerSubject};
+use super::{Desk, DeskAnswer, DeskError, attested_secret};
+use crate::storage::{Day, Visit, VisitState};
 use std::time::Duration;
 use tamga_author::author::{IdentificationFacts, Mode};
 use tamga_author::registry::{PersonalNumber, RegistryError};
@@ -22,6 +19,7 @@ use tamga_device::{DeliveryError, DeviceError, SubmitOutcome};
 use tamga_ledger::ids::{RecordId, RollLeaf, Tag};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_registry::{AttestationRequest, AttestationResponse};
 use tokio::time::timeout;
 
 /// The timeout for a request to the registry. A voter is kept waiting during the request.

@@ -1,13 +1,10 @@
-//! Signs and sends the members' reports, and delivers the records that wait in the spool.
+//! Signs and sends the members' reports.
 
-use super::{DELIVER_EVERY, Desk, RECEIPT_WITHIN};
-use crate::ballots::ReportBody;
-use crate::error::{DeskError, ReportOutcome};
-use crate::journal::MemberReport;
-use crate::sequence_numbers::SequenceLane;
+use super::ballots::ReportBody;
+use super::sequence_numbers::SequenceLane;
+use super::{Desk, DeskError, ReportOutcome};
+use crate::storage::MemberReport;
 use std::io;
-use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
 use tamga_device::{DeliveryError, DeliveryStage, PendingRecord, SubmitOutcome};
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{Phase, StationPhase, UnitSetup};
@@ -15,10 +12,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tokio::time::sleep;
 
-/// How often the desk checks the ledger for reports about this unit that were submitted from another machine.
-const READ_EVERY: Duration = Duration::from_secs(60);
 /// The maximum number of attempts to sign a report if its sequence number turns out to be taken already.
 const SIGNING_ATTEMPTS_MAX: u32 = 3;
 
@@ -131,7 +125,7 @@ impl Desk {
             SubmitOutcome::Promised { promise, .. } => {
                 let Some(judged) = promise.judged else { return Ok(ReportOutcome::Kept) };
                 // The members have only just signed the record, so its ledger time is the current time.
-                self.clock_ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
+                self.clock.compare_with_node(judged.time_ms);
                 self.apply_verdict(&record, &judged)?;
                 Ok(match judged.verdict {
                     Verdict::Accepted(flags) => ReportOutcome::Recorded(flags.iter().map(|flag| flag.code).collect()),
@@ -143,7 +137,7 @@ impl Desk {
                 if refusal.code == Refusal::Embargo.slug() {
                     // Either this machine's clock is fast, or an act that it has not read yet has renewed the embargo.
                     // Keep the record for later.
-                    self.clock_ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
+                    self.clock.compare_with_node(refusal.time_ms);
                     self.refresh_facts().await;
                     return Ok(ReportOutcome::Kept);
                 }
@@ -166,57 +160,5 @@ impl Desk {
                 }
             }
         })
-    }
-
-    /// Makes one attempt to deliver the stored records, and applies their verdicts to the journal.
-    ///
-    /// # Errors
-    /// [`DeskError::Device`] if the nodes cannot be reached.
-    pub async fn deliver(&self) -> Result<(), DeskError> {
-        if let Ok(last_announced) = self.last_announced.try_lock() {
-            // The day's last voter has no successor to confirm their ballot. A disk error shows up at the next
-            // identification.
-            let _ = self.hand_out_after_timeout(*last_announced);
-        }
-        self.send_tracked_records().await?;
-        self.send_count().await?;
-        self.promote_corrected_part()?;
-        // Do this before the device discards refused records.
-        self.resend_unanswered().await?;
-        let mut failed = None;
-        let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
-            self.observe_node_time(&delivered.receipt.receipt);
-            let record = delivered.receipt.receipt.record_id();
-            let applied = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged));
-            if let Err(error) = applied.and_then(|()| self.apply_tracked_verdict(&record, &delivered.judged)) {
-                failed.get_or_insert(error);
-            }
-        };
-        self.device.deliver(RECEIPT_WITHIN, on_delivered).await?;
-        failed.map_or(Ok(()), |error| Err(error.into()))
-    }
-
-    /// Keeps delivering records to the nodes until the program exits. Also periodically fetches any of the unit's
-    /// reports that were not submitted from this machine.
-    pub async fn keep_delivering(&self) {
-        let mut read: Option<Instant> = None;
-        loop {
-            // Errors are ignored: while offline, the page shows what is waiting.
-            let delivered = self.deliver().await.is_ok();
-            let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
-            if delivered && due && self.catch_up().await.is_ok() {
-                read = Some(Instant::now());
-            }
-            sleep(DELIVER_EVERY).await;
-        }
-    }
-
-    /// Returns the number of records that no node has accepted yet. This includes cell proofs and scanner counts that
-    /// are waiting to be sent. It also includes the signed protocol, if the protocol was rejected or is being held back
-    /// by the embargo.
-    #[must_use]
-    pub fn not_sent(&self) -> usize {
-        let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());
-        self.device.not_sent() + protocol + self.proofs_not_sent() + self.tracked_not_sent()
     }
 }

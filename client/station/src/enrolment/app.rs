@@ -6,7 +6,6 @@ use super::folder::{Folder, SettingsFile};
 use super::messages::Role;
 use super::session::Session;
 use super::{pages, sync};
-use crate::connection::RegistryFailover;
 use crate::pages::kit::{LocalServer, ServerHandle};
 use crate::pages::{MemberRole, SigningMember, SitePlan, StationPages};
 use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList, PATIENCE};
@@ -19,6 +18,7 @@ use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, TcpDial, Transport
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_registry::RegistryFailover;
 use tamga_words::Language;
 use tokio::task::JoinSet;
 use tokio::time::timeout;

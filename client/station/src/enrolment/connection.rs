@@ -6,8 +6,6 @@ use super::messages::{Poll, Progress, STATION_PATH, SignedMessage, StationCall, 
 use super::request::EnrolmentRequest;
 use axum::body::{Body, Bytes};
 use http::{StatusCode, header};
-use hyper_util::rt::TokioIo;
-use rustls::pki_types::ServerName;
 use serde::de::DeserializeOwned;
 use std::fmt::{self, Display};
 use std::io;
@@ -16,6 +14,7 @@ use std::time::Duration;
 use tamga_device::pin;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::UnitId;
+use tamga_web::tls;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -105,10 +104,7 @@ impl ServiceConnection {
     }
 
     async fn connect(&self) -> Result<TlsStream<TcpStream>, EnrolmentError> {
-        let name = ServerName::try_from(pin::SERVER_NAME).map_err(unreachable)?;
-        let stream = TcpStream::connect(&self.address).await.map_err(unreachable)?;
-        stream.set_nodelay(true).map_err(unreachable)?;
-        self.tls.connect(name, stream).await.map_err(|error| {
+        tls::connect(&self.address, pin::SERVER_NAME, &self.tls).await.map_err(|error| {
             match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
                 Some(rustls::Error::InvalidCertificate(_)) => EnrolmentError::OtherService,
                 _ => unreachable(error),
@@ -123,22 +119,18 @@ impl ServiceConnection {
         token: Option<&str>,
         json: String,
     ) -> Result<Bytes, EnrolmentError> {
-        let (mut sender, connection) =
-            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unreachable)?;
-        // The task ends when the sender is dropped.
-        tokio::spawn(connection);
         let mut request = http::Request::post(path)
             .header(header::HOST, &self.address)
             .header(header::CONTENT_TYPE, "application/json");
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
-        let response = sender.send_request(request.body(Body::from(json)).map_err(unreachable)?).await;
-        let (head, body) = response.map_err(unreachable)?.into_parts();
-        if head.status != StatusCode::OK {
-            return Err(unreachable(head.status));
+        let request = request.body(Body::from(json)).map_err(unreachable)?;
+        let response = tls::exchange(stream, request, RESPONSE_BYTES_MAX).await.map_err(unreachable)?;
+        if response.status() != StatusCode::OK {
+            return Err(unreachable(response.status()));
         }
-        axum::body::to_bytes(Body::new(body), RESPONSE_BYTES_MAX).await.map_err(unreachable)
+        Ok(response.into_body())
     }
 }
 

@@ -1,11 +1,11 @@
 //! The errors of enrolment, at a station and at the commission.
 
-use crate::connection::IdentityError;
 use crate::{DeskError, VoterListError};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_keys::KeyFileError;
+use tamga_registry::IdentityError;
 
 /// The reason the enrolment service refused a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, tamga_message::ToMessage)]

@@ -6,7 +6,6 @@ use super::error::{EnrolmentError, Rejection};
 use super::folder::{Folder, Member, Registration, Settings};
 use super::messages::{Seat, SignedMessage, Welcome};
 use super::request::EnrolmentRequest;
-use crate::connection::TlsIdentity;
 use crate::pages::seats::StationSeats;
 use crate::{OfflineVoterList, StationCard, VoterListError, VoterListFile};
 use ed25519_dalek::SigningKey;
@@ -15,6 +14,7 @@ use tamga_keys::Passphrase;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
+use tamga_registry::TlsIdentity;
 
 /// The member quorum that a station's computer assumes until it learns the election's actual quorum.
 const QUORUM_ASSUMED: usize = 2;

@@ -7,11 +7,11 @@ use super::error::EnrolmentError;
 use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, SignedMessage};
 use super::registry_pin::RegistryPin;
 use crate::Desk;
-use crate::connection::{RegistryClient, TlsIdentity};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::registry::RegistryError;
+use tamga_registry::{RegistryClient, TlsIdentity};
 use tokio::time::{Instant, sleep, timeout};
 
 /// How often to check whether the desk's state has changed since it was last reported to the enrolment service.

@@ -4,7 +4,7 @@
 //! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
 
 use super::PageState;
-use crate::ballots::AnswerSubject;
+use crate::desk::AnswerSubject;
 use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};

@@ -9,7 +9,6 @@ use super::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url}
 use super::layout::render_page;
 use super::{PageState, lock};
 use crate::desk::Confirmation;
-use crate::surname::SurnameStart;
 use crate::{DeskAnswer, SurnameCheck};
 use axum::Router;
 use axum::extract::State;
@@ -20,6 +19,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, MutexGuard};
 use tamga_author::registry::PersonalNumber;
 use tamga_platform::entropy::random_bytes;
+use tamga_registry::SurnameStart;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
@@ -191,7 +191,7 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
             render(site, voter, &form, language)
         }
         // A voter must not lose their vote because the register lacks or misspells their surname.
-        Some(check @ (SurnameCheck::Unknown | SurnameCheck::TooManyGuesses)) => {
+        Some(check) => {
             if let Some(waiting) = pending(site).iter_mut().find(|waiting| waiting.id == voter.id) {
                 waiting.step = Confirmation::Retype;
                 waiting.is_out_of_guesses = check == SurnameCheck::TooManyGuesses;

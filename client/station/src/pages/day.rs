@@ -9,7 +9,8 @@ use super::reports::{
     sign_report, visitors_label,
 };
 use super::seats::StationSeats;
-use crate::{Conflict, Day, MemberReport, ReportOutcome, format_time_of_day};
+use crate::desk::format_time_of_day;
+use crate::{Conflict, Day, MemberReport, ReportOutcome};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;

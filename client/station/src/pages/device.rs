@@ -5,7 +5,7 @@
 use super::PageState;
 use super::answers::{LoggedAnswer, RequestOrigin};
 use crate::DeskAnswer;
-use crate::scanner::ScannerError;
+use crate::count::ScannerError;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};

@@ -5,7 +5,7 @@ use super::layout::render_page;
 use super::paper::{in_paper_languages, render_print_button};
 use super::protocol::{render_extended_embargo, render_letterhead};
 use super::{PageState, scanner};
-use crate::checklist::EveningTask;
+use crate::delivery::EveningTask;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};

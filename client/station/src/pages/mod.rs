@@ -2,7 +2,6 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | [`kit`] | the server, its access control, the layout and the forms, which other programs reuse |
 //! | `layout` | the station's header, navigation and footer |
 //! | `identify` | one input field, and the answer in large letters |
 //! | `confirm` | the check that a typed number belongs to the person at the desk |
@@ -30,7 +29,6 @@ mod device;
 mod figures;
 mod finish;
 mod identify;
-pub mod kit;
 mod layout;
 mod members;
 mod paper;
@@ -42,8 +40,10 @@ pub(crate) mod seats;
 #[doc(hidden)]
 pub use crate::compat::pages::*;
 pub use members::{MemberRole, SigningMember};
+#[doc(hidden)]
+pub use tamga_web as kit;
 
-use super::{Desk, ReportOutcome};
+use crate::{Desk, ReportOutcome};
 use answers::AnswerLog;
 use axum::Router;
 use axum::response::Response;
@@ -242,7 +242,7 @@ impl StationPages {
             .merge(members::routes())
             .with_state(Arc::clone(&self.0));
         let api = device::routes().with_state(Arc::clone(&self.0));
-        server.mount_with_api(pages.merge(extra), kit::guard::require_device(api, &self.0.plan.device_token));
+        server.mount_with_api(pages.merge(extra), tamga_web::require_device(api, &self.0.plan.device_token));
     }
 }
 

@@ -4,7 +4,7 @@ use super::figures::sheet;
 use super::kit::{FormData, FormField, PageLanguage, language_code, url};
 use super::layout::render_page;
 use super::{PageState, protocol};
-use crate::format_time_of_day;
+use crate::desk::format_time_of_day;
 use axum::Router;
 use axum::extract::State;
 use axum::http::StatusCode;

@@ -4,8 +4,8 @@ use super::figures::{FigureRow, other_constituency_numbers, parse_figures, rende
 use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, members};
-use crate::scanner::ScannerCount;
-use crate::scanner_secrecy::WithheldReason;
+use crate::count::WithheldReason;
+use crate::storage::ScannerCount;
 use crate::{Field, Figures};
 use axum::Router;
 use axum::extract::State;

@@ -1,12 +1,12 @@
 //! The printed slip of a case. It proves that the case was filed, and tells the person what happens next.
 
 use super::{describe_status, kind_title, slip_path};
-use crate::cases::{CaseKind, FiledCase};
 use crate::pages::PageState;
 use crate::pages::kit::{PageLanguage, error_notice, language_code, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, paper_languages, render_print_button};
 use crate::pages::protocol::render_letterhead;
+use crate::storage::{CaseKind, FiledCase};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};

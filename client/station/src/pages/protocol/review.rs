@@ -2,12 +2,12 @@
 
 use super::entry::messages;
 use super::{render_figures_beside, render_restart};
-use crate::cases::CaseKind;
 use crate::count::BallotRemark;
 use crate::pages::figures::{FigureRow, field_groups, field_name, votes_title};
 use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::reports::split_numbers;
 use crate::pages::{PageState, members};
+use crate::storage::CaseKind;
 use crate::{Count, DeskError, Field, Figures, Sheet};
 use maud::{Markup, html};
 use tamga_ledger::ids::KeyId;

@@ -1,9 +1,10 @@
 //! The forms for the reports that a unit's members can make next.
 
 use super::{EARLY, SIGN_ANYWAY, WARNED, can_follow, closing, counters, visitors_label};
+use crate::Day;
+use crate::desk::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, members};
-use crate::{Day, format_time_of_day};
 use maud::{Markup, html};
 use tamga_ledger::kinds::Phase;
 use tamga_words::{Language, say};

@@ -5,10 +5,11 @@
 
 use super::closing::ClosingRecords;
 use super::{EARLY, can_follow, counters, describe_outcome, phase_name, setup, warn};
+use crate::desk::format_time_of_day;
 use crate::pages::PageState;
 use crate::pages::kit::FormData;
 use crate::pages::members::{self, MemberRole};
-use crate::{Day, ReportOutcome, format_time_of_day};
+use crate::{Day, ReportOutcome};
 use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
 use tamga_keys::Key;
 use tamga_ledger::kinds::{self, Counters, Phase, StationPhase};

@@ -1,0 +1,83 @@
+//! A device's card: the public details that the registry needs before election day.
+
+use ed25519_dalek::SigningKey;
+use serde::{Deserialize, Serialize};
+use tamga_author::counting::OpeningKey;
+use tamga_ledger::ids::{Digest, PublicKey, Signature};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::{self, Domain};
+
+/// Maximum size of a card file.
+pub const CARD_BYTES_MAX: u64 = 4_096;
+
+/// A device's station, unit and public keys. The card is signed with the device's record key, which the commission
+/// registers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StationCard {
+    format: String,
+    /// The device's station.
+    pub station: u32,
+    /// The device's unit within the station.
+    pub unit: u32,
+    /// The key that signs identifications.
+    pub record_key: PublicKey,
+    /// The key to which the station's offline voter list is encrypted.
+    pub opening_key: Digest,
+    /// The SHA-256 of the TLS public key that the device presents to the registry.
+    pub tls_spki_sha256: Digest,
+    proof: Signature,
+}
+
+/// The error for a file that is not a validly signed card.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("station_card")]
+#[error("this is no device's card, or it was altered; make it again with tamga station card")]
+pub struct CardInvalid;
+
+impl StationCard {
+    const FORMAT: &str = "tamga-station-card/v1";
+
+    /// Creates and signs the card for the device that holds the signing key `record`.
+    #[must_use]
+    pub fn make(unit: UnitId, record: &SigningKey, tls_spki_sha256: Digest) -> Self {
+        let mut card = Self {
+            format: Self::FORMAT.to_owned(),
+            station: unit.station,
+            unit: unit.unit,
+            record_key: sign::public_key(record),
+            opening_key: *OpeningKey::from_record_key(record).public(),
+            tls_spki_sha256,
+            proof: Signature([0; 64]),
+        };
+        card.proof = sign::sign(record, Domain::Card, card.text().as_bytes());
+        card
+    }
+
+    /// Parses a card and verifies its signature.
+    ///
+    /// # Errors
+    /// [`CardInvalid`] if the format or the signature is wrong.
+    pub fn from_json(bytes: &[u8]) -> Result<Self, CardInvalid> {
+        let card: Self = serde_json::from_slice(bytes).map_err(|_| CardInvalid)?;
+        if card.is_valid() { Ok(card) } else { Err(CardInvalid) }
+    }
+
+    /// Whether the card has the right format and is signed with its own record key.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        self.format == Self::FORMAT && sign::verify(&self.record_key, Domain::Card, self.text().as_bytes(), &self.proof)
+    }
+
+    /// Returns the device's unit.
+    #[must_use]
+    pub const fn unit_id(&self) -> UnitId {
+        UnitId { station: self.station, unit: self.unit }
+    }
+
+    fn text(&self) -> String {
+        let Self { station, unit, record_key, opening_key, tls_spki_sha256, .. } = self;
+        format!("station {station}/{unit}\nrecord {record_key}\nopens {opening_key}\ntls {tls_spki_sha256}\n")
+    }
+}

@@ -1,0 +1,223 @@
+//! The station's side of the connection to the registry.
+
+use crate::protocol::{
+    MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, SURNAME_PATH, SurnameRequest, SurnameResponse, VOTER_LIST_PATH,
+    Voter,
+};
+use crate::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
+use crate::{
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, StationCard, SurnameCheck, SurnameFuture,
+    TlsIdentity, VOTER_LIST_BYTES_MAX,
+};
+use axum::body::{Body, Bytes};
+use ed25519_dalek::SigningKey;
+use http::{Response, StatusCode};
+use serde::Serialize;
+use serde_json::{Map, Value};
+use std::fmt::Display;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tamga_author::registry::{PersonalNumber, RegistryError};
+use tamga_device::pin;
+use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_platform::clock::Clock;
+use tamga_web::tls::{connect, exchange};
+use tokio::time::{Instant, timeout};
+use tokio_rustls::TlsConnector;
+use zeroize::Zeroizing;
+
+const DOWNLOAD_WITHIN: Duration = Duration::from_secs(30);
+/// How long to wait before trying surname checks again, after the registry has answered that it has no names.
+const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
+
+/// A client for a registry at one address, with a pinned TLS key.
+pub struct RegistryClient {
+    address: String,
+    tls: TlsConnector,
+    signer: Option<RequestSigner>,
+    /// When the registry last answered that it does not check surnames.
+    found_no_names: Mutex<Option<Instant>>,
+}
+
+struct RequestSigner {
+    election: ElectionId,
+    key: SigningKey,
+    clock: Arc<dyn Clock>,
+}
+
+impl RegistryClient {
+    /// Creates a client for the registry at `HOST:PORT`, which must present the given key.
+    ///
+    /// # Errors
+    /// Fails if the device's TLS key cannot be used.
+    pub fn new(address: &str, registry_spki_sha256: Digest, own: &TlsIdentity) -> Result<Self, rustls::Error> {
+        let config = pin::mutual_client_config(registry_spki_sha256, own.chain(), own.private_key()?)?;
+        Ok(Self {
+            address: address.to_owned(),
+            tls: TlsConnector::from(Arc::new(config)),
+            signer: None,
+            found_no_names: Mutex::default(),
+        })
+    }
+
+    /// Makes the client sign every request with the device's record key. A registry that does not check signatures
+    /// still accepts signed requests.
+    #[must_use]
+    pub fn with_signing_key(self, election: ElectionId, key: SigningKey, clock: Arc<dyn Clock>) -> Self {
+        Self { signer: Some(RequestSigner { election, key, clock }), ..self }
+    }
+
+    /// Downloads the signed offline voter list for the device on `card`. The list is encrypted for that device, so the
+    /// request needs no signature. Read the result with [`VoterListFile`](crate::VoterListFile).
+    ///
+    /// Returns `None` if this registry offers no lists, or the station has no voters.
+    ///
+    /// # Errors
+    /// [`RegistryError::Refused`] if the ledger does not list the device (yet), [`RegistryError::Revoked`] if its key
+    /// has been revoked, and [`RegistryError::Unavailable`] if the download should be retried.
+    pub async fn download_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, RegistryError> {
+        let download = self.post(VOTER_LIST_PATH, card, VOTER_LIST_BYTES_MAX as usize);
+        let response = timeout(DOWNLOAD_WITHIN, download).await.map_err(unavailable)??;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(None);
+        }
+        check_status(response.status(), response.body())?;
+        Ok(Some(response.into_body().into()))
+    }
+
+    async fn ask(&self, payload: &RequestBody) -> Result<Option<AttestationResponse>, RegistryError> {
+        let response = self.post(PATH, payload, MESSAGE_BYTES_MAX).await?;
+        parse_reply(response.status(), response.body())
+    }
+
+    /// Sends a surname check. Only a connection failure is an error. An unexpected response, for example from an older
+    /// registry, yields `Unknown` so that the clerk can continue.
+    async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
+        let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            *self.found_no_names.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+        let reply = serde_json::from_slice::<SurnameResponse>(response.body()).ok();
+        Ok(reply.filter(|_| response.status() == StatusCode::OK).map_or(SurnameCheck::Unknown, |reply| reply.result))
+    }
+
+    async fn post(
+        &self,
+        path: &str,
+        payload: &(impl Serialize + Sync),
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, RegistryError> {
+        let body = Zeroizing::new(serde_json::to_vec(payload).map_err(unavailable)?);
+        let response = self.send(path, &body, None, bytes_max).await?;
+        // A wrong clock at the station must not stop the voting, so sign again with the registry's time.
+        match signature::time_ms(response.headers()).filter(|_| response.status() == StatusCode::UNAUTHORIZED) {
+            Some(registry_ms) => self.send(path, &body, Some(registry_ms), bytes_max).await,
+            None => Ok(response),
+        }
+    }
+
+    /// Sends one request on a new connection. Voters arrive about once a minute, so connections are not reused.
+    async fn send(
+        &self,
+        path: &str,
+        body: &[u8],
+        time_ms: Option<u64>,
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, RegistryError> {
+        let stream = connect(&self.address, pin::SERVER_NAME, &self.tls).await.map_err(unavailable)?;
+        let mut request = http::Request::post(path)
+            .header(http::header::HOST, &self.address)
+            .header(http::header::CONTENT_TYPE, "application/json");
+        if let Some(RequestSigner { election, key, clock }) = &self.signer {
+            let time_ms = time_ms.unwrap_or_else(|| clock.now_ms());
+            let signature = sign_request(key, election, time_ms, body);
+            request = request.header(TIME_HEADER, time_ms).header(SIGNATURE_HEADER, signature.to_string());
+        }
+        let request = request.body(Body::from(body.to_vec())).map_err(unavailable)?;
+        exchange(stream, request, bytes_max).await.map_err(unavailable)
+    }
+}
+
+/// Parses the registry's response. Only status 200 with a JSON object that has a `voter` key counts as success. The
+/// check is strict because a gateway may return an error with a success status. Mistaking such an error for "not on any
+/// roll" would turn voters away.
+fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResponse>, RegistryError> {
+    check_status(status, body)?;
+    let mut reply: Map<String, Value> = serde_json::from_slice(body).map_err(unavailable)?;
+    let voter = reply.remove("voter").ok_or_else(|| unavailable("its reply has no key `voter`"))?;
+    if voter.is_null() && reply.get("error").is_some_and(|error| !error.is_null()) {
+        return Err(unavailable("its reply reports an error"));
+    }
+    Ok(serde_json::from_value::<Option<Voter>>(voter).map_err(unavailable)?.map(AttestationResponse::from))
+}
+
+fn check_status(status: StatusCode, body: &[u8]) -> Result<(), RegistryError> {
+    match status {
+        StatusCode::OK => Ok(()),
+        StatusCode::FORBIDDEN if body == REVOKED.as_bytes() => Err(RegistryError::Revoked),
+        StatusCode::FORBIDDEN => Err(RegistryError::Refused),
+        _ => Err(unavailable(format!("it answers {status}"))),
+    }
+}
+
+fn unavailable(error: impl Display) -> RegistryError {
+    RegistryError::Unavailable(error.to_string())
+}
+
+impl Attestor for RegistryClient {
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
+        let AttestationRequest { unit, device, method } = request;
+        let payload =
+            RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
+        Box::pin(async move { self.ask(&payload).await })
+    }
+
+    fn can_check_surnames(&self) -> bool {
+        let found_no_names = *self.found_no_names.lock().unwrap_or_else(PoisonError::into_inner);
+        found_no_names.is_none_or(|at| at.elapsed() > RETRY_NAMES_AFTER)
+    }
+
+    fn check_surname<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        letters: &'a str,
+        request: AttestationRequest,
+    ) -> SurnameFuture<'a> {
+        let payload = SurnameRequest {
+            personal_number: number.to_text(),
+            station: request.unit.station,
+            unit: request.unit.unit,
+            device: request.device,
+            letters: letters.to_owned(),
+        };
+        Box::pin(async move { self.ask_surname(&payload).await })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_status_200_with_the_key_voter_is_an_answer() {
+        let parse = |status, body: &str| parse_reply(StatusCode::from_u16(status).unwrap(), body.as_bytes());
+        for body in [r#"{"voter":null}"#, r#"{"voter":null,"error":null,"request":7}"#] {
+            assert!(matches!(parse(200, body), Ok(None)), "{body}");
+        }
+        for (status, body) in [
+            (200, "{}"),
+            (200, r#"{"error":"database timeout","code":17}"#),
+            (200, r#"{"voter":null,"error":"database timeout"}"#),
+            (200, r#"{"Voter":null}"#),
+            (200, r#"{"voter":{}}"#),
+            (200, "[null]"),
+            (200, "null"),
+            (202, r#"{"status":"queued"}"#),
+            (202, r#"{"voter":null}"#),
+            (204, ""),
+            (429, ""),
+        ] {
+            assert!(matches!(parse(status, body), Err(RegistryError::Unavailable(_))), "{status} {body}");
+        }
+    }
+}

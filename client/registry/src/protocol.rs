@@ -1,0 +1,98 @@
+//! The protocol between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with the registry's key pinned.
+//!
+//! ```text
+//! POST /v1/attestations                                    signed in the headers: see `signature`
+//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "method": 4 }
+//! ─► 200 { "voter": null }                                 not on any roll
+//! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
+//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 retry
+//!
+//! POST /v1/surname-checks                                  signed in the same way
+//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "letters": "…" }
+//! ─► 200 { "result": "match" | "no-match" | "unknown" | "too-many-guesses" };  404 this registry has no names
+//!
+//! POST /v1/voter-list                                      the body is the device's card
+//! ─► 200 the signed offline voter list, encrypted for that device;  403 not registered;  404 no list
+//! ```
+//!
+//! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
+
+use crate::{AttestationResponse, SurnameCheck};
+use serde::{Deserialize, Serialize};
+use tamga_author::registry::RollEntry;
+use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
+use tamga_ledger::kinds::Attestation;
+
+pub(crate) const PATH: &str = "/v1/attestations";
+pub(crate) const SURNAME_PATH: &str = "/v1/surname-checks";
+pub(crate) const VOTER_LIST_PATH: &str = "/v1/voter-list";
+/// The maximum size of a request or response body.
+pub(crate) const MESSAGE_BYTES_MAX: usize = 4_096;
+/// The body of the 403 response to a revoked device.
+pub(crate) const REVOKED: &str = "key-revoked\n";
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RequestBody {
+    pub(crate) personal_number: String,
+    pub(crate) station: u32,
+    pub(crate) unit: u32,
+    pub(crate) device: KeyId,
+    pub(crate) method: u8,
+}
+
+impl Drop for RequestBody {
+    fn drop(&mut self) {
+        zeroize::Zeroize::zeroize(&mut self.personal_number);
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SurnameRequest {
+    pub(crate) personal_number: String,
+    pub(crate) station: u32,
+    pub(crate) unit: u32,
+    pub(crate) device: KeyId,
+    pub(crate) letters: String,
+}
+
+impl Drop for SurnameRequest {
+    fn drop(&mut self) {
+        zeroize::Zeroize::zeroize(&mut self.personal_number);
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SurnameResponse {
+    pub(crate) result: SurnameCheck,
+}
+
+#[derive(Serialize)]
+pub(crate) struct ResponseBody {
+    pub(crate) voter: Option<Voter>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Voter {
+    tag: Tag,
+    home_station: u32,
+    registry: KeyId,
+    at_ms: u64,
+    nonce: Nonce,
+    signature: Signature,
+}
+
+impl From<AttestationResponse> for Voter {
+    fn from(AttestationResponse { voter, attestation }: AttestationResponse) -> Self {
+        let Attestation { registry, at_ms, nonce, signature } = attestation;
+        Self { tag: voter.tag, home_station: voter.home_station, registry, at_ms, nonce, signature }
+    }
+}
+
+impl From<Voter> for AttestationResponse {
+    fn from(Voter { tag, home_station, registry, at_ms, nonce, signature }: Voter) -> Self {
+        let attestation = Attestation { registry, at_ms, nonce, signature };
+        Self { voter: RollEntry { tag, home_station }, attestation }
+    }
+}

@@ -1,0 +1,113 @@
+//! Recognises the lines of a protocol form that the station can fill in itself.
+//!
+//! A form has codes, titles and relations, but nothing that says what a line counts, and forms in the ledger cannot
+//! change. A line is therefore recognised by its title in any of the three languages, so rewording one translation does
+//! no harm. A line whose titles have different meanings is not recognised. The known titles are in
+//! `client/data/known-lines.txt`.
+
+use tamga_ledger::kinds::FormLine;
+
+/// A quantity that a form line can hold and that the station already knows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LineQuantity {
+    Listed,
+    AdmittedOwn,
+    AdmittedOther,
+    PrintedOwn,
+    PrintedOther,
+    Spoiled,
+    /// The number of ballots for other constituencies that were found in the ballot boxes. The station program checks
+    /// this protocol line, but does not fill it in.
+    CountedOther,
+}
+
+/// The titles of the protocol form lines that the station can fill in itself.
+const TITLES: &str = include_str!("../../../data/known-lines.txt");
+
+impl LineQuantity {
+    /// Parses a quantity's name as it is written in `known-lines.txt`.
+    fn from_name(name: &str) -> Option<Self> {
+        Some(match name {
+            "listed" => Self::Listed,
+            "admitted-own" => Self::AdmittedOwn,
+            "admitted-other" => Self::AdmittedOther,
+            "printed-own" => Self::PrintedOwn,
+            "printed-other" => Self::PrintedOther,
+            "spoiled" => Self::Spoiled,
+            "counted-other" => Self::CountedOther,
+            _ => return None,
+        })
+    }
+}
+
+/// Returns the quantity that a form line counts, judging by its title. Returns `None` if the title is not recognised in
+/// any language, or if its translations suggest different quantities.
+pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
+    let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| normalise_title(title));
+    let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));
+    let known = |title: &String| {
+        rows().find(|(_, known)| normalise_title(known) == *title).and_then(|(name, _)| LineQuantity::from_name(name))
+    };
+    let mut found = titles.iter().filter_map(known);
+    let first = found.next()?;
+    found.all(|other| other == first).then_some(first)
+}
+
+/// Normalises a title to lower-case words with single spaces, treating Russian ё as е.
+fn normalise_title(title: &str) -> String {
+    let one = |letter| if letter == '\u{451}' { '\u{435}' } else { letter };
+    let title: String = title.to_lowercase().chars().map(one).collect();
+    let words = title.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "a test")]
+
+    use super::*;
+    use tamga_author::election::{FormFile, shipped_form};
+    use tamga_ledger::kinds::Form;
+
+    fn shipped(code: &str) -> Form {
+        FormFile::parse(code, shipped_form(code).unwrap().text).unwrap().form
+    }
+
+    #[test]
+    fn shipped_lines_are_known_by_each_title_alone() {
+        let form = shipped("kg-2025-rehearsal");
+        let expected = [
+            Some(LineQuantity::Listed),
+            Some(LineQuantity::AdmittedOwn),
+            Some(LineQuantity::AdmittedOther),
+            Some(LineQuantity::PrintedOwn),
+            Some(LineQuantity::PrintedOther),
+            Some(LineQuantity::Spoiled),
+            None,
+            Some(LineQuantity::CountedOther),
+        ];
+        for language in 0..3 {
+            let found = form.lines.iter().map(|line| {
+                let mut line = line.clone();
+                for (index, title) in
+                    [&mut line.title.ky, &mut line.title.ru, &mut line.title.en].into_iter().enumerate()
+                {
+                    *title = if index == language { title.to_uppercase().replace(',', " –") } else { "?".to_owned() };
+                }
+                line_quantity(&line)
+            });
+            let found: Vec<_> = found.collect();
+            assert_eq!(found[..8], expected);
+            assert!(found[8..].iter().all(Option::is_none));
+        }
+        assert_eq!(line_quantity(&shipped("ru-20fz-12").lines[0]), Some(LineQuantity::Listed));
+    }
+
+    #[test]
+    fn titles_that_contradict_each_other_mean_nothing() {
+        let lines = shipped("kg-2025-rehearsal").lines;
+        let mut line = lines[5].clone();
+        line.title.ru.clone_from(&lines[0].title.ru);
+        assert_eq!(line_quantity(&line), None);
+    }
+}

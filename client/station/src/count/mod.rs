@@ -1,0 +1,236 @@
+//! Takes the hand count into the ledger: it is entered twice, reconciled, signed by each member in turn, and sent.
+//!
+//! ```text
+//! first member types ─► second member types ─► differences are resolved ─► draft ─► signatures ─► device
+//! ```
+//!
+//! Each step is saved in the station journal before it is shown, so a power cut loses at most the page being typed. A
+//! signed protocol is held here until the embargo has ended, because the ledger permanently refuses counts that arrive
+//! earlier.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
+//! | `known_lines` | recognises the form lines that the station can fill in itself |
+//! | `ballot_checks` | compares the counted ballots with those handed out |
+//! | `signing` | drafts, signs and sends the protocol |
+//! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
+//! | `secrets` | the seed and, up to rules version 3, the part |
+//! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
+//! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
+
+mod ballot_checks;
+mod known_lines;
+mod proofs;
+mod scanner;
+mod scanner_secrecy;
+mod secrets;
+mod sheet;
+mod signing;
+
+pub(crate) use ballot_checks::BallotRemark;
+pub(crate) use scanner::ScannerError;
+pub(crate) use scanner_secrecy::WithheldReason;
+pub use sheet::{Remark, Sheet};
+
+use crate::desk::{Desk, DeskError};
+use crate::storage::{Count, Day, Field, Figures, MemberFigures};
+use known_lines::{LineQuantity, line_quantity};
+use std::collections::BTreeSet;
+use tamga_ledger::kinds::{Form, FormLine};
+
+/// Returns the figure for a form line, if it can be taken from the station's own data, such as its counters.
+fn known_figure(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
+    // Exclude voters who left without a ballot, or the lines would not add up.
+    let [own, other] = day.admitted();
+    let [own_left, other_left] = day.without_ballot();
+    // Before the unit closes, the counters come from an interim balance and may be out of date.
+    let counters = day.counters.as_ref().filter(|_| day.is_closed());
+    match line_quantity(line)? {
+        LineQuantity::Listed => day.list_total.or(listed),
+        LineQuantity::AdmittedOwn => Some(own.saturating_sub(own_left)),
+        LineQuantity::AdmittedOther => Some(other.saturating_sub(other_left)),
+        LineQuantity::PrintedOwn => counters.map(|counters| counters.printed_own),
+        LineQuantity::PrintedOther => counters.map(|counters| counters.printed_other),
+        LineQuantity::Spoiled => counters.map(|counters| counters.spoiled),
+        LineQuantity::CountedOther => None,
+    }
+}
+
+impl Desk {
+    /// Returns the newest version of each of the election's forms.
+    #[must_use]
+    pub fn forms(&self) -> Vec<&Form> {
+        let forms = self.definition().forms();
+        let newer = |form: &Form| forms.keys().any(|(code, version)| *code == form.code && *version > form.version);
+        forms.values().filter(|form| !newer(form)).collect()
+    }
+
+    /// Returns the layout of the unit's protocol, or `None` if the election defines no form.
+    ///
+    /// If members have started entering figures, the form that they started with is used. Otherwise `form` gives the
+    /// code of the form to use. The layout covers every constituency whose ballots were handed out, plus the
+    /// constituencies in `also`.
+    #[must_use]
+    pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
+        let day = self.day();
+        let forms = self.forms();
+        let typed = day.count.as_ref();
+        let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
+        let form = *forms.iter().find(|form| code == Some(form.code.as_str())).or_else(|| forms.first())?;
+        let home = self.definition().shown_constituency(self.unit().station);
+        let handed_out = day.visits_with_ballot().map(|visit| visit.constituency);
+        // A correction starts with the constituencies of the protocol that it replaces.
+        let corrected = day.corrected.as_ref().filter(|_| typed.is_none_or(|count| !count.has_begun()));
+        let counts = typed.into_iter().chain(corrected);
+        let fields = counts.flat_map(|count| &count.typed).flat_map(|typed| typed.figures.keys());
+        let others: BTreeSet<u32> =
+            handed_out.chain(fields.map(|field| field.constituency)).chain(also.iter().copied()).collect();
+        let others = others.into_iter().filter(|number| *number != home);
+        let others = others.filter_map(|number| self.definition().constituency(number)).collect();
+        Some(Sheet { form, own: self.definition().constituency(home), others })
+    }
+
+    /// Returns the protocol figures that the desk already knows, so that members do not have to enter them.
+    #[must_use]
+    pub fn known_figures(&self, sheet: &Sheet<'_>) -> Figures {
+        let day = self.day();
+        let listed = self.listed().and_then(|listed| u32::try_from(listed).ok());
+        let lines = (0..).zip(&sheet.form.lines);
+        lines
+            .filter_map(|(place, line)| Some((Field { constituency: 0, place }, known_figure(&day, listed, line)?)))
+            .collect()
+    }
+
+    /// Stores one member's figures and returns whether they were accepted. Only two sets of figures are accepted, and
+    /// they must come from different members.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub fn type_in(&self, sheet: &Sheet<'_>, by: &str, figures: Figures) -> Result<bool, DeskError> {
+        let mut is_accepted = false;
+        self.journal().update(|day| {
+            let count = day.count.get_or_insert_default();
+            is_accepted = count.typed.len() < 2 && count.typed.iter().all(|typed| typed.by != by);
+            if is_accepted {
+                count.form.clone_from(&sheet.form.code);
+                count.typed.push(MemberFigures { by: by.to_owned(), figures });
+            }
+        })?;
+        Ok(is_accepted)
+    }
+
+    /// Stores the figures that members have rechecked against the paper protocol. Has no effect once the protocol has
+    /// been drafted for signing.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub fn resolve_figures(&self, figures: Figures) -> Result<(), DeskError> {
+        let resolve = |day: &mut Day| {
+            if let Some(count) = day.count.as_mut().filter(|count| count.draft.is_empty()) {
+                count.settled.extend(figures);
+            }
+        };
+        Ok(self.journal().update(resolve)?)
+    }
+
+    /// Discards the entered figures. Does nothing once the protocol is fully signed, unless the ledger has rejected it.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub fn type_again(&self) -> Result<(), DeskError> {
+        let reset = |day: &mut Day| {
+            if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
+                let attachments = count.accepted_proofs();
+                *count =
+                    Count { corrects: count.corrects, explanation: count.explanation, attachments, ..Count::default() };
+            }
+        };
+        Ok(self.journal().update(reset)?)
+    }
+
+    /// Discards the draft so that other signers can be chosen, for example when a member has gone home or the ledger
+    /// rejects a key. The figures are kept. Has no effect if the protocol is fully signed and the ledger has not
+    /// rejected it.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the journal cannot be written.
+    pub fn choose_signers(&self) -> Result<(), DeskError> {
+        let choose = |day: &mut Day| {
+            if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
+                count.discard_draft();
+            }
+        };
+        Ok(self.journal().update(choose)?)
+    }
+
+    /// Starts correcting the protocol that is already in the ledger. `explanation` is a reason code from 1 to 7
+    /// (docs/guides/election-day.md).
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the station's files cannot be written.
+    pub fn correct(&self, explanation: u32) -> Result<(), DeskError> {
+        self.promote_corrected_part()?;
+        let correct = |day: &mut Day| {
+            if let Some(count) = day.count.take_if(|count| count.is_recorded()) {
+                let attachments = count.accepted_proofs();
+                day.count = Some(Count { corrects: count.record(), explanation, attachments, ..Count::default() });
+                day.corrected = Some(count);
+            }
+        };
+        Ok(self.journal().update(correct)?)
+    }
+
+    /// Abandons a correction that is not fully signed or that the ledger rejected. The earlier protocol stays in force
+    /// and can be printed again.
+    ///
+    /// # Errors
+    /// [`DeskError::Book`] if the station's files cannot be written.
+    pub fn keep_protocol(&self) -> Result<(), DeskError> {
+        let mut journal = self.journal();
+        let day = journal.day();
+        if day.corrected.is_none() || !day.count.as_ref().is_some_and(Count::can_be_given_up) {
+            return Ok(());
+        }
+        // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
+        self.discard_next_part()?;
+        journal.update(|day| day.count = day.corrected.take())?;
+        self.set_protocol_refusal(None);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::{MemberReport, Visit, VisitState};
+    use tamga_ledger::ids::{RecordId, RollLeaf};
+    use tamga_ledger::record::Title;
+
+    #[test]
+    fn who_left_without_a_ballot_is_not_in_the_lines_that_have_to_add_up_with_ballots() {
+        let visit = |id: u8, progress: VisitState| {
+            let records = vec![RecordId([id; 32])];
+            let leaves = Vec::new();
+            let progress = progress as u8;
+            let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
+            (RollLeaf([id; 16]), visit)
+        };
+        let title = ["?", "?", "Identified, own constituency"].map(str::to_owned);
+        let [ky, ru, en] = title;
+        let line = FormLine { code: "2".to_owned(), title: Title { ky, ru, en }, discloses: 0 };
+        let mut day = Day { visits: [visit(1, VisitState::Given), visit(2, VisitState::Due)].into(), ..Day::default() };
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(2), 1));
+
+        let record = RecordId([3; 32]);
+        let about = Some(RecordId([2; 32]));
+        let leaf = None;
+        let elsewhere = None;
+        let named = None;
+        day.reports.push(MemberReport { record, phase: 0, at_ms: 2, leaf, refusal: 0, elsewhere, about, named });
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(1), 0));
+        assert_eq!(day.admitted(), [2, 0], "nothing undoes that");
+        day.reports[0].refusal = 159;
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(2), 1), "the ledger has refused it");
+    }
+}

@@ -1,0 +1,109 @@
+//! The counts of a ballot scanner that does not send them to the ledger itself (rules version 4).
+//!
+//! ```text
+//! entered (can be replaced) ─► signed with the closing report ─► batch ─► closing ─► embargo ends ─► opening
+//! ```
+//!
+//! The batch only commits to the counts. The opening reveals those of the unit's own constituency, unless there are so
+//! few ballots that it would reveal votes. It is also withheld if it may lack a few ballots (`scanner_secrecy`).
+
+use crate::desk::{Desk, DeskError};
+use crate::storage::{ScannerCount, TrackedRecord};
+use std::io;
+use tamga_author::counting::{BatchBuilder, CountingError, CountsByConstituency, UnitSeed};
+use tamga_ledger::kinds::{BallotBatch, CELL_BALLOTS_MAX, TotalOpening};
+use tamga_ledger::sign::Signer;
+use tamga_platform::entropy::random_bytes;
+
+/// The reason a scanner's counts were not saved.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("scanner_counts")]
+pub(crate) enum ScannerError {
+    /// The scanner's counts cannot be entered: the unit has no working scanner, the unit has not opened, or the counts
+    /// have already been entered.
+    #[error("the scanner's counts cannot be entered now")]
+    NotExpected,
+    /// The counts are not valid for the election's ballots.
+    #[error(transparent)]
+    Counts(#[from] CountingError),
+    /// The counts could not be stored.
+    #[error(transparent)]
+    Desk(#[from] DeskError),
+}
+
+impl Desk {
+    /// Whether the scanner's counts can be entered on this machine now.
+    pub(crate) fn expects_scanner_counts(&self) -> bool {
+        let scanner_sends = self.last_known_batches().is_some_and(|batches| batches.is_complete || batches.ballots > 0);
+        self.can_report_scanner_failure() && !scanner_sends && self.day().has_begun()
+    }
+
+    /// Stores the scanner's final counts in place of any earlier ones. Constituencies without ballots may be omitted.
+    pub(crate) fn enter_scanner_counts(&self, mut counts: CountsByConstituency) -> Result<(), ScannerError> {
+        if !self.expects_scanner_counts() {
+            return Err(ScannerError::NotExpected);
+        }
+        let is_too_large = |counts: &Vec<u64>| counts.iter().any(|count| *count > u64::from(CELL_BALLOTS_MAX));
+        if let Some((constituency, _)) = counts.iter().find(|(_, counts)| is_too_large(counts)) {
+            return Err(CountingError::Papers(*constituency).into());
+        }
+        let seed = random_bytes(self.entropy());
+        self.commit_scanner_counts(&counts, seed)?;
+        counts.retain(|_, counts| counts.iter().any(|count| *count > 0));
+        let mut annex = self.annex();
+        if annex.content().scanner.is_signed() {
+            return Err(ScannerError::NotExpected);
+        }
+        let entered = ScannerCount { counts: Some(counts), seed, ..ScannerCount::default() };
+        Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
+    }
+
+    /// Builds a single ballot batch that covers all of the unit's ballots. Also builds the opening for the station's
+    /// shown constituency, if there are enough ballots for its counts to be published.
+    fn commit_scanner_counts(
+        &self,
+        counts: &CountsByConstituency,
+        seed: [u8; 32],
+    ) -> Result<(BallotBatch, Option<TotalOpening>), CountingError> {
+        let mut builder = BatchBuilder::new(UnitSeed::new(seed), self.definition())?;
+        let batch = builder.batch(counts, true)?;
+        let own = builder.opening(self.definition().shown_constituency(self.unit().station));
+        let shown = own.filter(|own| own.papers() >= u64::from(self.election().cell_papers_min));
+        Ok((batch, shown.map(|opening| opening.body())))
+    }
+
+    /// Signs the ballot batch and its opening, and then sends the batch. Records that are already signed are signed
+    /// again only after a rejection. `shown` is the scanner count that the members checked. Nothing is signed if the
+    /// stored count no longer matches `shown`.
+    pub(crate) async fn sign_scanner_counts(
+        &self,
+        members: &[&dyn Signer],
+        shown: &ScannerCount,
+    ) -> Result<(), DeskError> {
+        let Some(counts) = &shown.counts else { return Ok(()) };
+        let (batch, opening) = self.commit_scanner_counts(counts, shown.seed).map_err(io::Error::other)?;
+        let mut signed = shown.clone();
+        if !shown.is_signed() {
+            signed.batch = Some(self.sign_tracked(members, &batch)?);
+        }
+        if !shown.is_signed() || shown.rejection().is_some() {
+            signed.opening = opening.map(|opening| self.sign_tracked(members, &opening)).transpose()?;
+        }
+        self.annex().update(|annex| {
+            if annex.scanner == *shown {
+                annex.scanner = signed;
+            }
+        })?;
+        match self.scanner_count().batch.filter(TrackedRecord::is_pending) {
+            Some(batch) => self.send_tracked(&batch).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the record that reveals the scanner's counts may be sent yet. Like a protocol, it must wait until the
+    /// embargo ends. It must also be safe to publish.
+    pub(crate) fn may_open_scanner_count(&self) -> bool {
+        let is_due = self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms();
+        is_due && self.scanner_count().is_recorded() && self.scanner_withholding().is_none()
+    }
+}

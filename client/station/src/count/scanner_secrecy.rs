@@ -1,0 +1,79 @@
+//! Decides whether the scanner's counts may leave this machine.
+//!
+//! If they lack a few of the unit's ballots, subtracting them from the hand count reveals those ballots, and the ledger
+//! shows who was admitted last. Nodes refuse such counts, but a node has then seen them. So the station applies the
+//! test of `State::withholds_scanner_counts` itself, in the strict form of rules version 5, under every version.
+
+use crate::desk::Desk;
+use crate::storage::{Count, Day, Figures};
+
+/// The reason why the scanner's counts are not published.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WithheldReason {
+    /// The scanner may have missed ballots, and only the hand protocol can show how many.
+    UntilHandProtocol,
+    /// The counts lack a few of the ballots of the hand protocol in force, or the nodes have refused them as unsafe.
+    WhileProtocolStands,
+}
+
+impl Desk {
+    /// Returns why the scanner's counts stay on this machine, or `None` if they are safe to publish or there are none
+    /// left to send.
+    pub(crate) fn scanner_withholding(&self) -> Option<WithheldReason> {
+        let scanner = self.scanner_count();
+        scanner.opening.as_ref().filter(|opening| opening.is_pending() && scanner.is_signed())?;
+        let day = self.day();
+        let home = self.definition().shown_constituency(self.unit().station);
+        let scanned_own: u64 = scanner.counts.as_ref()?.get(&home)?.iter().sum();
+        let in_force = self.hand_ballots_in_force(&day);
+        let is_refused = scanner.refused_at == Some(in_force.map_or(0, |hand| hand.leaf));
+        // A protocol or correction that is still being prepared already tells what the ledger will hold.
+        let is_next = |count: &&Count| !count.is_recorded() && (in_force.is_none() || count.corrects.is_some());
+        let typed = day.count.iter().filter(is_next).flat_map(typed_figures);
+        let is_typed_higher = typed.map(|figures| ballots_of(&figures, home)).any(|own| own > scanned_own);
+        let must_wait = match in_force {
+            Some(hand) => {
+                let small = 1..u64::from(self.election().cell_papers_min);
+                if is_refused || small.contains(&hand.own.saturating_sub(scanned_own)) {
+                    return Some(WithheldReason::WhileProtocolStands);
+                }
+                is_typed_higher
+            }
+            None => is_refused || is_typed_higher || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
+        };
+        must_wait.then_some(WithheldReason::UntilHandProtocol)
+    }
+}
+
+impl Day {
+    /// Whether the closing report and every other count of the voters agree that the scanner has all the ballots.
+    ///
+    /// A large gap is not safe either: voters who took their ballots away can make a small one look large.
+    fn accounts_for_every_voter(&self, scanned_own: u64, scanned: u64) -> bool {
+        let Some(closing) = self.counters.filter(|_| self.is_closed()) else { return false };
+        let [own_left, other_left] = self.without_ballot();
+        let is_covered = |[own, other]: [u32; 2]| {
+            let own = u64::from(own.saturating_sub(own_left));
+            own <= scanned_own && own + u64::from(other.saturating_sub(other_left)) <= scanned
+        };
+        let printed = u64::from(closing.printed_own) + u64::from(closing.printed_other);
+        is_covered(self.admitted())
+            && self.in_ledger().is_none_or(is_covered)
+            && u64::from(closing.signatures) <= scanned
+            && printed.saturating_sub(closing.spoiled.into()) <= scanned
+    }
+}
+
+/// Returns each member's figures, with the results of any recheck applied.
+fn typed_figures(count: &Count) -> impl Iterator<Item = Figures> {
+    count.typed.iter().map(|typed| {
+        let mut figures = typed.figures.clone();
+        figures.extend(&count.settled);
+        figures
+    })
+}
+
+fn ballots_of(figures: &Figures, constituency: u32) -> u64 {
+    let votes = figures.iter().filter(|(field, _)| field.constituency == constituency);
+    votes.map(|(_, votes)| u64::from(*votes)).sum()
+}

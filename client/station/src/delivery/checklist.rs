@@ -1,0 +1,75 @@
+//! Works out what remains to be done before the station's machine may be switched off.
+
+use crate::count::WithheldReason;
+use crate::desk::{Desk, DeskError};
+use crate::storage::{Count, Day, ProofStatus};
+use tamga_ledger::ids::RecordId;
+
+/// A task on the station's end-of-day checklist.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EveningTask {
+    /// Get the scanner's counts into the ledger, or report that the scanner has failed.
+    SendScannerCounts,
+    ClosePolls,
+    SignProtocol,
+    /// Wait until the ledger has accepted the protocol.
+    SendProtocol,
+    /// Submit the cell proofs for the hidden counts to the ledger, together with the holders' shares (rules version 4).
+    ProveHiddenCounts,
+    /// Give the commission the file that opens the hidden counts (rules versions 1 to 3).
+    HandOverPart,
+    /// Wait until every record has a verified receipt.
+    DeliverRecords,
+}
+
+impl Desk {
+    /// Returns the steps that apply to this unit, in order, and whether each is done.
+    pub(crate) fn checklist(&self) -> Vec<(EveningTask, bool)> {
+        let day = self.day();
+        let count = day.count.clone().unwrap_or_default();
+        let is_begun_here = count.has_begun() || count.corrects.is_some();
+        let is_filed_elsewhere = !is_begun_here && self.hand_ballots_in_ledger().is_some();
+        let mut tasks = Vec::new();
+        if self.has_scanner() {
+            tasks.push((EveningTask::SendScannerCounts, self.is_scanner_done(&day)));
+        }
+        tasks.push((EveningTask::ClosePolls, day.is_closed()));
+        tasks.push((EveningTask::SignProtocol, is_filed_elsewhere || (count.is_signed() && count.refusal == 0)));
+        tasks.push((EveningTask::SendProtocol, is_filed_elsewhere || count.is_recorded()));
+        tasks.extend(self.hidden_counts_task(&count));
+        tasks.push((EveningTask::DeliverRecords, self.not_sent() == 0 && self.waiting().is_empty()));
+        tasks
+    }
+
+    /// Returns whether the unit's day is over and nothing depends on this machine any more.
+    #[must_use]
+    pub fn can_switch_off(&self) -> bool {
+        self.checklist().iter().all(|(_, is_done)| *is_done)
+    }
+
+    fn is_scanner_done(&self, day: &Day) -> bool {
+        let scanner = self.scanner_count();
+        if scanner.is_signed() {
+            let is_withheld = self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
+            return scanner.is_recorded()
+                && (is_withheld || scanner.opening.is_none_or(|opening| !opening.is_pending()));
+        }
+        day.has_scanner_failed(self.unit()) || self.last_known_batches().is_some_and(|batches| batches.is_complete)
+    }
+
+    fn hidden_counts_task(&self, count: &Count) -> Option<(EveningTask, bool)> {
+        if self.has_rules_4() {
+            let status = count.proof_status();
+            let is_done = status == ProofStatus::Recorded;
+            return (status != ProofStatus::NotNeeded).then_some((EveningTask::ProveHiddenCounts, is_done));
+        }
+        // Even an empty cell has a blinding factor that the commission needs.
+        let has_cells = !count.protocol()?.cells.is_empty();
+        has_cells.then(|| (EveningTask::HandOverPart, self.annex().content().part_handed_over == count.record()))
+    }
+
+    /// Records that the commission has received the secret file needed to open this protocol's hidden counts.
+    pub(crate) fn mark_part_handed_over(&self, protocol: RecordId) -> Result<(), DeskError> {
+        Ok(self.annex().update(|annex| annex.part_handed_over = Some(protocol))?)
+    }
+}

@@ -1,0 +1,108 @@
+//! Delivers what the desk and the count have stored, in the background, and says when nothing is left (`checklist`).
+
+mod checklist;
+
+pub(crate) use checklist::EveningTask;
+
+use crate::count::WithheldReason;
+use crate::desk::{Desk, DeskError, RECEIPT_WITHIN};
+use std::time::{Duration, Instant};
+use tamga_device::DeliveryStage;
+use tamga_ledger::verdict::Refusal;
+use tokio::time::sleep;
+
+/// The interval between attempts to deliver stored records.
+pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
+/// How often the desk checks the ledger for reports about this unit that were submitted from another machine.
+const READ_EVERY: Duration = Duration::from_secs(60);
+
+impl Desk {
+    /// Makes one attempt to deliver the stored records, and applies their verdicts to the journal.
+    ///
+    /// # Errors
+    /// [`DeskError::Device`] if the nodes cannot be reached.
+    pub async fn deliver(&self) -> Result<(), DeskError> {
+        if let Ok(last_announced) = self.last_announced.try_lock() {
+            // The day's last voter has no successor to confirm their ballot. A disk error shows up at the next
+            // identification.
+            let _ = self.hand_out_after_timeout(*last_announced);
+        }
+        self.send_tracked_records().await?;
+        self.send_count().await?;
+        self.promote_corrected_part()?;
+        // Do this before the device discards refused records.
+        self.resend_unanswered().await?;
+        let mut failed = None;
+        let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
+            self.observe_node_time(&delivered.receipt.receipt);
+            let record = delivered.receipt.receipt.record_id();
+            let applied = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged));
+            if let Err(error) = applied.and_then(|()| self.apply_tracked_verdict(&record, &delivered.judged)) {
+                failed.get_or_insert(error);
+            }
+        };
+        self.device().deliver(RECEIPT_WITHIN, on_delivered).await?;
+        failed.map_or(Ok(()), |error| Err(error.into()))
+    }
+
+    /// Keeps delivering records to the nodes until the program exits. Also periodically fetches any of the unit's
+    /// reports that were not submitted from this machine.
+    pub async fn keep_delivering(&self) {
+        let mut read: Option<Instant> = None;
+        loop {
+            // Errors are ignored: while offline, the page shows what is waiting.
+            let delivered = self.deliver().await.is_ok();
+            let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
+            if delivered && due && self.catch_up().await.is_ok() {
+                read = Some(Instant::now());
+            }
+            sleep(DELIVER_EVERY).await;
+        }
+    }
+
+    /// Returns the number of records that no node has accepted yet. This includes cell proofs and scanner counts that
+    /// are waiting to be sent. It also includes the signed protocol, if the protocol was rejected or is being held back
+    /// by the embargo.
+    #[must_use]
+    pub fn not_sent(&self) -> usize {
+        let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());
+        self.device().not_sent() + protocol + self.proofs_not_sent() + self.tracked_not_sent()
+    }
+
+    /// Queues each tracked record that is due but not queued yet, and withdraws any that the nodes have refused.
+    async fn send_tracked_records(&self) -> Result<(), DeskError> {
+        let annex = self.annex().content().clone();
+        let held_back = annex.scanner.opening.as_ref().filter(|_| !self.may_open_scanner_count()).map(|held| held.id);
+        let pending: Vec<_> = annex.records().filter(|one| one.is_pending()).collect();
+        for record in pending {
+            let is_held_back = Some(record.id) == held_back;
+            let queued = self.device().stages().into_iter().find(|waiting| waiting.record == record.id);
+            match queued.map(|waiting| waiting.stage) {
+                None if !is_held_back => self.send_tracked(record).await?,
+                // The counts were queued while the connection was down, and the hand count has since shown a gap.
+                Some(DeliveryStage::NotSent) if is_held_back && self.scanner_withholding().is_some() => {
+                    self.device().withdraw(&record.id)?;
+                }
+                Some(DeliveryStage::Refused { code, text }) => {
+                    self.device().withdraw(&record.id)?;
+                    let is_withheld = code == Refusal::SmallCell.slug() && self.withhold_refused_opening(&record.id)?;
+                    if code != Refusal::Embargo.slug() && !is_withheld {
+                        self.reject_tracked(&record.id, text)?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts the records in the annex (extra state stored next to the station journal) that have no verdict and are
+    /// not queued for delivery. Scanner counts that will not be published are not counted.
+    fn tracked_not_sent(&self) -> usize {
+        let queued = self.device().waiting();
+        let is_withheld = self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
+        let annex = self.annex();
+        let unsent = annex.content().records().filter(|record| record.is_pending() && !queued.contains(&record.id));
+        unsent.filter(|record| !(is_withheld && annex.content().scanner.is_opening(&record.id))).count()
+    }
+}

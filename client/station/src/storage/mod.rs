@@ -1,0 +1,100 @@
+//! The files in a desk's folder, and the data that they hold. This module imports nothing else from the crate.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `encrypted_file` | the file format of the journal and its annex |
+//! | `journal` | [`Day`]: the voters, the reports and the ledger's verdicts |
+//! | `count` | [`Count`]: the hand count, its draft protocol and the signatures |
+//! | `attachments` | the records that accompany a protocol under rules version 4: its notice and its proofs |
+//! | `annex` | the scanner's counts, and the list of cases |
+//! | `cases` | one complaint, incident, dissenting opinion or disputed admission |
+//! | `tracked` | a record in the annex, from signing to verdict |
+
+mod annex;
+mod attachments;
+mod cases;
+mod count;
+mod encrypted_file;
+mod journal;
+mod tracked;
+
+pub(crate) use annex::{Annex, ScannerCount};
+pub(crate) use attachments::Attachment;
+pub use attachments::ProofStatus;
+pub(crate) use cases::{CaseKind, CaseStatement, FiledCase};
+pub(crate) use count::MemberSignature;
+pub use count::{Count, Field, Figures, MemberFigures};
+pub(crate) use encrypted_file::EncryptedFile;
+pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
+pub(crate) use journal::{StationJournal, listed_numbers};
+pub(crate) use tracked::TrackedRecord;
+
+use ed25519_dalek::SigningKey;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tamga_ledger::ids::ElectionId;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::Entropy;
+use zeroize::Zeroizing;
+
+/// A desk's folder. Every change is durable before its method returns.
+pub(crate) struct Storage {
+    disk: Arc<dyn Disk>,
+    folder: PathBuf,
+    journal: Mutex<StationJournal>,
+    annex: Mutex<EncryptedFile<Annex>>,
+}
+
+impl Storage {
+    /// Reads the journal and its annex, which are encrypted to the device's key.
+    pub(crate) fn open(
+        disk: Arc<dyn Disk>,
+        entropy: &Arc<dyn Entropy>,
+        folder: &Path,
+        device: &SigningKey,
+        election: &ElectionId,
+    ) -> io::Result<Self> {
+        let journal = Mutex::new(EncryptedFile::open(&disk, entropy, folder, device, election)?);
+        let annex = Mutex::new(EncryptedFile::open(&disk, entropy, folder, device, election)?);
+        Ok(Self { disk, folder: folder.to_owned(), journal, annex })
+    }
+
+    pub(crate) fn journal(&self) -> MutexGuard<'_, StationJournal> {
+        self.journal.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn annex(&self) -> MutexGuard<'_, EncryptedFile<Annex>> {
+        self.annex.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn contains(&self, name: &str) -> io::Result<bool> {
+        Ok(self.disk.list(&self.folder)?.iter().any(|file| file == name))
+    }
+
+    pub(crate) fn read_if_present(&self, name: &str, bytes_max: u64) -> io::Result<Option<Zeroizing<Vec<u8>>>> {
+        match self.disk.read(&self.folder.join(name), bytes_max) {
+            Ok(bytes) => Ok(Some(Zeroizing::new(bytes))),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Creates or replaces a file atomically.
+    pub(crate) fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.disk.replace(&self.folder.join(name), bytes)
+    }
+
+    pub(crate) fn rename(&self, from: &str, to: &str) -> io::Result<()> {
+        self.disk.rename(&self.folder.join(from), &self.folder.join(to))?;
+        self.disk.sync_dir(&self.folder)
+    }
+
+    pub(crate) fn remove_if_present(&self, name: &str) -> io::Result<()> {
+        match self.disk.remove(&self.folder.join(name)) {
+            Ok(()) => self.disk.sync_dir(&self.folder),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}

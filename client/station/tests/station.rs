@@ -1,0 +1,577 @@
+//! A unit's day at its desk: online, offline, after power cuts, in a browser and through a country's own identification
+//! device. The ledger's real rules judge every record.
+
+mod answers;
+mod confirmation;
+mod evening;
+mod interrupted;
+mod registry;
+mod scanner_secrecy;
+mod sealing;
+mod town;
+mod version_4;
+mod version_5;
+
+use crate::common::pages::{Browser, http, serve, signatures};
+use crate::common::{EMBARGO_MS, ORGANISATIONS, ROLL, genesis_plan, key, unit};
+use crate::node::NodeBehaviour;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_client::author::{GenesisDraft, close_phase, open_phase, phase, replace_phase};
+use tamga_client::counting::Part;
+use tamga_client::registry::{FileRegistry, Registry};
+use tamga_client::station::connection::{RegistryClient, RegistryServer, ServerError, TlsIdentity};
+use tamga_client::station::{
+    AttestationRequest, Attestor as _, Desk, DeskAnswer, LocalRegistry, ReportOutcome, StationCard,
+};
+use tamga_ledger::kinds::{Basis, Counters, DefinitionPart, Phase, StationPhase};
+use tamga_ledger::summary::paper_code;
+use tamga_ledger::trust::Trust;
+use tamga_platform::clock::{Clock, ManualClock};
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::entropy::{OsEntropy, SeededEntropy};
+use tokio::io::AsyncWriteExt as _;
+use town::{OWN, Town, ask, report, tag_keys};
+
+#[tokio::test]
+async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitted_once() {
+    let town = Town::new().await;
+    let desk = town.desk();
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::NotOpen);
+    assert_eq!(report(&desk, &open_phase(4)).await, ReportOutcome::Recorded(vec![]));
+
+    assert_eq!(ask(&desk, "10000000000001").await, OWN);
+    desk.keep_ballot().await.unwrap();
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::StillDue { constituency: 1, .. }));
+    // A voter whose ballot was announced counts as having received it when the next voter arrives.
+    assert_eq!(ask(&desk, "20000000000001").await, DeskAnswer::Ballot { constituency: 2, remote: true });
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::HadBallot { .. }));
+    assert!(matches!(ask(&desk, "40000000000001").await, DeskAnswer::OtherStation { station: 4, .. }));
+    assert_eq!(ask(&desk, "99999999999999").await, DeskAnswer::NotListed);
+    assert_eq!(town.admitted(), 2);
+
+    // The ledger admits a voter, its answer is lost, and then the power fails.
+    town.node.behave(NodeBehaviour::JudgesUnheard);
+    assert_eq!(ask(&desk, "10000000000002").await, DeskAnswer::NoAnswer);
+    drop(desk);
+    town.disk.power_loss();
+    town.cut(false);
+    let desk = town.desk();
+    assert_eq!(ask(&desk, "10000000000002").await, OWN, "the same question gets the same answer");
+    assert_eq!(town.admitted(), 3);
+
+    // The station is offline while the third voter is admitted elsewhere.
+    town.cut(true);
+    assert_eq!(ask(&desk, "10000000000003").await, DeskAnswer::NoLine);
+    assert_eq!(report(&desk, &phase(Phase::OfflineStart)).await, ReportOutcome::Kept);
+    {
+        let mut world = town.world.lock().unwrap();
+        let report = world.report(3, &open_phase(0));
+        world.accept(report);
+        let elsewhere = world.identify(3, "10000000000003");
+        world.accept(elsewhere);
+    }
+    assert_eq!(ask(&desk, "20000000000002").await, DeskAnswer::OnlyOwn);
+    assert_eq!(ask(&desk, "10000000000003").await, OWN);
+    assert_eq!(ask(&desk, "10000000000004").await, OWN);
+    drop(desk);
+    town.disk.power_loss();
+    let desk = town.desk();
+    assert!(matches!(ask(&desk, "10000000000003").await, DeskAnswer::HadBallot { .. }));
+    assert!(
+        matches!(ask(&desk, "10000000000004").await, DeskAnswer::StillDue { .. }),
+        "the power went before the next voter"
+    );
+    assert_eq!(desk.not_sent(), 3);
+
+    // The connection is back. All records arrive in order, and the conflict is reported.
+    town.cut(false);
+    assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, ReportOutcome::Recorded(vec![]));
+    assert!(desk.day().reports.iter().all(|report| report.leaf.is_some()), "all are known to be in the ledger");
+    desk.deliver().await.unwrap();
+    assert!(desk.waiting().is_empty());
+    let day = desk.day();
+    let [conflict] = day.conflicts.as_slice() else { panic!("{:?}", day.conflicts) };
+    assert!(conflict.first.is_some_and(|first| first < conflict.leaf));
+    assert_eq!(town.admitted(), 5, "four of station 1 and one of station 2, each once");
+    let flagged = town.world.lock().unwrap().state.counts().conflicts;
+    assert_eq!(flagged, 1, "nothing else was flagged as a collision");
+
+    for path in town.disk.files_below(Path::new("/station")) {
+        let bytes = town.disk.read(&path, 1 << 30).unwrap();
+        let found = bytes.windows(10).any(|window| window == b"1000000000" || window == b"2000000000");
+        assert!(!found, "a personal number in {}", path.display());
+    }
+}
+
+#[tokio::test]
+async fn the_last_voter_of_the_day_has_the_ballot_though_no_other_voter_comes() {
+    let town = Town::new().await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    assert_eq!(ask(&desk, "10000000000001").await, OWN);
+    desk.deliver().await.unwrap();
+    assert_eq!(desk.day().due().len(), 1, "the printer works");
+    town.clock.advance(3 * 60_000);
+    desk.deliver().await.unwrap();
+    assert!(desk.day().due().is_empty());
+}
+
+#[tokio::test]
+async fn a_full_disk_is_said_and_nobody_gets_a_ballot() {
+    let town = Town::new().await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    town.disk.break_down();
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::Disk(_)));
+    assert_eq!(town.admitted(), 0);
+    drop(desk);
+    town.disk.repair();
+    town.disk.power_loss();
+    assert_eq!(ask(&town.desk(), "10000000000001").await, OWN);
+}
+
+#[test]
+fn a_real_election_has_its_own_register() {
+    let mut plan = genesis_plan();
+    (plan.real, plan.origin_prefix) = (true, "election.tamga.test".to_owned());
+    let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
+    let draft = GenesisDraft::new(plan, &[part], &SeededEntropy::new(8)).unwrap();
+    let shares = ORGANISATIONS.map(|name| draft.share(&key(&format!("{name}/record"))).unwrap());
+    let election = draft.election_id();
+    let trust = Trust::from_submission(draft.merge(&shares).unwrap(), Some(&election)).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let registry = LocalRegistry {
+        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap(),
+        registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
+        clock: Arc::new(ManualClock::at(0)),
+    };
+    let own = TlsIdentity::open(&OsDisk, folder.path()).unwrap();
+    assert!(matches!(RegistryServer::new(&trust, registry, vec![], &own), Err(ServerError::RealElection)));
+}
+
+async fn pages(desk: Desk) -> (String, tempfile::TempDir) {
+    serve(desk, &["chair", "secretary"]).await
+}
+
+#[tokio::test]
+async fn the_pages_answer_this_browser_and_nobody_else() {
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let named = format!("Host: {host}\r\n");
+    let (head, _) = http(&host, "GET /en", &named, "").await;
+    assert!(head.starts_with("HTTP/1.1 403"), "{head}");
+    let (head, _) = http(&host, "GET /?start=browser", "Host: 127.0.0.2\r\n", "").await;
+    assert!(head.starts_with("HTTP/1.1 421"), "{head}");
+    let (head, _) = http(&host, "GET /?start=browser", &named, "").await;
+    let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
+    let cookie = format!("{named}Cookie: {}\r\n", cookie.split(';').next().unwrap());
+    let form = "Content-Type: application/x-www-form-urlencoded\r\n";
+    let (head, _) = http(&host, "POST /en", &format!("{cookie}{form}"), "number=10000000000001").await;
+    assert!(head.starts_with("HTTP/1.1 403"), "no origin: {head}");
+    let own = format!("{cookie}{form}Origin: http://{host}\r\n");
+
+    let opening = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    http(&host, "POST /en/day", &own, opening).await;
+    let (_, day) = http(&host, "GET /en/day", &cookie, "").await;
+    assert!(day.contains("Opening: recorded."), "{day}");
+
+    let browser = Browser::open(&host).await;
+    browser.identify("1000+0000+0000+01").await;
+    for (language, words) in [("en", "Ballot of constituency 1"), ("ru", "Бюллетень"), ("ky", "бюллетен")]
+    {
+        let (_, page) = http(&host, &format!("GET /{language}"), &cookie, "").await;
+        assert!(page.contains(words), "{page}");
+        assert!(!page.contains("10000000000001"));
+    }
+    assert_eq!(town.admitted(), 1);
+    // Pressing Enter on its own confirms that the voter has the ballot.
+    http(&host, "POST /en", &own, "number=").await;
+    browser.identify("10000000000001").await;
+    let (_, page) = http(&host, "GET /en", &cookie, "").await;
+    assert!(page.contains("and received a ballot"), "{page}");
+
+    // A third-party device needs its own token, which a page in a browser cannot obtain.
+    let json = format!("{named}Content-Type: application/json\r\n");
+    let body = r#"{"personal_number":"10000000000002","method":"fingerprint"}"#;
+    let (head, _) =
+        http(&host, "POST /device/v1/identify", &format!("{json}Authorization: Bearer browser\r\n"), body).await;
+    assert!(head.starts_with("HTTP/1.1 403"), "{head}");
+    assert_eq!(town.admitted(), 1);
+}
+
+#[tokio::test]
+#[ignore = ".ci/run: needs Python"]
+async fn the_python_example_identifies_voters_through_the_device_api() {
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let named = format!("Host: {host}\r\n");
+    let (head, _) = http(&host, "GET /?start=browser", &named, "").await;
+    let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
+    let cookie = cookie.split(';').next().unwrap();
+    let form = "Content-Type: application/x-www-form-urlencoded";
+    let headers = format!("{named}Cookie: {cookie}\r\n{form}\r\nOrigin: http://{host}\r\n");
+    let opening = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    http(&host, "POST /en/day", &headers, opening).await;
+    let example = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../device/examples/identify.py"));
+    let mut python = tokio::process::Command::new("python3");
+    python.arg(example).arg(format!("http://{host}/device/v1")).env("STATION_TOKEN", "device");
+    python.stdin(std::process::Stdio::piped()).stdout(std::process::Stdio::piped());
+    let mut python = python.spawn().unwrap();
+    python.stdin.take().unwrap().write_all(b"10000000000002\n10000000000002\n99999999999999\n").await.unwrap();
+    let output = String::from_utf8(python.wait_with_output().await.unwrap().stdout).unwrap();
+    let due = "print: ballot of constituency 1\nno ballot: had-ballot\nno ballot: not-listed\n";
+    assert_eq!(output, due);
+    assert_eq!(town.admitted(), 1);
+}
+
+#[tokio::test]
+async fn the_registry_answers_known_devices_about_voters_before_them() {
+    let town = Town::new().await;
+    let folder = tempfile::tempdir().unwrap();
+    let identity = |name: &str| TlsIdentity::open(&OsDisk, &folder.path().join(name)).unwrap();
+    let registry = identity("registry");
+    let device = identity("device");
+    let stranger = identity("stranger");
+    assert_eq!(identity("device").spki_sha256(), device.spki_sha256(), "the key stays");
+    let card = StationCard::make(unit(1), &key("device 1"), device.spki_sha256());
+    let card = StationCard::from_json(&serde_json::to_vec(&card).unwrap()).unwrap();
+    let attests = LocalRegistry {
+        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(town.election)).unwrap(),
+        registry: Registry::new(town.election, key("registry"), Arc::new(OsEntropy)),
+        clock: Arc::<ManualClock>::clone(&town.clock) as Arc<dyn Clock>,
+    };
+    let trust = town.world.lock().unwrap().trust.clone();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    tokio::spawn(RegistryServer::new(&trust, attests, vec![card], &registry).unwrap().serve(listener));
+
+    let line = |own: &TlsIdentity, pin| Arc::new(RegistryClient::new(&address, pin, own).unwrap());
+    let desk = town.desk_with(line(&device, registry.spki_sha256()));
+    report(&desk, &open_phase(4)).await;
+    assert_eq!(ask(&desk, "10000000000001").await, OWN);
+    assert_eq!(ask(&desk, "99999999999999").await, DeskAnswer::NotListed);
+
+    let number = "10000000000002".parse().unwrap();
+    let other = tamga_ledger::sign::public_key(&key("device 2")).id();
+    let asking = AttestationRequest { unit: unit(1), device: other, method: 4 };
+    let right = line(&device, registry.spki_sha256());
+    assert!(right.attest(&number, asking).await.is_err(), "a device asks for itself only");
+    let asking = AttestationRequest { device: tamga_ledger::sign::public_key(&key("device 1")).id(), ..asking };
+    assert!(right.attest(&number, asking).await.unwrap().is_some());
+    assert!(line(&stranger, registry.spki_sha256()).attest(&number, asking).await.is_err());
+    assert!(line(&device, stranger.spki_sha256()).attest(&number, asking).await.is_err());
+}
+
+const PROTOCOL: &str = "/en/protocol";
+/// The hand count of a [`closed`] unit.
+const FIGURES: &str = "&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
+
+/// A unit that has closed after four voters, one of them of constituency 2.
+async fn closed(town: &Town) -> Desk {
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    for number in ["10000000000001", "10000000000002", "10000000000003", "20000000000001"] {
+        assert!(ask(&desk, number).await.is_ballot());
+    }
+    let counters = Counters { identified_local: 3, identified_remote: 1, ..Counters::default() };
+    report(&desk, &close_phase(4, counters, None)).await;
+    desk
+}
+
+#[tokio::test]
+async fn a_machine_whose_clock_stands_in_the_past_sends_its_protocol_by_the_nodes_time() {
+    let town = Town::new().await;
+    let desk = closed(&town).await;
+    // The embargo is over. This machine's clock still shows the opening time, so it takes the time from receipts.
+    town.world.lock().unwrap().time_ms = EMBARGO_MS + 60_000;
+    desk.deliver().await.unwrap();
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let page = browser.protocol(FIGURES).await;
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
+}
+
+#[tokio::test]
+async fn a_machine_whose_clock_is_hours_fast_says_so_and_does_not_close_early_unasked() {
+    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let town = Town::new().await;
+    town.clock.advance(6 * 3_600_000);
+    let (host, _folder) = pages(town.desk()).await;
+    let browser = Browser::open(&host).await;
+    let page = browser.post("/en/day", &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
+    assert!(page.contains("Opening: recorded.") && page.contains("This computer's clock is wrong"), "{page}");
+    let figures = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
+    let page = browser.post("/en/day", &format!("phase=7&{figures}{SIGNED}")).await;
+    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
+}
+
+#[tokio::test]
+async fn a_correction_that_is_given_up_leaves_the_part_that_opens_the_protocol_in_the_ledger() {
+    let town = Town::new().await;
+    let desk = closed(&town).await;
+    let after = EMBARGO_MS + 60_000;
+    town.clock.set(after);
+    town.world.lock().unwrap().time_ms = after;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let opens = || {
+        let part = Part::from_json(&town.disk.read(Path::new("/station/unit.hand"), 1 << 20).unwrap()).unwrap();
+        part.check(&town.world.lock().unwrap().state)
+    };
+    let page = browser.protocol(FIGURES).await;
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
+    assert_eq!(opens(), Ok(1), "the paper of constituency 2");
+    // An old page is sent again.
+    let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
+    assert_eq!(opens(), Ok(1), "what is recorded is not drafted anew");
+
+    // The vote on that ballot was for another candidate. The members type the figures again, but do not sign yet.
+    let corrected = FIGURES.replace("f2-2=1", "f2-1=1");
+    browser.post(PROTOCOL, "step=correct&reason=2").await;
+    for member in ["chair", "secretary"] {
+        browser.post(PROTOCOL, &format!("step=type&by={member}{corrected}")).await;
+    }
+    let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
+    assert!(page.contains("Each member signs"), "{page}");
+    assert_eq!(opens(), Ok(1), "a draft is not in the ledger");
+    browser.post(PROTOCOL, "step=again").await;
+    assert_eq!(opens(), Ok(1));
+    // The correction was a mistake. Reprinting the recorded protocol needs no typing.
+    let page = browser.post(PROTOCOL, "step=keep").await;
+    assert!(page.contains("The protocol is in the ledger") && page.contains("Print the protocol"), "{page}");
+    assert!(town.disk.read(Path::new("/station/unit.hand.next"), 1 << 20).is_err(), "it opens nothing that stays");
+    browser.post(PROTOCOL, "step=correct&reason=2").await;
+
+    let page = browser.protocol(&corrected).await;
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
+    for _ in 0..100 {
+        if opens().is_ok() {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    assert_eq!(opens(), Ok(1), "the correction's part has taken its place");
+}
+
+#[tokio::test]
+async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_printed() {
+    const PAGE: &str = "/en/protocol";
+    let town = Town::new().await;
+    let (host, _folder) = pages(closed(&town).await).await;
+    let browser = Browser::open(&host).await;
+
+    // The form's lines, the votes for the station's own constituency, and one ballot for the other constituency.
+    let lines = |eight: u32, valid: u32| format!("&f0-0=4&f0-1=4&f0-2={eight}&f0-3=1&f0-4={valid}");
+    let votes = "&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-0=&f2-1=&f2-2=1&f2-3=&f2-4=";
+    let page = browser.get(PAGE).await;
+    assert!(page.contains("Votes, constituency 2") && page.contains("1. К1"), "{page}");
+    let output = browser.post("/en/protocol/check", &format!("f0-0=4&f0-1=5{votes}")).await;
+    assert_eq!(output, r#"{"f0-1":"line 1 = 4; line 2 = 5. The first must not be less than the second."}"#);
+
+    let page = browser.post(PAGE, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
+    assert!(
+        page.contains(r#"data-about="f1-1">Enter a number."#) && page.contains(r#"value="4""#),
+        "what was typed stays: {page}"
+    );
+    let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
+    assert!(page.contains("chair has typed") && !page.contains(r#"value="7""#), "the second does not see it: {page}");
+    let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(4, 2))).await;
+    assert!(page.contains("A different member must type"), "{page}");
+    let page = browser.post(PAGE, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
+    assert!(page.contains("different figures") && page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
+    // Both members typed the same figures, but a relation fails, so the page does not offer signing.
+    let page = browser.post(PAGE, "step=settle&f0-2=5").await;
+    assert!(page.contains("they do not add up"), "{page}");
+    let page = browser.post(PAGE, "step=settle&f0-2=4&f0-1=4").await;
+    assert!(page.contains("Both members typed the same figures. Check them"), "{page}");
+
+    let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes").await;
+    assert!(page.contains("At least 2 members must sign."), "{page}");
+    let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await;
+    let members = signatures(&page);
+    assert_eq!(members.len(), 2, "{page}");
+    browser.post(PAGE, &members[0]).await;
+    assert!(browser.get("/en/protocol/print").await.is_empty(), "nothing to print before everybody has signed");
+    let page = browser.post(PAGE, &members[1]).await;
+    assert!(page.contains("It will be sent automatically once counts may be published"), "{page}");
+    assert!(page.contains("1 not sent yet"), "{page}");
+
+    // The embargo ends.
+    let after = EMBARGO_MS + 60_000;
+    town.clock.set(after);
+    town.world.lock().unwrap().time_ms = after;
+    let mut page = String::new();
+    for _ in 0..100 {
+        page = browser.get(PAGE).await;
+        if page.contains("The protocol is in the ledger") {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
+    let id = {
+        let world = town.world.lock().unwrap();
+        let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap();
+        assert_eq!((protocol.blocked, &protocol.counts[..]), (false, &[1, 1, 0, 0, 1][..]));
+        assert_eq!(protocol.cells[&2].0, 1, "one paper of constituency 2, committed and not shown");
+        protocol.id
+    };
+    let print = browser.get("/en/protocol/print").await;
+    let code = paper_code(&id);
+    assert!(print.contains(&format!("https://ledger.example/p/{code}")) && print.contains("<svg"), "{print}");
+
+    // A correction names the protocol that it replaces.
+    let page = browser.post(PAGE, "step=correct&reason=2").await;
+    assert!(page.contains("Two members each type in the paper protocol"), "{page}");
+    for member in ["chair", "secretary"] {
+        browser
+            .post(
+                PAGE,
+                &format!("step=type&by={member}{}{}", lines(4, 2), votes.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")),
+            )
+            .await;
+    }
+    let page = browser.post(PAGE, "step=draft&seals=&signs0=yes&signs1=yes").await;
+    let mut signed = String::new();
+    for member in signatures(&page) {
+        signed = browser.post(PAGE, &member).await;
+    }
+    assert!(signed.contains("The protocol is in the ledger"), "{signed}");
+    let world = town.world.lock().unwrap();
+    let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap();
+    assert_eq!((protocol.explanation, &protocol.counts[..2]), (2, &[2, 0][..]));
+}
+
+#[tokio::test]
+async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_another_machine() {
+    const DAY: &str = "/en/day";
+    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let browser = Browser::open(&host).await;
+    browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
+    browser.identify("10000000000001").await;
+    browser.post("/en", "number=").await;
+
+    let page = browser.post(DAY, &format!("phase=8&seals=B1,+B2{SIGNED}")).await;
+    assert!(page.contains("Mobile box taken out: recorded."), "{page}");
+    // A typing mistake does not count as a different seal.
+    let page = browser.post(DAY, &format!("phase=9&seals=B1{SIGNED}")).await;
+    assert!(page.contains("Previously reported: B1, B2."), "{page}");
+    let page = browser.post(DAY, &format!("phase=9&seals=B2+B1{SIGNED}")).await;
+    assert!(page.contains("Mobile box returned: recorded."), "{page}");
+    browser.post(DAY, &format!("phase=8&seals=B1+B2{SIGNED}")).await;
+    let page = browser.post(DAY, &format!("phase=9&seals=B1&different=yes{SIGNED}")).await;
+    assert!(page.contains("Mobile box returned: recorded with a flag"), "{page}");
+    let page = browser.post(DAY, &format!("phase=2&seals=P1{SIGNED}")).await;
+    assert!(page.contains("· suspended") && page.contains("Resume voting"), "{page}");
+    browser.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
+    let page = browser.post(DAY, &format!("phase=10&old=KEG1&new=KEG-2{SIGNED}")).await;
+    assert!(page.contains("Previously reported: KEG-1."), "{page}");
+    let page = browser.post(DAY, &format!("phase=10&old=KEG-1&new=KEG-2{SIGNED}")).await;
+    assert!(page.contains("Replacement: recorded."), "{page}");
+
+    let figures = "printed_own=1&printed_other=0&spoiled=0&signatures=1&scanned=1";
+    let page = browser.post(DAY, &format!("phase=6&slips=0&{figures}{SIGNED}")).await;
+    assert!(page.contains("Slips kept: 0; voters admitted: 1."), "{page}");
+    let page = browser.post(DAY, &format!("phase=6&slips=1&{figures}{SIGNED}")).await;
+    assert!(page.contains("Balance: recorded."), "{page}");
+    let page = browser.post(DAY, &format!("phase=7&slips=1&{figures}{SIGNED}")).await;
+    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
+
+    let list = browser.get("/en/paper/voters").await;
+    let [first, second] = ["Айгүл", "Бакыт"].map(|name| list.split(name).nth(1).unwrap());
+    assert!(first.starts_with("</td><td>06:1") && second.starts_with("</td><td></td>"), "{list}");
+    assert!(!list.contains("Elsewhere") && !list.contains("1000000000"), "{list}");
+    let form = browser.get("/en/paper/protocol?also=2").await;
+    assert!(form.contains("К1") && form.contains("Votes, constituency 2"), "{form}");
+
+    // The machine fails. Another one takes over, using the figures from the paper list.
+    town.clock.advance(600_000);
+    let (host, _folder) = pages(town.another_desk()).await;
+    let browser = Browser::open(&host).await;
+    let page = browser.post(DAY, &format!("phase=10&list_total=4&own=1&other=0&old=KEG-2&new=KEG-3{SIGNED}")).await;
+    assert!(page.contains("Replacement: recorded.") && page.contains("Close the polls"), "{page}");
+    assert!(page.contains("Voters admitted from this station</td><td class=\"n\">1</td>"), "{page}");
+}
+
+#[tokio::test]
+async fn who_was_admitted_when_the_machine_failed_gets_the_ballot_unless_a_list_has_the_signature() {
+    let town = Town::new().await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    assert_eq!(ask(&desk, "10000000000001").await, OWN);
+    drop(desk);
+    {
+        let mut world = town.world.lock().unwrap();
+        let opening = world.report(3, &open_phase(0));
+        world.accept(opening);
+        let elsewhere = world.identify(3, "10000000000003");
+        world.accept(elsewhere);
+    }
+    let desk = town.another_desk();
+    let counters = Counters { identified_local: 1, ..Counters::default() };
+    report(&desk, &StationPhase { list_total: 4, counters, ..replace_phase("KEG-1", "KEG-2") }).await;
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::SeePaperList { constituency: 1 });
+    assert_eq!(ask(&desk, "10000000000003").await, DeskAnswer::Elsewhere);
+    assert_eq!(ask(&desk, "10000000000002").await, OWN);
+    desk.deliver().await.unwrap();
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::SeePaperList { constituency: 1 }, "without a line, too");
+}
+
+#[tokio::test]
+async fn a_wrong_number_of_voters_from_a_machine_that_failed_can_be_corrected() {
+    const DAY: &str = "/en/day";
+    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let browser = Browser::open(&host).await;
+    browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
+    browser.identify("10000000000001").await;
+
+    let (host, _folder) = pages(town.another_desk()).await;
+    let browser = Browser::open(&host).await;
+    browser.post(DAY, &format!("phase=10&list_total=4&own=11&other=0&old=KEG-1&new=KEG-2{SIGNED}")).await;
+    let closing = "phase=7&early=yes&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
+    let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
+    assert!(page.contains("voters admitted: 11."), "{page}");
+    let page = browser.post("/en/day/admitted", "own=1&other=").await;
+    assert!(page.contains(r#"id="other-10-error">Enter a number."#), "{page}");
+    browser.post("/en/day/admitted", "own=1&other=0").await;
+    let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
+    assert!(page.contains("Closing: recorded."), "{page}");
+}
+
+#[tokio::test]
+async fn a_voter_who_leaves_without_a_ballot_costs_the_unit_no_remark() {
+    const DAY: &str = "/en/day";
+    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let town = Town::new().await;
+    let (host, _folder) = pages(town.desk()).await;
+    let browser = Browser::open(&host).await;
+    browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
+    browser.identify("10000000000001").await;
+    // The printer fails, and two voters do not wait.
+    for number in ["10000000000002", "10000000000003"] {
+        browser.identify(number).await;
+        browser.post("/en/kept", "").await;
+    }
+    let balance = "phase=6&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
+    let page = browser.post(DAY, &format!("{balance}{SIGNED}")).await;
+    assert!(page.contains("Balance: recorded."), "{page}");
+
+    // The closing form names both voters. Before it is signed, one of them comes back for the ballot.
+    let left = page.split(r#"name="left" value=""#).nth(1).unwrap().split('"').next().unwrap().replace(' ', "+");
+    let page = browser.identify("10000000000002").await;
+    assert!(page.contains("has not received a ballot yet."), "{page}");
+    browser.post("/en", "number=").await;
+    let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0";
+    let page = browser.post(DAY, &format!("phase=7&early=yes&left={left}&{figures}{SIGNED}")).await;
+    assert!(page.contains("Closing: recorded."), "{page}");
+    assert!(page.contains("Voters who left without a ballot</td><td class=\"n\">1</td>"), "{page}");
+    assert_eq!(town.world.lock().unwrap().state.unit(unit(1)).unwrap().voided.len(), 1);
+}

@@ -1,0 +1,36 @@
+//! Building blocks for pages that a program serves to a browser on the same machine, and for services behind TLS. This
+//! crate knows nothing about elections.
+//!
+//! The station, the registry, the enrolment service and the commission's console are all made from them.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `server` | [`LocalServer`]: listens on loopback, and serves whichever pages are mounted |
+//! | `guard` | access control: requires this machine, this run's token, and these pages as the origin |
+//! | `language` | [`PageLanguage`]: the language code with which every page's path begins |
+//! | `layout` | [`Layout`]: the header, the navigation and the language switch |
+//! | `form` | [`FormData`]: a submitted form's values, and the errors found in them |
+//! | `multipart` | parses forms that contain files |
+//! | `field` | [`FormField`]: an input with its label, and its error beside it |
+//! | `tls` | the accept loop of every TLS service, and one-shot requests to such a service |
+//! | `admin` | a service's `/healthz`, `/readyz` and `/metrics` |
+
+#[doc(hidden)]
+pub mod admin;
+mod field;
+mod form;
+mod guard;
+mod language;
+mod layout;
+mod multipart;
+mod server;
+#[doc(hidden)]
+pub mod tls;
+
+pub use field::FormField;
+pub use form::FormData;
+#[doc(hidden)]
+pub use guard::require_device;
+pub use language::{PageLanguage, language_code, redirect, url};
+pub use layout::{Layout, error_notice, notice, script, stylesheet};
+pub use server::{LocalServer, ServerHandle};

@@ -1,0 +1,106 @@
+//! The loopback web server. Its pages can be replaced while it runs, so an open browser tab stays valid.
+
+use super::guard::{self, Access};
+use super::{redirect, script, stylesheet};
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::get;
+use hyper::service::Service as _;
+use hyper_util::service::TowerToHyperService;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::{Arc, Mutex, PoisonError};
+use tamga_words::Language;
+use tokio::net::TcpListener;
+
+/// The default size limit for a request's body. It is large enough for an uploaded table, or for a protocol with 512
+/// constituencies.
+const REQUEST_BYTES_MAX: usize = 8 << 20;
+
+/// A web server for a browser on this machine only. To gain access, the browser must first open
+/// [`ServerHandle::address`].
+pub struct LocalServer {
+    listener: TcpListener,
+    handle: ServerHandle,
+}
+
+/// A handle through which the pages of a [`LocalServer`] are set and replaced.
+#[derive(Clone)]
+pub struct ServerHandle {
+    access: Arc<Access>,
+    language: Language,
+    routes: Arc<Mutex<Router>>,
+}
+
+impl LocalServer {
+    /// Listens on the loopback address. Port 0 selects a free port. `token` must be random and new for each run, and
+    /// `language` is the language of the first page.
+    ///
+    /// # Errors
+    /// Fails if the socket cannot be bound.
+    pub async fn bind(port: u16, token: String, language: Language) -> io::Result<Self> {
+        let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
+        let access = Arc::new(Access { host: listener.local_addr()?.to_string(), token });
+        let handle = ServerHandle { access, language, routes: Arc::default() };
+        handle.mount(Router::new());
+        Ok(Self { listener, handle })
+    }
+
+    /// Returns a handle for mounting pages.
+    #[must_use]
+    pub fn handle(&self) -> ServerHandle {
+        self.handle.clone()
+    }
+
+    /// Serves the mounted pages until the future is dropped.
+    ///
+    /// # Errors
+    /// Any I/O error from the server.
+    pub async fn serve(self) -> io::Result<()> {
+        axum::serve(self.listener, Router::new().fallback(dispatch).with_state(self.handle)).await
+    }
+}
+
+async fn dispatch(State(handle): State<ServerHandle>, request: Request) -> Response {
+    let routes = handle.routes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let Ok(response) = TowerToHyperService::new(routes).call(request).await;
+    response
+}
+
+impl ServerHandle {
+    /// Returns the URL to open in a browser on this machine. Keep it secret: it gives access to all pages.
+    #[must_use]
+    pub fn address(&self) -> String {
+        format!("http://{}/?start={}", self.access.host, self.access.token)
+    }
+
+    /// Returns the base URL of the API for a station's identification device and ballot scanner.
+    #[must_use]
+    pub fn device_address(&self) -> String {
+        format!("http://{}/device/v1", self.access.host)
+    }
+
+    /// Serves `pages` from now on, in place of any earlier ones. All of them require the browser's token.
+    ///
+    /// # Panics
+    /// Panics if `pages` has a route for `/`, `/favicon.ico`, `/kit.css` or `/kit.js`, which the server adds itself.
+    pub fn mount(&self, pages: Router) {
+        self.mount_with_api(pages, Router::new());
+    }
+
+    /// Like [`mount`](Self::mount), but also serves `api`, which must do its own authentication.
+    #[doc(hidden)]
+    pub fn mount_with_api(&self, pages: Router, api: Router) {
+        let language = self.language;
+        let pages = pages
+            .route("/", get(move || async move { redirect(language, "") }))
+            .route("/favicon.ico", get(|| async { StatusCode::NO_CONTENT }))
+            .route("/kit.css", get(|| async { stylesheet(include_str!("kit.css")) }))
+            .route("/kit.js", get(|| async { script(include_str!("kit.js")) }));
+        let routes = guard::require_browser(pages, &self.access).merge(api);
+        let routes = guard::require_local_host(routes.layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX)), &self.access);
+        *self.routes.lock().unwrap_or_else(PoisonError::into_inner) = routes;
+    }
+}
