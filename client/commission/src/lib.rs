@@ -2,6 +2,8 @@
 
 pub mod audit_board;
 pub mod console;
+#[doc(hidden)]
+pub mod health;
 pub mod service;
 #[doc(hidden)]
 pub mod warnings;

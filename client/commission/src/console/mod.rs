@@ -16,11 +16,13 @@
 //! | `proposal` | numbers new drafts, and predicts their verdicts |
 //! | `queue` | the durable queue of records that wait for signatures |
 //! | `courier` | submits fully signed records, and exchanges the others with their signers |
+//! | `admin` | warnings, readiness and metrics |
 //! | `pages` | the browser interface |
 //!
 //! Invariants: a key is unlocked only for the duration of one request. Phone numbers and heartbeats come from the
 //! enrolment service and never enter a record. A record that the audited state would reject is not submitted.
 
+mod admin;
 mod board;
 mod courier;
 mod follower;
@@ -34,8 +36,9 @@ mod tests;
 
 pub use pages::render_board;
 
-pub(crate) use names::abbreviate;
+pub(crate) use names::{abbreviate, describe_board_key};
 
+use crate::health::WatchedFolder;
 use crate::service::ServiceClient;
 use courier::Deliveries;
 use follower::LedgerView;
@@ -95,19 +98,22 @@ pub struct Console {
     signed: Notify,
     /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
     numbering: Mutex<()>,
+    folder: Arc<WatchedFolder>,
     _folder_lock: LockGuard,
 }
 
 impl Console {
     /// Opens the console's folder. This works offline, because the ledger is not read until [`run`](Self::run) is
-    /// called.
+    /// called. It also works on a full disk, and sets aside any damaged item of the queue.
     ///
     /// # Errors
-    /// Fails if the folder cannot be read, is in use by another console, or holds a damaged queue file.
-    pub fn open(plan: ConsolePlan) -> io::Result<Arc<Self>> {
-        plan.disk.create_dir_all(&plan.folder)?;
+    /// Fails if the folder cannot be read, is in use by another console, or holds another election's queue.
+    pub fn open(mut plan: ConsolePlan) -> io::Result<Arc<Self>> {
+        let folder = WatchedFolder::new(plan.folder.clone(), Arc::clone(&plan.disk), Arc::clone(&plan.clock))?;
+        // The pages store documents through the plan's disk, and those writes must be watched too.
+        plan.disk = Arc::<WatchedFolder>::clone(&folder);
         let folder_lock = plan.disk.lock(&plan.folder.join("lock"))?;
-        let queue = Queue::open(Arc::clone(&plan.disk), plan.folder.join("queue"), plan.election)?;
+        let queue = Queue::open(&folder, plan.election)?;
         Ok(Arc::new(Self {
             plan,
             view: Mutex::default(),
@@ -115,6 +121,7 @@ impl Console {
             deliveries: Mutex::default(),
             signed: Notify::new(),
             numbering: Mutex::default(),
+            folder,
             _folder_lock: folder_lock,
         }))
     }

@@ -4,6 +4,7 @@
 //! loses at most the change that was being made. Whether a record has been submitted is not stored: the audited ledger
 //! answers that, and submitting a record twice adds nothing.
 
+use crate::health::{DamagedFile, WatchedFolder};
 use minicbor::bytes::ByteVec;
 use std::collections::BTreeMap;
 use std::io;
@@ -89,14 +90,13 @@ impl QueueItem {
         if set.drafts().len() > RECORDS_MAX {
             return Err(QueueError::TooManyRecords);
         }
-        let id = Digest(*blake3::hash(&set.to_bytes()).as_bytes());
+        let id = digest_of(&set.to_bytes());
         Ok(Self { id, set, signatures: BTreeMap::new(), created_ms: now_ms, is_discarded: false })
     }
 
     /// Decodes a queue item from its file or from another console's message, and verifies its signatures.
     pub(super) fn from_bytes(bytes: &[u8], election: &ElectionId) -> Result<Self, QueueError> {
-        let stored = bytes.strip_prefix(HEADER).and_then(|content| minicbor::decode::<StoredItem>(content).ok());
-        let (created_ms, is_discarded, set, signatures) = stored.ok_or(QueueError::UnknownFile)?;
+        let (created_ms, is_discarded, set, signatures) = decode(bytes).ok_or(QueueError::UnknownFile)?;
         let set = DraftSet::from_bytes(&set).and_then(Result::ok).ok_or(QueueError::UnknownFile)?;
         let mut item = Self { is_discarded, ..Self::new(set, election, created_ms)? };
         for (key, signatures) in signatures {
@@ -143,6 +143,18 @@ impl QueueItem {
     }
 }
 
+fn decode(bytes: &[u8]) -> Option<StoredItem> {
+    minicbor::decode(bytes.strip_prefix(HEADER)?).ok()
+}
+
+fn digest_of(drafts: &[u8]) -> Digest {
+    Digest(*blake3::hash(drafts).as_bytes())
+}
+
+fn file_name(id: &Digest) -> String {
+    format!("{id}{EXTENSION}")
+}
+
 /// The queue's folder, and the items in it.
 pub(super) struct Queue {
     disk: Arc<dyn Disk>,
@@ -151,16 +163,33 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) fn open(disk: Arc<dyn Disk>, folder: PathBuf, election: ElectionId) -> io::Result<Self> {
-        disk.create_dir_all(&folder)?;
+    /// Reads the queue in a console's folder. A damaged item is reported and set aside.
+    pub(super) fn open(console: &Arc<WatchedFolder>, election: ElectionId) -> io::Result<Self> {
+        let folder = console.path.join("queue");
+        console.create_dir_all(&folder)?;
         let mut items = BTreeMap::new();
-        for name in disk.list(&folder)?.into_iter().filter(|name| name.ends_with(EXTENSION)) {
-            let path = folder.join(name);
-            let item = QueueItem::from_bytes(&disk.read(&path, 2 * ITEM_BYTES_MAX as u64)?, &election);
-            let item = item.map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?;
-            items.insert(item.id, Arc::new(item));
+        for name in console.list(&folder)?.into_iter().filter(|name| name.ends_with(EXTENSION)) {
+            let path = folder.join(&name);
+            let bytes = console.read(&path, 2 * ITEM_BYTES_MAX as u64).unwrap_or_default();
+            // An unsigned draft may still decode after a bit has flipped, but it no longer matches its file's name.
+            let is_intact = decode(&bytes).is_some_and(|(_, _, set, _)| file_name(&digest_of(&set)) == name);
+            match QueueItem::from_bytes(&bytes, &election) {
+                Ok(item) if is_intact => {
+                    items.insert(item.id, Arc::new(item));
+                }
+                // This is the wrong folder, and its items must stay as they are.
+                Err(error @ QueueError::OtherElection) if is_intact => {
+                    return Err(io::Error::other(format!("{}: {error}", path.display())));
+                }
+                _ => {
+                    if console.report_damage(&path, DamagedFile::Draft) {
+                        // The folder reports a failure, and the next start tries again.
+                        let _ = console.remove(&path);
+                    }
+                }
+            }
         }
-        Ok(Self { disk, folder, items })
+        Ok(Self { disk: Arc::<WatchedFolder>::clone(console), folder, items })
     }
 
     pub(super) fn get(&self, id: &Digest) -> Option<Arc<QueueItem>> {
@@ -209,7 +238,7 @@ impl Queue {
     }
 
     fn save(&mut self, item: QueueItem) -> Result<(), QueueError> {
-        let path = self.folder.join(format!("{}{EXTENSION}", item.id));
+        let path = self.folder.join(file_name(&item.id));
         self.disk.replace(&path, &item.to_bytes()).map_err(QueueError::Storage)?;
         self.items.insert(item.id, Arc::new(item));
         Ok(())

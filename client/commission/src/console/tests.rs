@@ -86,6 +86,40 @@ fn signatures_survive_a_restart_and_only_valid_ones_are_kept() {
 }
 
 #[test]
+fn damaged_drafts_are_set_aside_but_another_elections_queue_is_refused() {
+    use tamga_web::admin::MonitoredService as _;
+    let world = World::defined_4(&Plan4::new());
+    let election = world.state.election_id();
+    let folder = tempfile::tempdir().unwrap();
+    let console = open_console(folder.path(), &world).unwrap();
+    let [intact, truncated, flipped] = [(); 3].map(|()| {
+        let draft = draft_annulment(election, &[public(&record_key(1))]);
+        console.queue.lock().add_file(draft.bytes(), &election, 0).unwrap()
+    });
+    drop(console);
+    let path = |id: Digest| folder.path().join(format!("queue/{id}.item"));
+    std::fs::write(path(truncated), b"tamga queu").unwrap();
+    let mut bytes = std::fs::read(path(flipped)).unwrap();
+    let offset = bytes.windows(32).position(|window| window == election.0).unwrap();
+    bytes[offset] ^= 1;
+    std::fs::write(path(flipped), bytes).unwrap();
+
+    let console = open_console(folder.path(), &world).unwrap();
+    assert_eq!(console.queue.lock().items().iter().map(|item| item.id).collect::<Vec<_>>(), [intact]);
+    assert_eq!(console.take_warnings().len(), 2);
+    let metrics = console.render_metrics();
+    assert!(metrics.contains("\ntamga_service_damaged_files 2\n"), "{metrics}");
+    assert!(metrics.contains("\ntamga_console_open_items 1\n"), "{metrics}");
+    assert_eq!(std::fs::read(path(truncated).with_extension("item.damaged")).unwrap(), b"tamga queu");
+    drop(console);
+    assert!(open_console(folder.path(), &world).unwrap().take_warnings().is_empty());
+
+    let other = World::defined_4(&Plan4 { mobile_boxes: vec![1], ..Plan4::new() });
+    assert!(open_console(folder.path(), &other).is_err());
+    assert!(path(intact).exists());
+}
+
+#[test]
 fn the_service_cannot_put_a_record_in_the_queue_or_bring_back_a_discarded_one() {
     let world = World::defined_4(&Plan4::new());
     let folder = tempfile::tempdir().unwrap();
@@ -157,7 +191,7 @@ fn an_act_that_is_repeated_or_wrongly_signed_is_held_back() {
 }
 
 fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<StationProblem>)> {
-    let rows = rank_stations(&world.state, &BTreeMap::new(), live, world.time_ms);
+    let rows = rank_stations(&world.state, &BTreeMap::new(), None, live, world.time_ms);
     rows.into_iter().map(|row| (row.station.number, row.problems.into_iter().collect())).collect()
 }
 

@@ -5,6 +5,7 @@
 //! party's earlier one.
 
 use super::store::{ServiceSettings, read_json, write_json};
+use crate::health::{DamagedFile, WatchedFolder};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -17,6 +18,7 @@ use tamga_station::enrolment::EnrolmentError;
 pub const ACCESS_BYTES_MAX: u64 = 4_096;
 /// The central commission's access file, which the service writes into its folder when it first starts.
 pub const CENTRAL_ACCESS_FILE: &str = "central.access";
+const GRANTS_FOLDER: &str = "access";
 /// The number of hex digits at the start of an access token that identify its owner.
 const PARTY_ID_DIGITS: usize = 32;
 
@@ -79,7 +81,7 @@ fn party_id(party: &Party) -> String {
 }
 
 fn grant_path(folder: &Path, party_id: &str) -> PathBuf {
-    folder.join("access").join(party_id)
+    folder.join(GRANTS_FOLDER).join(party_id)
 }
 
 /// Writes a new access file for `party` to `out`, and revokes the party's previous access file. `folder` is the
@@ -115,27 +117,40 @@ fn issue(
     let ServiceSettings { address, service_key, election, .. } = settings.clone();
     // The file comes first, so that a mistyped path does not withdraw a working access file.
     write_json(disk, out, &AccessFile { address, service_key, election, party: party.clone(), token })?;
-    let grants = folder.join("access");
+    let grants = folder.join(GRANTS_FOLDER);
     disk.create_dir_all(&grants).map_err(EnrolmentError::in_file(&grants))?;
     write_json(disk, &grant_path(folder, &id), &grant)
 }
 
-/// Writes the central commission's access file on the service's first start. Later starts update the address in the
-/// file.
-pub(super) fn prepare_central_access(
-    disk: &dyn Disk,
-    folder: &Path,
+/// Reports damaged access files, and writes the central commission's if it has none. Later starts update the address in
+/// that file.
+pub(super) fn prepare_access(
+    folder: &WatchedFolder,
     settings: &ServiceSettings,
     entropy: &dyn Entropy,
 ) -> Result<(), EnrolmentError> {
-    let path = folder.join(CENTRAL_ACCESS_FILE);
-    if read_json::<AccessGrant>(disk, &grant_path(folder, &party_id(&Party::Central)))?.is_none() {
-        return issue(disk, folder, settings, &Party::Central, &path, entropy);
+    let ids = folder.list(&folder.path.join(GRANTS_FOLDER)).unwrap_or_default();
+    for path in ids.iter().filter(|id| id.len() == PARTY_ID_DIGITS).map(|id| grant_path(&folder.path, id)) {
+        if read_json::<AccessGrant>(folder, &path).is_err() {
+            folder.report_damage(&path, DamagedFile::Access);
+        }
     }
-    match read_json::<AccessFile>(disk, &path)? {
-        Some(file) => write_json(disk, &path, &AccessFile { address: settings.address.clone(), ..file }),
-        None => Ok(()),
+    let path = folder.path.join(CENTRAL_ACCESS_FILE);
+    let central = grant_path(&folder.path, &party_id(&Party::Central));
+    if matches!(read_json::<AccessGrant>(folder, &central), Ok(None)) {
+        return issue(folder, &folder.path, settings, &Party::Central, &path, entropy);
     }
+    match read_json::<AccessFile>(folder, &path) {
+        Ok(Some(file)) if file.address != settings.address => {
+            // The folder reports a failure, and the next start tries again.
+            let _ = write_json(folder, &path, &AccessFile { address: settings.address.clone(), ..file });
+        }
+        Ok(_) => {}
+        Err(_) => {
+            folder.report_damage(&path, DamagedFile::Access);
+        }
+    }
+    Ok(())
 }
 
 /// Returns the party that `token` belongs to, or `None` if the token is not currently valid.

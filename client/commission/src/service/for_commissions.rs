@@ -8,7 +8,7 @@ use super::key_index::{KeyIndex, KeyStatus};
 use super::member_table::{Appointments, MemberTable};
 use super::server::{EnrolmentService, encode_result};
 use super::sheets::Sheet;
-use super::store::{Computer, StationFile, Store};
+use super::store::{Computer, StationFile, Store, UNKNOWN_GENERATION};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -57,6 +57,15 @@ impl StationFile {
                 members
                     .extend(known.filter(|key| member_status(key, unit, keys) == KeyStatus::Valid).map(|key| key.id()));
             }
+        }
+        // If this file was lost or restored from a backup, only the ledger knows the unit's current computer.
+        let own = || self.computers.iter().filter(|other| other.request.unit() == unit);
+        let is_unknown = |id: KeyId| own().all(|other| other.request.card.record_key.id() != id);
+        if own().all(|other| other.status(keys) != KeyStatus::Valid)
+            && keys.registered_keys(HolderClass::Device, Scope::Unit(unit)).any(|(id, _)| is_unknown(id))
+        {
+            device = keys.valid_keys(HolderClass::Device, Scope::Unit(unit)).next().or(device);
+            members.extend(keys.valid_keys(HolderClass::Member, member_scope(unit)).filter(is_foreign));
         }
         // New keys replace these in order, so a leftover carried key must not come before an enrolled one.
         let carried = keys.valid_carried_keys(HolderClass::Member, member_scope(unit));
@@ -169,13 +178,14 @@ impl EnrolmentService {
         if members.is_empty() {
             return Err(Rejection::NoMembers { station });
         }
+        let file = store.station(station);
         Ok(Sheet {
             station,
             title: self.definition.station(station).map(|station| station.title.clone()).unwrap_or_default(),
             election: self.title.clone(),
             genesis: self.settings.election,
             address: self.settings.address.clone(),
-            code: self.settings.code(station, store.station(station).generation).to_string(),
+            code: self.settings.code(station, file, file.generation).to_string(),
             members: members.to_vec(),
         })
     }
@@ -196,7 +206,7 @@ impl EnrolmentService {
         self.check_station(party, station)?;
         let mut store = self.store.lock();
         let mut file = store.station(station).clone();
-        file.generation = file.generation.saturating_add(1);
+        file.reissue_code(self.keys.read().ledger_size(), &*self.entropy);
         file.computers.retain(|computer| computer.status(&self.keys.read()) != KeyStatus::Unregistered);
         store.save_station(station, file)?;
         self.build_sheet(station, &store)
@@ -241,16 +251,22 @@ impl EnrolmentService {
 
     fn answer_file(&self, party: &Party, station: u32) -> Result<AnswerFile, Rejection> {
         self.check_station(party, station)?;
-        let mut computers = self.store.lock().station(station).computers.clone();
+        let saved = self.store.lock().station(station).clone();
+        let mut computers = saved.computers.clone();
         computers.retain(|computer| computer.status(&self.keys.read()) == KeyStatus::Valid);
         if computers.is_empty() {
             return Err(Rejection::NotEnrolled { station });
+        }
+        // Each section is authenticated with its computer's code.
+        computers.retain(|computer| computer.generation != UNKNOWN_GENERATION);
+        if computers.is_empty() {
+            return Err(Rejection::CodeInvalid);
         }
         let mut file = AnswerFile::default();
         for Computer { request, generation, .. } in computers {
             let voter_list = tokio::runtime::Handle::current().block_on(self.fetch_voter_list(&request.card))?;
             let answer = self.build_answer(&request, &self.keys.read(), true);
-            file.add(&self.settings.code(station, generation), request.card.record_key, answer, voter_list);
+            file.add(&self.settings.code(station, &saved, generation), request.card.record_key, answer, voter_list);
         }
         Ok(file)
     }
@@ -259,7 +275,8 @@ impl EnrolmentService {
     /// instance offers one.
     async fn fetch_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, Rejection> {
         let mut outcome = Ok(None);
-        for registry in &self.addresses.registries {
+        let addresses = self.usable_addresses(&self.keys.read());
+        for registry in &addresses.registries {
             let client = registry_client(registry, &self.identity).map_err(|_| Rejection::RegistryUnavailable)?;
             match timeout(VOTER_LIST_WITHIN, client.download_voter_list(card)).await {
                 Ok(Ok(Some(list))) => return Ok(Some(list)),

@@ -7,8 +7,8 @@ use super::calls::Contact;
 use super::for_commissions::member_status;
 use super::key_index::{KeyIndex, KeyStatus};
 use super::server::{EnrolmentService, encode_result};
-use super::store::{Computer, StationFile, Store};
-use tamga_ledger::ids::{Digest, PublicKey};
+use super::store::{Computer, StationFile, Store, UNKNOWN_GENERATION};
+use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{
@@ -34,9 +34,17 @@ fn device_status(request: &EnrolmentRequest, keys: &KeyIndex) -> KeyStatus {
 
 impl StationFile {
     /// Whether a computer for this unit has been registered with the current enrolment code.
+    ///
+    /// This file may have been lost or restored from a backup. So a computer whose code it does not know also spends
+    /// the current code, unless the ledger registered that computer before the code was issued.
     pub(super) fn is_code_spent(&self, unit: UnitId, keys: &KeyIndex) -> bool {
-        let mut own = self.computers.iter().filter(|computer| computer.request.unit() == unit);
-        own.any(|computer| computer.generation == self.generation && computer.status(keys) != KeyStatus::Unregistered)
+        let own = || self.computers.iter().filter(|computer| computer.request.unit() == unit);
+        let is_known = |id: KeyId| {
+            own().any(|known| known.request.card.record_key.id() == id && known.generation != UNKNOWN_GENERATION)
+        };
+        let mut devices = keys.registered_keys(HolderClass::Device, Scope::Unit(unit));
+        own().any(|computer| computer.generation == self.generation && computer.status(keys) != KeyStatus::Unregistered)
+            || devices.any(|(id, leaf)| leaf >= self.issued_at_size && !is_known(id))
     }
 }
 
@@ -69,7 +77,7 @@ impl EnrolmentService {
     fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {
         let store = self.store.lock();
         let file = store.station(unit.station);
-        if !self.settings.code(unit.station, file.generation).verify(&[], code_proof) {
+        if !self.settings.code(unit.station, file, file.generation).verify(&[], code_proof) {
             return Err(Rejection::CodeInvalid);
         }
         self.check_unit(unit, &store)?;
@@ -92,15 +100,19 @@ impl EnrolmentService {
     }
 
     /// Checks a request's enrolment code, and returns the code's generation, which goes up by one each time the
-    /// station's code is reissued. A registered computer may keep using an earlier code.
+    /// station's code is reissued. A registered computer may keep using an earlier code. If this ledger registered it,
+    /// it may even use a code that the station's file has lost.
     fn check_code(&self, request: &EnrolmentRequest, store: &Store) -> Result<u32, Rejection> {
         let unit = request.unit();
         let file = store.station(unit.station);
-        let has_code = |generation: &u32| request.has_code(&self.settings.code(unit.station, *generation));
+        let has_code = |generation: &u32| request.has_code(&self.settings.code(unit.station, file, *generation));
         let keys = self.keys.read();
         let generation = match device_status(request, &keys) {
             KeyStatus::Revoked => return Err(Rejection::ComputerRevoked),
-            KeyStatus::Valid => (0..=file.generation).rev().find(has_code),
+            KeyStatus::Valid => (0..=file.generation).rev().find(has_code).or_else(|| {
+                let mut devices = keys.valid_keys(HolderClass::Device, Scope::Unit(unit));
+                devices.any(|id| id == request.card.record_key.id()).then_some(UNKNOWN_GENERATION)
+            }),
             KeyStatus::Unregistered if !has_code(&file.generation) => None,
             KeyStatus::Unregistered if file.is_code_spent(unit, &keys) => return Err(Rejection::CodeUsed),
             KeyStatus::Unregistered => Some(file.generation),
@@ -147,8 +159,11 @@ impl EnrolmentService {
         let waiting =
             file.computers.iter().filter(|computer| computer.status(&keys) == KeyStatus::Unregistered).count();
         let is_registered = device_status(&request, &keys) == KeyStatus::Valid;
+        // A registered computer that is not in the file has lost its earlier revisions, but the ledger has their keys.
+        let mut earlier_keys = if is_registered { keys.valid_member_keys(request.unit()) } else { Vec::new() };
+        earlier_keys.retain(|key| request.keys().all(|kept| kept != *key));
         drop(keys);
-        let mut computer = Computer { request, generation, received_ms: self.clock.now_ms(), earlier_keys: Vec::new() };
+        let mut computer = Computer { request, generation, received_ms: self.clock.now_ms(), earlier_keys };
         let is_same = |other: &&mut Computer| {
             other.request.card.record_key == computer.request.card.record_key
                 && other.request.unit() == computer.request.unit()
@@ -193,7 +208,7 @@ impl EnrolmentService {
 
     pub(super) fn build_answer(&self, request: &EnrolmentRequest, keys: &KeyIndex, with_election: bool) -> Answer {
         Answer {
-            addresses: self.addresses.clone(),
+            addresses: self.usable_addresses(keys),
             history: keys.history().clone(),
             receipts: keys.receipts_for(request.keys()),
             election: with_election.then(|| self.election.clone()),

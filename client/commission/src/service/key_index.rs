@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use tamga_author::registry::{granted_keys, revoked_keys, scan_accepted};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, HolderClass, KeyReplacement, Kind};
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
-use tamga_station::enrolment::HexBytes;
+use tamga_station::enrolment::{HexBytes, RegistryPin, member_scope};
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
 /// A key's status in the ledger for a particular role: unregistered, valid or revoked.
@@ -23,6 +23,7 @@ pub(super) enum KeyStatus {
 }
 
 struct IndexedKey {
+    key: PublicKey,
     class: HolderClass,
     scope: Scope,
     leaf: u64,
@@ -31,6 +32,8 @@ struct IndexedKey {
 #[derive(Default)]
 pub(super) struct KeyIndex {
     keys: BTreeMap<KeyId, IndexedKey>,
+    /// The keys in `keys`, by role and scope.
+    by_place: BTreeMap<(HolderClass, Scope), BTreeSet<KeyId>>,
     /// The keys that a second round carries over from the first, by role and scope. Carried keys have no registration
     /// receipts.
     carried: BTreeMap<(HolderClass, Scope), Vec<KeyId>>,
@@ -87,7 +90,7 @@ impl KeyIndex {
             return;
         }
         for granted in granted_keys(record) {
-            self.keys.insert(granted.key.id(), IndexedKey { class: granted.class, scope: granted.scope, leaf });
+            self.insert(IndexedKey { key: granted.key, class: granted.class, scope: granted.scope, leaf });
             if granted.class == HolderClass::Registry {
                 self.registry_keys.push(granted.key);
             }
@@ -98,10 +101,33 @@ impl KeyIndex {
         {
             for replaced in replacement.keys {
                 if let Some(class) = HolderClass::from_number(replaced.class) {
-                    self.keys.insert(replaced.key.id(), IndexedKey { class, scope: replaced.scope, leaf });
+                    self.insert(IndexedKey { key: replaced.key, class, scope: replaced.scope, leaf });
                 }
             }
         }
+    }
+
+    fn insert(&mut self, indexed: IndexedKey) {
+        let id = indexed.key.id();
+        self.by_place.entry((indexed.class, indexed.scope)).or_default().insert(id);
+        self.keys.insert(id, indexed);
+    }
+
+    /// Iterates over the keys that this ledger has registered in the given role, each with the leaf of its record. This
+    /// includes revoked keys, but no carried ones.
+    pub(super) fn registered_keys(&self, class: HolderClass, scope: Scope) -> impl Iterator<Item = (KeyId, u64)> + '_ {
+        self.by_place.get(&(class, scope)).into_iter().flatten().filter_map(|id| Some((*id, self.keys.get(id)?.leaf)))
+    }
+
+    /// Iterates over the [registered keys](Self::registered_keys) that are not revoked.
+    pub(super) fn valid_keys(&self, class: HolderClass, scope: Scope) -> impl Iterator<Item = KeyId> + '_ {
+        self.registered_keys(class, scope).map(|(id, _)| id).filter(|id| !self.revoked.contains_key(id))
+    }
+
+    /// Returns the valid keys that this ledger has registered for a unit's members.
+    pub(super) fn valid_member_keys(&self, unit: UnitId) -> Vec<PublicKey> {
+        let ids = self.valid_keys(HolderClass::Member, member_scope(unit));
+        ids.filter_map(|id| Some(self.keys.get(&id)?.key)).collect()
     }
 
     /// Returns the status of a key in the given role. A key that is registered in another role, such as an observer's,
@@ -128,14 +154,23 @@ impl KeyIndex {
         leaves.iter().filter_map(|leaf| self.receipts.get(leaf).cloned()).collect()
     }
 
-    /// Returns the registry's keys that are not revoked.
-    pub(super) fn valid_registry_keys(&self) -> Vec<PublicKey> {
-        self.registry_keys.iter().copied().filter(|key| !self.revoked.contains_key(&key.id())).collect()
+    /// Returns the status of the registry key that signed an instance's TLS key.
+    pub(super) fn registry_status(&self, pin: &RegistryPin, election: &ElectionId) -> KeyStatus {
+        match self.registry_keys.iter().find(|key| pin.is_signed_by(election, [*key])) {
+            None => KeyStatus::Unregistered,
+            Some(key) if self.revoked.contains_key(&key.id()) => KeyStatus::Revoked,
+            Some(_) => KeyStatus::Valid,
+        }
     }
 
     /// Iterates over the first round's keys that are still valid in the given role.
     pub(super) fn valid_carried_keys(&self, class: HolderClass, scope: Scope) -> impl Iterator<Item = KeyId> + '_ {
         self.carried.get(&(class, scope)).into_iter().flatten().copied().filter(|id| !self.revoked.contains_key(id))
+    }
+
+    /// Returns the size of the largest checkpoint read so far.
+    pub(super) const fn ledger_size(&self) -> u64 {
+        self.history.0
     }
 
     pub(super) const fn history(&self) -> &HexBytes {

@@ -18,13 +18,15 @@
 //! | `calls` | a commission's calls and their results |
 //! | `client` | [`ServiceClient`] |
 //! | `access` | access files, which say who may call and for which territory |
-//! | `server` | [`EnrolmentService`]: startup, the listener and its limits |
+//! | `server` | [`EnrolmentService`]: startup, the routes and their limits |
+//! | `admin` | warnings, readiness and metrics |
 //! | `for_stations`, `for_commissions` | the answers to each side's calls |
 //! | `store` | the service's folder |
 //! | `key_index` | the keys that the ledger has registered, with their receipts |
 //! | `mailbox` | passes drafts between signers |
 
 mod access;
+mod admin;
 mod approval;
 mod calls;
 mod client;

@@ -1,18 +1,18 @@
-//! The service's startup, its TLS listener and the limits on callers.
+//! The service's startup, its routes and the limits on callers.
 
-use super::access::{Party, authenticate, prepare_central_access};
+use super::access::{Party, authenticate, prepare_access};
 use super::calls::{COMMISSION_PATH, Contact};
-use super::key_index::KeyIndex;
+use super::key_index::{KeyIndex, KeyStatus};
 use super::mailbox::Mailbox;
-use super::store::{CONTACTS_FILE, ServiceSettings, Store, read_contacts, read_json, write_json};
+use super::store::{CONTACTS_FILE, ServiceSettings, Store, read_contacts, write_json};
+use crate::health::WatchedFolder;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::State;
-use axum::http::{HeaderMap, header};
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::middleware::map_response;
+use axum::response::Response;
 use axum::routing::post;
-use hyper_util::rt::{TokioExecutor, TokioIo};
-use hyper_util::server::conn::auto::Builder;
-use hyper_util::service::TowerToHyperService;
 use parking_lot::{Mutex, RwLock};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -20,6 +20,7 @@ use std::io;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tamga_author::registry::scan_accepted;
 use tamga_ledger::definition::{Definition, part_digest};
@@ -32,23 +33,20 @@ use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_station::connection::TlsIdentity;
 use tamga_station::enrolment::{
-    Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, Rejection, STATION_PATH,
+    Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
+    STATION_PATH,
 };
 use tamga_verify::verify::{VerifiedSource, VerifyError};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
-use tokio_rustls::TlsAcceptor;
+use tamga_web::tls::{TlsServer, TlsTimeouts};
+use tokio::net::TcpListener;
+use tokio::time::sleep;
 
-/// The maximum number of concurrent connections.
-const CONNECTIONS_MAX: u32 = 2_048;
-const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
-/// How long one connection may last. It is long enough to send a national election's definition over a slow mobile
-/// connection.
-const CONNECTION_WITHIN: Duration = Duration::from_secs(120);
-/// How long open connections may take to finish at shutdown.
-const DRAIN_WITHIN: Duration = Duration::from_secs(5);
-const HEADER_BYTES_MAX: usize = 16 << 10;
+const TIMEOUTS: TlsTimeouts = TlsTimeouts {
+    handshake: Duration::from_secs(10),
+    // This is long enough to send a national election's definition over a slow mobile connection.
+    connection: Duration::from_secs(120),
+    drain: Duration::from_secs(5),
+};
 /// The maximum size, in bytes, of a request from the commission. The request body is read only after the caller's token
 /// has been verified.
 const COMMISSION_CALL_BYTES_MAX: usize = 32 << 20;
@@ -84,13 +82,12 @@ pub struct EnrolmentService {
     pub(super) keys: RwLock<KeyIndex>,
     pub(super) contacts: Mutex<BTreeMap<u32, Contact>>,
     pub(super) mailbox: Mutex<Mailbox>,
-    folder: LockedFolder,
-}
-
-struct LockedFolder {
-    path: PathBuf,
-    disk: Arc<dyn Disk>,
-    _lock: Option<LockGuard>,
+    pub(super) entropy: Arc<dyn Entropy>,
+    pub(super) folder: Arc<WatchedFolder>,
+    pub(super) server: TlsServer,
+    /// When an up-to-date source of the ledger was last read, in Unix milliseconds.
+    pub(super) ledger_read_ms: AtomicU64,
+    _folder_lock: Option<LockGuard>,
 }
 
 impl EnrolmentService {
@@ -113,7 +110,8 @@ impl EnrolmentService {
         Ok(ElectionData { id: *opened.trust.election_id(), genesis, parts: found.into_values().collect() })
     }
 
-    /// Opens the service's folder, and creates its keys and the central commission's access file on first use.
+    /// Opens the service's folder, and creates its keys and the central commission's access file on first use. After
+    /// that, it also opens on a full disk, and with any damaged file other than the TLS key.
     ///
     /// # Errors
     /// [`EnrolmentError`] if the definition is incomplete, or if the folder is in use, is unreadable or belongs to
@@ -121,29 +119,25 @@ impl EnrolmentService {
     pub fn open(plan: ServicePlan, election: ElectionData) -> Result<Self, EnrolmentError> {
         let ServicePlan { folder, address, addresses, disk, clock, entropy } = plan;
         let verified = election.verify(&election.id).map_err(|_| EnrolmentError::DefinitionMissing)?;
-        disk.create_dir_all(&folder).map_err(EnrolmentError::in_file(&folder))?;
-        let lock = match disk.lock(&folder.join("lock")) {
+        let watched = WatchedFolder::new(folder.clone(), disk, Arc::clone(&clock));
+        let watched = watched.map_err(EnrolmentError::in_file(&folder))?;
+        let lock = match watched.lock(&folder.join("lock")) {
             Ok(lock) => Some(lock),
             Err(error) if error.kind() == io::ErrorKind::Unsupported => None,
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(EnrolmentError::InUse(folder)),
             Err(error) => return Err(EnrolmentError::File { path: folder, error }),
         };
-        let path = ServiceSettings::path(&folder);
-        let identity = TlsIdentity::open(&*disk, &folder)?;
+        let identity = TlsIdentity::open(&*watched, &folder)?;
         let service_key = identity.spki_sha256();
-        let secret = match read_json::<ServiceSettings>(&*disk, &path)? {
-            Some(saved) if saved.election == election.id && saved.service_key == service_key => saved.secret,
-            Some(_) => return Err(EnrolmentError::Damaged { path }),
-            None => Digest(random_bytes(&*entropy)),
-        };
+        let secret = Digest(random_bytes(&*entropy));
         let genesis = verified.trust.election();
         let territories = verified.definition.territories().iter().map(|territory| Party::Territory(territory.number));
         let organisations =
             genesis.organisations.iter().map(|organisation| Party::Organisation(organisation.name.clone()));
         let parties = std::iter::once(Party::Central).chain(territories).chain(organisations).collect();
         let settings = ServiceSettings { election: election.id, address, service_key, parties, secret };
-        write_json(&*disk, &path, &settings)?;
-        prepare_central_access(&*disk, &folder, &settings, &*entropy)?;
+        let settings = settings.merge_saved(&watched)?;
+        prepare_access(&watched, &settings, &*entropy)?;
         Ok(Self {
             settings,
             addresses,
@@ -152,12 +146,16 @@ impl EnrolmentService {
             genesis: genesis.clone(),
             keys: RwLock::new(KeyIndex::new(&verified.definition)),
             definition: verified.definition,
+            server: TlsServer::new(identity.server_config().map_err(io::Error::other)?, TIMEOUTS),
             identity,
             clock,
-            store: Mutex::new(Store::open(Arc::clone(&disk), &folder)?),
-            contacts: Mutex::new(read_contacts(&*disk, &folder)),
+            store: Mutex::new(Store::open(Arc::clone(&watched), &*entropy)?),
+            contacts: Mutex::new(read_contacts(&*watched, &folder)),
             mailbox: Mutex::default(),
-            folder: LockedFolder { path: folder, disk, _lock: lock },
+            entropy,
+            folder: watched,
+            ledger_read_ms: AtomicU64::new(0),
+            _folder_lock: lock,
         })
     }
 
@@ -172,50 +170,68 @@ impl EnrolmentService {
         from: u64,
         progress: impl FnMut(u64, u64),
     ) -> Result<u64, VerifyError> {
-        KeyIndex::update(&self.keys, opened, from, progress)
+        let next = KeyIndex::update(&self.keys, opened, from, progress)?;
+        if opened.size().get() >= self.keys.read().ledger_size() {
+            self.ledger_read_ms.store(self.clock.now_ms(), Ordering::Relaxed);
+        }
+        Ok(next)
     }
 
     /// Returns the address of a registry instance whose TLS key is not signed by any valid registry key. Stations would
     /// refuse to use such an instance. Call this after [`update`](Self::update).
     #[must_use]
     pub fn find_unsigned_registry(&self) -> Option<&str> {
-        let keys = self.keys.read().valid_registry_keys();
-        let unsigned = self.addresses.registries.iter().find(|pin| !pin.is_signed_by(&self.settings.election, &keys));
-        unsigned.map(|pin| pin.address.as_str())
+        self.find_registries(|status| status != KeyStatus::Valid).first().copied()
+    }
+
+    /// Returns the addresses of the registry instances whose signing key has a status that `is_wanted` accepts.
+    pub(super) fn find_registries(&self, is_wanted: impl Fn(KeyStatus) -> bool) -> Vec<&str> {
+        let keys = self.keys.read();
+        let has_status = |pin: &&RegistryPin| is_wanted(keys.registry_status(pin, &self.settings.election));
+        self.addresses.registries.iter().filter(has_status).map(|pin| pin.address.as_str()).collect()
+    }
+
+    /// Returns the addresses for stations, without the registry instances whose key is revoked.
+    ///
+    /// If no instance is left, all of them stay. An empty list would replace the addresses that stations have saved.
+    pub(super) fn usable_addresses(&self, keys: &KeyIndex) -> Addresses {
+        let mut usable = self.addresses.clone();
+        usable.registries.retain(|pin| keys.registry_status(pin, &self.settings.election) != KeyStatus::Revoked);
+        if usable.registries.is_empty() { self.addresses.clone() } else { usable }
     }
 
     /// Serves calls until `stop` completes, then lets open connections finish and saves the heartbeats.
     ///
     /// # Errors
-    /// [`EnrolmentError`] if the TLS key is unusable, or the heartbeats cannot be saved at the end.
+    /// None at present. Heartbeats that cannot be saved only cause a warning, because the stations repeat them.
     pub async fn serve_until(
         self: Arc<Self>,
         listener: TcpListener,
         stop: impl Future<Output = ()>,
     ) -> Result<(), EnrolmentError> {
-        let mut config = self.identity.server_config().map_err(io::Error::other)?;
-        // With thousands of stations, a session would leave the cache before its station returns.
-        config.send_tls13_tickets = 0;
-        let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX as usize));
+        let router = Router::new()
+            .route(STATION_PATH, post(handle_station))
+            .route(COMMISSION_PATH, post(handle_commission))
+            .layer(map_response(close_connection))
+            .with_state(Arc::clone(&self));
         let keep_saving = async {
             loop {
                 sleep(HEARTBEAT_EVERY).await;
-                // A full disk must not take the board away on election day.
-                let _ = run_blocking(&self, Self::save_contacts).await;
+                run_blocking(&self, Self::save_contacts).await;
             }
         };
         tokio::select! {
-            () = accept_connections(listener, TlsAcceptor::from(Arc::new(config)), &self, &permits) => {}
+            () = self.server.serve_until(listener, router, stop) => {}
             () = keep_saving => {}
-            () = stop => {}
         }
-        let _ = timeout(DRAIN_WITHIN, permits.acquire_many(CONNECTIONS_MAX)).await;
-        self.save_contacts()
+        self.save_contacts();
+        Ok(())
     }
 
-    fn save_contacts(&self) -> Result<(), EnrolmentError> {
+    fn save_contacts(&self) {
         let contacts = self.contacts.lock().clone();
-        write_json(&*self.folder.disk, &self.folder.path.join(CONTACTS_FILE), &contacts)
+        // The folder reports a failure. A full disk must not take the board away on election day.
+        let _ = write_json(&*self.folder, &self.folder.path.join(CONTACTS_FILE), &contacts);
     }
 }
 
@@ -233,38 +249,10 @@ async fn run_blocking<T: Send + 'static>(
     pool.run(move || work(&service)).await
 }
 
-async fn accept_connections(
-    listener: TcpListener,
-    tls: TlsAcceptor,
-    service: &Arc<EnrolmentService>,
-    permits: &Arc<Semaphore>,
-) {
-    let router = Router::new()
-        .route(STATION_PATH, post(handle_station))
-        .route(COMMISSION_PATH, post(handle_commission))
-        .with_state(Arc::clone(service));
-    // The semaphore is never closed.
-    while let Ok(permit) = Arc::clone(permits).acquire_owned().await {
-        let Ok((stream, _)) = listener.accept().await else {
-            // Too many open files, for example.
-            sleep(Duration::from_millis(100)).await;
-            continue;
-        };
-        let connection = serve_connection(stream, tls.clone(), router.clone());
-        tokio::spawn(async move {
-            // A client that disconnects is not a server error.
-            let _ = timeout(CONNECTION_WITHIN, connection).await;
-            drop(permit);
-        });
-    }
-}
-
-async fn serve_connection(stream: TcpStream, tls: TlsAcceptor, router: Router) -> Option<()> {
-    stream.set_nodelay(true).ok()?;
-    let stream = timeout(HANDSHAKE_WITHIN, tls.accept(stream)).await.ok()?.ok()?;
-    let mut builder = Builder::new(TokioExecutor::new()).http1_only();
-    builder.http1().max_buf_size(HEADER_BYTES_MAX).keep_alive(false);
-    builder.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).await.ok()
+/// Ends each connection after one call. There are more stations than the server accepts connections.
+async fn close_connection(mut response: Response) -> Response {
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    response
 }
 
 async fn handle_station(State(service): State<Arc<EnrolmentService>>, body: Body) -> Vec<u8> {
@@ -276,8 +264,7 @@ async fn handle_station(State(service): State<Arc<EnrolmentService>>, body: Body
 async fn handle_commission(State(service): State<Arc<EnrolmentService>>, headers: HeaderMap, body: Body) -> Vec<u8> {
     let token = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
     let token = token.unwrap_or_default().to_owned();
-    let party =
-        run_blocking(&service, move |service| authenticate(&*service.folder.disk, &service.folder.path, &token));
+    let party = run_blocking(&service, move |service| authenticate(&*service.folder, &service.folder.path, &token));
     let Some(party) = party.await else { return encode_result::<()>(&Err(Rejection::AccessDenied)) };
     let body = to_bytes(body, COMMISSION_CALL_BYTES_MAX).await.unwrap_or_default();
     run_blocking(&service, move |service| service.answer_commission(&party, &body)).await

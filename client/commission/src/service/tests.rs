@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod carry_over;
+mod faults;
 
 use super::for_stations::WAITING_MAX;
 use super::*;
@@ -58,10 +59,15 @@ fn read_ledger<T>(world: &World, trust: &Trust, read: impl FnOnce(&VerifiedSourc
     read(&VerifiedSource::open(&source, trust.election_id()).unwrap())
 }
 
-async fn start_service(world: &World, trust: &Trust, folder: &Path) -> RunningService {
+async fn start_service(
+    world: &World,
+    trust: &Trust,
+    folder: &Path,
+    adjust: impl FnOnce(&mut ServicePlan),
+) -> RunningService {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let plan = ServicePlan {
+    let mut plan = ServicePlan {
         folder: folder.to_owned(),
         address: address.clone(),
         // A desk needs a node's address. No node runs here, so the service's own address stands in for it.
@@ -70,6 +76,7 @@ async fn start_service(world: &World, trust: &Trust, folder: &Path) -> RunningSe
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
     };
+    adjust(&mut plan);
     let service = read_ledger(world, trust, |opened| {
         let service = EnrolmentService::open(plan, EnrolmentService::read_election(opened).unwrap()).unwrap();
         service.update(opened, 0, |_, _| {}).unwrap();
@@ -95,18 +102,23 @@ impl Country {
         let world = World::defined_4(&plan);
         let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let running = start_service(&world, &trust, folder.path()).await;
+        let running = start_service(&world, &trust, folder.path(), |_| {}).await;
         let country = Self { world, trust, folder, running };
         country.central().import_members(&table(&[1, 2, 3])).await.unwrap();
         country
     }
 
     async fn restart(self) -> Self {
+        self.restart_with(|_| {}).await
+    }
+
+    /// Stops the service, lets `adjust` change its plan or its files, and starts it again.
+    async fn restart_with(self, adjust: impl FnOnce(&mut ServicePlan)) -> Self {
         let Self { world, trust, folder, running: RunningService { service, stop, task, .. } } = self;
         drop(stop);
         task.await.unwrap().unwrap();
         drop(service);
-        let running = start_service(&world, &trust, folder.path()).await;
+        let running = start_service(&world, &trust, folder.path(), adjust).await;
         Self { world, trust, folder, running }
     }
 

@@ -1,5 +1,6 @@
 //! Code that several commands share. Nothing here imports a command.
 
+pub(crate) mod admin;
 pub(crate) mod args;
 pub(crate) mod audit;
 pub(crate) mod audit_cache;

@@ -2,6 +2,7 @@
 
 use crate::support::args::{NodeArgs, SourceArgs};
 use clap::Args;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -28,4 +29,7 @@ pub(crate) struct CommissionArgs {
     /// Only print the address, without opening a browser.
     #[arg(long)]
     pub(crate) no_browser: bool,
+    /// A loopback address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub(crate) admin: Option<SocketAddr>,
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod args;
 
+use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port, print_warnings};
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::nodes::connect;
@@ -29,6 +30,8 @@ use tamga_words::{Language, Message, say};
 struct ConsoleInfo {
     /// The URL for the browser on this machine. It must be kept secret.
     address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin: Option<String>,
 }
 
 pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -59,14 +62,17 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
     server.handle().mount(console.pages());
     let stop = stop_requested().map_err(library_error)?;
-    let info = ConsoleInfo { address: server.handle().address() };
+    let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(console)).await?;
+    let warn = || print_warnings(&console.take_warnings(), output);
+    warn();
+    let info = ConsoleInfo { address: server.handle().address(), admin };
     let address = &info.address;
     output.print("commission", "serving", &info, || {
         say!(
             language,
             "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
             address
-        )
+        ) + &describe_admin_port(info.admin.as_deref())
     });
     if !arguments.no_browser {
         // The address has been printed, so a missing browser is not an error.
@@ -75,6 +81,7 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     tokio::select! {
         served = server.serve() => served.map_err(library_error),
         never = console.run() => match never {},
+        never = keep_printing(warn) => match never {},
         () = stop => Ok(()),
     }
 }

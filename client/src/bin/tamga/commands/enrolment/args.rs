@@ -56,6 +56,9 @@ pub(crate) struct EnrolmentServeArgs {
     /// https://host of the ledger's site, printed as a QR code on the stations' protocols. Default: the first node.
     #[arg(long, value_name = "URL")]
     pub(crate) site: Option<String>,
+    /// A loopback address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub(crate) admin: Option<SocketAddr>,
 }
 
 #[derive(Debug, Args)]

@@ -2,6 +2,7 @@
 
 use super::NAME;
 use super::args::EnrolmentServeArgs;
+use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port, print_warnings};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::nodes::{assign_nodes, not_a_node_error, pinned_nodes};
@@ -9,6 +10,7 @@ use crate::support::output::{Output, advance};
 use crate::support::pins::{PinnedServer, resolve_address};
 use crate::support::source::{open_each_source, open_source};
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::source::Source;
@@ -52,12 +54,13 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     };
     let service =
         Arc::new(EnrolmentService::open(plan, EnrolmentService::read_election(&opened)?).map_err(library_error)?);
+    print_warnings(&service.take_warnings(), output);
     // Otherwise a spent code would look unused until the ledger has been read.
     let bar = output.progress("reading keys");
     let updated = service.update(&opened, 0, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     updated?;
-    if let Some(registry) = service.find_unsigned_registry() {
+    if let Some(registry) = service.find_unknown_registry() {
         return Err(usage_error!(
             "cli.registry_not_signed",
             "--registry {registry}: no valid registry key of this election made the signature. Copy the value that \
@@ -71,17 +74,41 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
     runtime.block_on(async {
         let stop = stop_requested().map_err(library_error)?;
+        let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(&service)).await?;
+        let mut reported = BTreeSet::new();
+        let mut warn = || print_new_warnings(&service, &mut reported, output);
+        warn();
         let access = folder.join(CENTRAL_ACCESS_FILE);
-        output.print(NAME, "serving", &json!({ "address": address, "listen": bound, "access": access }), || {
+        let info = json!({ "address": address, "listen": bound, "access": access, "admin": admin });
+        output.print(NAME, "serving", &info, || {
             say!(
                 output.language(),
                 "The enrolment service is running at {address}. The central commission's access file is {file}",
                 address,
                 file = access.display()
-            )
+            ) + &describe_admin_port(admin.as_deref())
         });
-        service.serve_until(listener, stop).await.map_err(library_error)
+        let served = tokio::select! {
+            served = Arc::clone(&service).serve_until(listener, stop) => served,
+            never = keep_printing(&mut warn) => match never {},
+        };
+        warn();
+        served.map_err(library_error)
     })
+}
+
+/// Prints the warnings about the service's folder, and about each revoked registry instance that is not in `reported`.
+fn print_new_warnings(service: &EnrolmentService, reported: &mut BTreeSet<String>, output: &Output) {
+    print_warnings(&service.take_warnings(), output);
+    for registry in service.revoked_registries() {
+        if reported.insert(registry.to_owned()) {
+            output.print_notice(&say!(
+                output.language(),
+                "Warning: the key of the registry at {registry} is revoked. Remove or replace that --registry value.",
+                registry
+            ));
+        }
+    }
 }
 
 /// Checks that the service address to be printed on the enrolment sheets is one that stations could connect to.
