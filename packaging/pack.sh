@@ -28,7 +28,7 @@ install_programs() {
     strip --strip-debug "$tree/usr/bin/tamga-node"
     strip "$tree/usr/bin"/{tamga,tamga-planted}
     install -D -m 644 -t "$tree/usr/lib/systemd/system" packaging/*.service
-    install -D -m 644 -t "$tree/usr/share/tamga/prometheus" packaging/prometheus/tamga.rules.yml
+    install -D -m 644 -t "$tree/usr/share/tamga/prometheus" packaging/prometheus/{tamga.rules,central,machine,web}.yml
     install -D -m 755 -t "$tree/usr/share/tamga" packaging/rehearsal.sh
     # Include the independent Python checker, so that auditors need not trust the Rust implementation.
     cp -r client/data/elections tests/checker "$tree/usr/share/tamga/"

@@ -1,13 +1,13 @@
 # promtool test rules tamga.rules.test.yml
 rule_files: [tamga.rules.yml]
-evaluation_interval: 15s
+evaluation_interval: 5s
 tests:
   - interval: 1m
     name: a healthy node raises no alerts
     input_series:
       - {series: 'tamga_ready{instance="a"}', values: "1x60"}
       - {series: 'tamga_applied_size{instance="a"}', values: "10+10x60"}
-      - {series: 'tamga_published_size{instance="a"}', values: "0+10x60"}
+      - {series: 'tamga_published_size{instance="a"}', values: "10+10x60"}
       - {series: 'tamga_cosigner_missing_since_seconds{instance="a",organisation="cec"}', values: "0x60"}
       - {series: 'tamga_disk_full_in_seconds{instance="a"}', values: "1e12x60"}
       - {series: 'tamga_clock_off_seconds{instance="a"}', values: "0.2x60"}
@@ -26,14 +26,14 @@ tests:
       - series: 'tamga_ready{job="tamga",instance="a"}'
         values: "1 0 stale 0 stale stale 0 stale 0 0 stale stale stale 0 stale 0 0 stale 0"
     alert_rule_test:
-      - {eval_time: 2m, alertname: TamgaNodeNotReady, exp_alerts: []}
+      - {eval_time: 30s, alertname: TamgaNodeNotReady, exp_alerts: []}
       - {eval_time: 4m, alertname: TamgaNodeSilent, exp_alerts: []}
       - eval_time: 4m
         alertname: TamgaNodeNotReady
         exp_alerts:
           - exp_labels: {severity: critical, job: tamga, instance: a}
             exp_annotations:
-              summary: "a  is not accepting records"
+              summary: "a is not accepting records"
               description: "Run `tamga-node doctor` on it. /readyz or its log gives the reason."
   - interval: 1m
     name: an organisation is offline, and nothing is published
@@ -47,7 +47,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: "Records have been waiting for publication for five minutes"
+              summary: "Entries on a have been waiting for publication for 40 seconds"
               description: "tamga_cosigner_missing_since_seconds names the organisations whose signature is missing."
       - eval_time: 20m
         alertname: TamgaCosignerMissing
@@ -157,3 +157,234 @@ tests:
             exp_annotations:
               summary: "The registry at r keeps refusing revoked or rate-limited devices"
               description: "Someone may be using a stolen device to guess personal numbers. Tell the commission."
+  # In the tests below, each fault begins after one minute, and its alert must fire 50 seconds later. That leaves 10
+  # seconds for federation and Alertmanager.
+  - interval: 5s
+    name: publication runs a few seconds behind, and then stops while entries arrive
+    input_series:
+      - {series: 'tamga_applied_size{instance="a"}', values: "100+100x30"}
+      - {series: 'tamga_published_size{instance="a"}', values: "0+100x12 1200x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaNothingPublished, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaNothingPublished
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: "Entries on a have been waiting for publication for 40 seconds"
+              description: "tamga_cosigner_missing_since_seconds names the organisations whose signature is missing."
+  - interval: 5s
+    name: one record arrives at an idle ledger, and is published
+    input_series:
+      - {series: 'tamga_applied_size{instance="a"}', values: "9x11 10x18"}
+      - {series: 'tamga_published_size{instance="a"}', values: "9x12 10x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaNothingPublished, exp_alerts: []}
+      - {eval_time: 100s, alertname: TamgaNothingPublished, exp_alerts: []}
+  - interval: 5s
+    name: a registry issues expired attestations, among ordinary rejections
+    input_series:
+      - {series: 'tamga_identifications_rejected_total{job="tamga-node",instance="a",code="attestation-expired"}', values: "0x12 1+1x17"}
+      - {series: 'tamga_identifications_rejected_total{job="tamga-node",instance="a",code="wrong-station"}', values: "0+2x30"}
+      - {series: 'tamga_leaves_total{job="tamga-node",instance="a",verdict="accepted"}', values: "0+500x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaAttestationsRejected, exp_alerts: []}
+      - {eval_time: 110s, alertname: TamgaIdentificationsRejected, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaAttestationsRejected
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-node, code: attestation-expired}
+            exp_annotations:
+              summary: "The ledger is rejecting the registry's attestations: attestation-expired"
+              description: "Check each registry instance's clock and key, and stop the faulty one."
+  - interval: 5s
+    name: one voter in five is rejected
+    input_series:
+      - {series: 'tamga_identifications_rejected_total{job="tamga-node",instance="a",code="not-on-roll"}', values: "0x12 100+100x17"}
+      - {series: 'tamga_leaves_total{job="tamga-node",instance="a",verdict="accepted"}', values: "0+400x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaIdentificationsRejected, exp_alerts: []}
+      - {eval_time: 110s, alertname: TamgaAttestationsRejected, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaIdentificationsRejected
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-node}
+            exp_annotations:
+              summary: "More than 5% of new entries are rejected identifications"
+              description: "tamga_identifications_rejected_total gives the codes. Tell the commission."
+  - interval: 5s
+    name: verdicts take more than two seconds
+    input_series:
+      - {series: 'tamga_submit_seconds_bucket{job="tamga-node",instance="a",answer="promise",le="1"}', values: "0+100x12 1200x17"}
+      - {series: 'tamga_submit_seconds_bucket{job="tamga-node",instance="a",answer="promise",le="2"}', values: "0+100x12 1200x17"}
+      - {series: 'tamga_submit_seconds_bucket{job="tamga-node",instance="a",answer="promise",le="5"}', values: "0+100x30"}
+      - {series: 'tamga_submit_seconds_bucket{job="tamga-node",instance="a",answer="promise",le="+Inf"}', values: "0+100x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaVerdictsSlow, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaVerdictsSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-node, instance: a}
+            exp_annotations:
+              summary: "Records at a wait more than 2 seconds for their verdicts"
+              description: "Run `tamga-node doctor` on it and on the leader. Check their disks, their load and the network."
+  - interval: 5s
+    name: one slow verdict is ignored, but a record without any is not
+    input_series:
+      - {series: 'tamga_outbox_oldest_seconds{job="tamga-node",instance="a"}', values: "0x9 4 0 0+5x18"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaVerdictsSlow, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaVerdictsSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-node, instance: a}
+            exp_annotations:
+              summary: "Records at a wait more than 2 seconds for their verdicts"
+              description: "Run `tamga-node doctor` on it and on the leader. Check their disks, their load and the network."
+  - interval: 5s
+    name: a node suspects the leader, and its own clock jumps
+    input_series:
+      - {series: 'tamga_starved_total{instance="a"}', values: "0x16 1x13"}
+      - {series: 'tamga_clock_off_seconds{instance="a"}', values: "0x12 -90x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaCensorshipSuspected, exp_alerts: []}
+      - {eval_time: 1m, alertname: TamgaClockOff, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaCensorshipSuspected
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: "The leader has kept a record of a out of the ledger"
+              description: "The leader is faulty or censoring. This node's log names it. Contact its operator."
+      - eval_time: 110s
+        alertname: TamgaClockOff
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "The clock of a is off by 90 s"
+              description: "At 60 s or more, the node stops leading and cosigning. Set the clock and keep it synchronised."
+  - interval: 5s
+    name: a registry's clock is 15 minutes slow
+    input_series:
+      - {series: 'tamga_registry_clock_offset_seconds{instance="r"}', values: "1x12 -900x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaRegistryClockOff, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaRegistryClockOff
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: r}
+            exp_annotations:
+              summary: "The clock of the registry at r is off by 900 s"
+              description: "Set the clock and keep it synchronised. Beyond 60 s, the instance reports that it is not ready."
+  - interval: 5s
+    name: a node stops answering
+    input_series:
+      - {series: 'up{job="tamga-node",instance="a"}', values: "1x12 0x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaNodeSilent, exp_alerts: []}
+      - {eval_time: 110s, alertname: TamgaMachineSilent, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaNodeSilent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-node, instance: a}
+            exp_annotations:
+              summary: "a is not responding"
+              description: "The node is not running, or its machine is unreachable. The other nodes continue as long as they form a majority."
+  - interval: 5s
+    name: the enrolment service runs out of disk space, with a damaged file and a revoked registry
+    input_series:
+      - {series: 'tamga_service_ready{job="tamga-enrolment",instance="e"}', values: "1x12 0x17"}
+      - {series: 'tamga_service_write_failures_total{job="tamga-enrolment",instance="e"}', values: "0x12 1x17"}
+      - {series: 'tamga_service_disk_free_bytes{job="tamga-enrolment",instance="e"}', values: "1e9x12 0x17"}
+      - {series: 'tamga_service_damaged_files{job="tamga-enrolment",instance="e"}', values: "0x12 1x17"}
+      - {series: 'tamga_enrolment_revoked_registries{job="tamga-enrolment",instance="e"}', values: "0x12 1x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaServiceNotReady, exp_alerts: []}
+      - {eval_time: 1m, alertname: TamgaServiceWriteFailed, exp_alerts: []}
+      - {eval_time: 1m, alertname: TamgaServiceDiskLow, exp_alerts: []}
+      - {eval_time: 1m, alertname: TamgaServiceFileDamaged, exp_alerts: []}
+      - {eval_time: 1m, alertname: TamgaEnrolmentRegistryRevoked, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaServiceNotReady
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-enrolment, instance: e}
+            exp_annotations:
+              summary: "tamga-enrolment at e is down or not ready"
+              description: "/readyz or its log gives the reason. Enrolled stations work without it."
+      - eval_time: 110s
+        alertname: TamgaServiceWriteFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-enrolment, instance: e}
+            exp_annotations:
+              summary: "tamga-enrolment at e could not write a file"
+              description: "Its log names the file. Check the disk, and the owner of the folder."
+      - eval_time: 110s
+        alertname: TamgaServiceDiskLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-enrolment, instance: e}
+            exp_annotations:
+              summary: "tamga-enrolment at e has less than 256 MiB of disk space"
+              description: "Free up disk space. No restart is needed."
+      - eval_time: 110s
+        alertname: TamgaServiceFileDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-enrolment, instance: e}
+            exp_annotations:
+              summary: "tamga-enrolment at e has found a damaged file"
+              description: "Do what its log says, check the disk, and delete the copy whose name ends in .damaged."
+      - eval_time: 110s
+        alertname: TamgaEnrolmentRegistryRevoked
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-enrolment, instance: e}
+            exp_annotations:
+              summary: "The enrolment service at e lists a registry whose key is revoked"
+              description: "Restart it with the --registry value of a valid instance."
+  - interval: 5s
+    name: a console that is down is not reported as a node
+    input_series:
+      - {series: 'up{job="tamga-console",instance="c"}', values: "1x12 0x17"}
+    alert_rule_test:
+      - {eval_time: 110s, alertname: TamgaNodeSilent, exp_alerts: []}
+      - {eval_time: 110s, alertname: TamgaNodeNotReady, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaServiceNotReady
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-console, instance: c}
+            exp_annotations:
+              summary: "tamga-console at c is down or not ready"
+              description: "/readyz or its log gives the reason. Enrolled stations work without it."
+  - interval: 5s
+    name: a console cannot deliver a record
+    input_series:
+      - {series: 'tamga_console_undelivered_items{job="tamga-console",instance="c"}', values: "0x12 1x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaConsoleUndelivered, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaConsoleUndelivered
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-console, instance: c}
+            exp_annotations:
+              summary: "The console at c cannot send a signed record"
+              description: "Its page To sign gives the reason."
+  - interval: 5s
+    name: a machine's Prometheus falls silent, and takes its node's metrics with it
+    input_series:
+      - {series: 'up{job="tamga-machine",instance="m"}', values: "1x12 0x17"}
+      - {series: 'up{job="tamga-node",instance="a"}', values: "1x12 stale"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaMachineSilent, exp_alerts: []}
+      - {eval_time: 110s, alertname: TamgaNodeSilent, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaMachineSilent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-machine, instance: m}
+            exp_annotations:
+              summary: "The machine at m is silent"
+              description: "The machine, its network or its Prometheus is down. None of its other alerts can fire."
+      - eval_time: 0s
+        alertname: TamgaWatchdog
+        exp_alerts:
+          - exp_labels: {severity: none}
+            exp_annotations:
+              summary: "The central Prometheus is running"
+              description: "This alert always fires. Route it to a receiver that calls someone when it stops."

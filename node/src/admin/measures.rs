@@ -100,6 +100,7 @@ const COUNTERS: &Described = &[
     ("tamga_figures_failures_total", Unit::Count, "Failures to compute the figures for the site."),
     ("tamga_forwarded_total", Unit::Count, "Records forwarded to the leader."),
     ("tamga_forwarded_unauthentic_total", Unit::Count, "Records with invalid signatures received from other nodes."),
+    ("tamga_identifications_rejected_total", Unit::Count, "Identifications that the ledger rejected, by code."),
     ("tamga_index_failures_total", Unit::Count, "Failed writes to the public index, which is then rebuilt."),
     ("tamga_index_renewed_total", Unit::Count, "Rebuilds of the public index."),
     ("tamga_inquiries_total", Unit::Count, "Inquiries from registries about voters, by answer."),

@@ -23,11 +23,12 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use http::{StatusCode, header};
-use metrics::gauge;
+use metrics::{counter, gauge};
 use metrics_exporter_prometheus::PrometheusHandle;
 use serde::Serialize;
 use serde_json::json;
 use tamga_consensus::Stream;
+use tamga_ledger::verdict::Refusal;
 use tamga_platform::calendar::iso_utc;
 
 use self::measures::DiskUse;
@@ -67,6 +68,12 @@ impl Admin {
             // Match `/readyz` during replay. Without this gauge, no alert would fire for a node that never finishes
             // starting.
             gauge!("tamga_ready").set(0.0);
+            // A counter that starts at zero lets alerts see its first increase.
+            counter!("tamga_starved_total").increment(0);
+            // The codes after this one belong to other kinds of record.
+            for refusal in Refusal::ALL.iter().filter(|refusal| **refusal <= Refusal::ModeMismatch) {
+                counter!("tamga_identifications_rejected_total", "code" => refusal.slug()).increment(0);
+            }
         }
         Self { metrics, ..Self::default() }
     }
