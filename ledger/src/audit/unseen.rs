@@ -4,7 +4,7 @@
 use crate::entry::{Entry, Stub};
 use crate::record::Kind;
 use crate::rules::Content;
-use crate::rules::identification::public_flags;
+use crate::rules::identification::{Identification, public_flags};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
@@ -21,8 +21,25 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
     Refusal::ModeMismatch,
 ];
 
-/// The flags that an auditor can only confirm by reading an offline identification's confidential body.
-const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
+/// Returns whether an identification's confidential body can cause this rejection. `online` is from its public part.
+fn is_confidential_refusal(online: u8, refusal: Refusal) -> bool {
+    match online {
+        1 => ONLINE_REFUSALS.contains(&refusal),
+        Identification::RESTORED => {
+            ONLINE_REFUSALS.contains(&refusal) && !refers_to_admission(&Verdict::Refused(refusal))
+        }
+        _ => refusal == Refusal::NotOnRoll,
+    }
+}
+
+/// Returns the flags that an auditor can only confirm by reading an identification's confidential body.
+const fn confidential_flags(online: u8) -> &'static [u16] {
+    match online {
+        1 => &[],
+        Identification::RESTORED => &[FlagCode::OfflineCollision as u16],
+        _ => &[FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16],
+    }
+}
 
 /// Returns the reason why the rules could not have produced this stub as the next entry, or `None` if they could have.
 pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
@@ -58,20 +75,18 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
     let expected = state
         .check_authority(time_ms, authentic)
         .and_then(|()| public_flags(state, public, authentic.record(), time_ms).map_err(|denial| denial.refusal));
-    let is_online = public.online == 1;
     match (expected, &entry.verdict) {
         (Err(refusal), stated) => {
             let verdict = Verdict::Refused(refusal);
             (verdict != *stated).then(|| format!("the rules give \"{verdict}\""))
         }
         (Ok(_), Verdict::Refused(refusal)) => {
-            let is_possible =
-                if is_online { ONLINE_REFUSALS.contains(refusal) } else { *refusal == Refusal::NotOnRoll };
+            let is_possible = is_confidential_refusal(public.online, *refusal);
             (!is_possible).then(|| "the record does not break that rule".to_owned())
         }
         (Ok(mut flags), Verdict::Accepted(stated)) => {
             flags.extend(state.step_back_flag(time_ms));
-            let is_public = |flag: &&Flag| is_online || !OFFLINE_FLAGS.contains(&flag.code);
+            let is_public = |flag: &&Flag| !confidential_flags(public.online).contains(&flag.code);
             let agree = stated.iter().filter(is_public).eq(&flags);
             (!agree).then(|| format!("its public part gives \"{}\"", Verdict::Accepted(flags)))
         }

@@ -87,6 +87,12 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
                 return Err(Refusal::ClusterEpochPlace.into());
             }
             check_remaining_members(state, voters, learners)?;
+            let kept_ms = state.time_ms;
+            let (flags, effect) = change_nodes(body)?;
+            return accept(flags, move |state, leaf| {
+                effect(state, leaf);
+                state.note_recovery(kept_ms);
+            });
         }
         Governance::Release { version, digests } => return decide_release(state, version, digests),
         Governance::ClockCorrection { leaf } => return decide_correction(state, *leaf),

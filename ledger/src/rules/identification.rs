@@ -2,7 +2,10 @@
 //! voter received no ballot.
 //!
 //! An online identification asks for permission, so breaking a rule refuses it. An offline identification reports
-//! something that has already happened, so it is recorded and flagged if it breaks a rule.
+//! something that has already happened, so it is recorded and flagged if it breaks a rule. So does a `restored`
+//! one, which repeats an admission that a cluster recovery lost.
+
+mod restored;
 
 use super::denial::{Denial, require};
 use super::keys::unit_of;
@@ -28,7 +31,7 @@ pub struct Identification {
     #[n(0)]
     pub mode: u8,
     /// 1 if the device was online and is asking for permission to admit the voter, or 0 if it was offline and is
-    /// reporting the admission afterwards.
+    /// reporting the admission afterwards. Rules version 5 adds [`Identification::RESTORED`].
     #[n(1)]
     pub online: u8,
     /// The device's running count of identifications, which should have no gaps.
@@ -37,6 +40,11 @@ pub struct Identification {
 }
 
 body!(Identification, Identification);
+
+impl Identification {
+    /// The value of `online` with which a device reports an online admission that a cluster recovery lost.
+    pub const RESTORED: u8 = 2;
+}
 
 /// A record stating that an admitted voter received no ballot. Its scope is a unit, and at least two of its members
 /// sign it.
@@ -275,10 +283,10 @@ pub(super) fn decide(
     let flags = public_flags(state, public, record, time_ms)?;
     let unit = unit_of(record)?;
     let Secret::Known(secret, attestation) = secret else { return Err(Denial::field("confidential")) };
-    if public.online == 1 {
-        decide_online(state, public, secret, *attestation, unit, flags, time_ms)
-    } else {
-        decide_offline(state, secret, unit, flags, time_ms)
+    match public.online {
+        1 => decide_online(state, public, secret, *attestation, unit, flags, time_ms),
+        Identification::RESTORED => restored::decide(state, public, secret, *attestation, unit, flags, time_ms),
+        _ => decide_offline(state, secret, unit, flags, time_ms),
     }
 }
 
@@ -294,6 +302,9 @@ pub(crate) fn public_flags(
     let device = state.check_single(record, HolderClass::Device)?;
     let unit_id = unit_of(record)?;
     require(public.mode <= 1, "mode")?;
+    if public.online == Identification::RESTORED {
+        return restored::public_flags(state, public, unit_id, device);
+    }
     require(public.online <= 1, "online")?;
     if public.online == 1 {
         if state.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
@@ -332,10 +343,7 @@ fn decide_online(
     if first.is_some() {
         return Err(Refusal::AlreadyAdmitted.into());
     }
-    let remote = serves(state, unit, secret.home_station)?;
-    if remote != (public.mode == 1) {
-        return Err(Refusal::ModeMismatch.into());
-    }
+    let remote = check_mode(state, public, unit, secret.home_station)?;
     let identify = IdentificationEffect {
         unit,
         remote,
@@ -404,13 +412,8 @@ fn online_flags(state: &State, public: &Identification, unit: UnitId, device: &K
     flags
 }
 
-/// Validates the attestation, and returns its nonce and the time until which the nonce must be remembered.
-fn check_attestation(
-    state: &State,
-    secret: &IdentificationSecret,
-    check: AttestationCheck,
-    time_ms: u64,
-) -> Result<(Nonce, u64), Refusal> {
+/// Checks that the attestation is signed by a registry key that is valid at `time_ms` and has not been revoked.
+fn check_registry(state: &State, check: AttestationCheck, time_ms: u64) -> Result<(), Refusal> {
     let registry = match check {
         AttestationCheck::Absent => return Err(Refusal::AttestationMissing),
         AttestationCheck::Invalid | AttestationCheck::UnknownKey(_) => return Err(Refusal::AttestationInvalid),
@@ -421,6 +424,17 @@ fn check_attestation(
     if key.revoked.is_some() || time_ms < key.valid_from_ms || time_ms > key.valid_until_ms {
         return Err(Refusal::AttestationInvalid);
     }
+    Ok(())
+}
+
+/// Validates the attestation, and returns its nonce and the time until which the nonce must be remembered.
+fn check_attestation(
+    state: &State,
+    secret: &IdentificationSecret,
+    check: AttestationCheck,
+    time_ms: u64,
+) -> Result<(Nonce, u64), Refusal> {
+    check_registry(state, check, time_ms)?;
     let attestation = secret.attestation.first().ok_or(Refusal::AttestationMissing)?;
     let validity_ms = state.election.as_ref().map_or(0, |election| election.attestation_validity_ms);
     let until_ms = attestation.at_ms.saturating_add(validity_ms);
@@ -443,12 +457,13 @@ fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Optio
 }
 
 /// Returns whether a voter from station `home` is a remote voter at `unit`. Fails if the election's definition does not
-/// allow them to vote at `unit`; they must then go to their own station.
-fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
-    if home == unit.station {
-        return Ok(false);
+/// allow them to vote at `unit`, or if the record states the other mode.
+fn check_mode(state: &State, public: &Identification, unit: UnitId, home: u32) -> Result<bool, Refusal> {
+    let remote = home != unit.station;
+    if remote && !state.definition.admits(unit.station, home) {
+        return Err(Refusal::WrongStation);
     }
-    if state.definition.admits(unit.station, home) { Ok(true) } else { Err(Refusal::WrongStation) }
+    if remote == (public.mode == 1) { Ok(remote) } else { Err(Refusal::ModeMismatch) }
 }
 
 /// Derives the state change of an accepted identification from its public body and the flags in its entry. This is for
@@ -456,7 +471,7 @@ fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
 pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]) -> Option<Effect> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let unit = unit_of(authentic.record()).ok()?;
-    let online = public.online == 1;
+    let online = public.online != 0;
     let detail = |code: FlagCode| stated.iter().find(|flag| flag.code == code as u16).map(|flag| flag.detail);
     let identify = IdentificationEffect {
         unit,

@@ -74,6 +74,12 @@ guards! {
     NewAuditPlan = "new-audit-plan", since 5;
     /// A copy is compared with whichever protocol is in force, including a later one.
     LastingCopies = "lasting-copies", since 5;
+    /// A delegated key signs only for the units that its organisation assigned to it.
+    AssignedUnits = "assigned-units", since 5;
+    /// The keys that sign an audit count belong to at least two organisations.
+    MixedBoards = "mixed-boards", since 5;
+    /// A device may restore an online admission that a cluster recovery lost.
+    RestoredAdmissions = "restored-admissions", since 5;
 
     // No verdict depends on the measures below, so they apply to every ledger.
 

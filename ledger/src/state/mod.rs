@@ -47,7 +47,7 @@ pub use crate::rules::capacity::{BlockReason, Reconciliation};
 pub use crate::rules::cases::RecordedCase;
 pub use crate::rules::countersigns::RecordedCountersign;
 pub use crate::rules::custody::{CustodyStatus, Piece};
-pub use crate::rules::keys::KeyEntry;
+pub use crate::rules::keys::{DelegatedRights, KeyEntry};
 pub use crate::rules::paper_audit::{PaperAudit, RecordedAuditCount, RecordedSeed};
 pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
@@ -166,6 +166,9 @@ pub struct State {
     /// The sealed tally and the time of the Archive seal. No verdict depends on it.
     #[n(33)]
     pub(crate) sealed: Option<crate::rules::seals::SealedFacts>,
+    /// For each cluster recovery, the time of the last entry that it kept (rules version 5).
+    #[n(34)]
+    pub(crate) recovered_from_ms: Option<Vec<u64>>,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most

@@ -9,9 +9,10 @@ use tamga_ledger::kinds::{
     Attestation, ClosureReason, Counters, Identification, IdentificationSecret, IdentificationVoid, Phase,
     StationPhase, UnitClosure, VoidedBallot,
 };
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::{Body as _, CONFIDENTIAL_BYTES_MAX, Kind, Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::Refusal;
 
 /// Builds a unit's report of a phase of election day, such as opening or closing. Its fields are empty: the caller
 /// fills in those that the phase needs.
@@ -151,8 +152,57 @@ impl RecordBuilder {
             method: facts.method,
             attestation: facts.attestation.clone().into_iter().collect(),
         };
-        self.draft(Scope::Unit(facts.unit), &[sign::public_key(device)], &public)?
-            .with_confidential(codec::encode(&secret))?
+        self.sign_identification(device, Scope::Unit(facts.unit), &public, &secret)
+    }
+
+    /// Builds the record that replaces a rejected identification whose voter has already received a ballot. That
+    /// happens when a cluster recovery loses the verdict that admitted the voter.
+    ///
+    /// Under `rules` version 5, an online identification is replaced by a restored one. Otherwise, or if that is
+    /// rejected too, the replacement is an offline identification. Returns `None` if `rejected` is not an
+    /// identification, or if the replacement would be rejected for the same reason.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`RecordBuilder::draft`].
+    #[doc(hidden)]
+    pub fn refile_identification(
+        &self,
+        device: &SigningKey,
+        rejected: &Submission,
+        refusal: Refusal,
+        device_counter: u64,
+        rules: u32,
+    ) -> Result<Option<Submission>, AuthorError> {
+        let Some((scope, old, secret)) = parse_identification(rejected) else { return Ok(None) };
+        if old.online == 0 && refusal != Refusal::SequenceTooOld {
+            return Ok(None);
+        }
+        let (online, attestation) = if old.online == 1 && rules >= 5 {
+            (Identification::RESTORED, secret.attestation)
+        } else {
+            (0, Vec::new())
+        };
+        let public = Identification { mode: old.mode, online, device_counter };
+        let secret = IdentificationSecret { salt: Digest(self.random()), attestation, ..secret };
+        self.sign_identification(device, scope, &public, &secret).map(Some)
+    }
+
+    fn sign_identification(
+        &self,
+        device: &SigningKey,
+        scope: Scope,
+        public: &Identification,
+        secret: &IdentificationSecret,
+    ) -> Result<Submission, AuthorError> {
+        self.draft(scope, &[sign::public_key(device)], public)?
+            .with_confidential(codec::encode(secret))?
             .sign(&[device])
     }
+}
+
+/// Returns the scope and both parts of an identification, or `None` for any other record.
+fn parse_identification(submission: &Submission) -> Option<(Scope, Identification, IdentificationSecret)> {
+    let record = submission.signed.parse().ok().filter(|record| record.kind == Kind::Identification as u16)?;
+    let secret = codec::decode(&submission.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
+    Some((record.scope, Identification::from_bytes(&record.body).ok()?, secret))
 }

@@ -151,8 +151,12 @@ def cluster_epoch(state, _record, number, size, sha256_root, blake3_root, voters
     for node in voters + learners:
         member(state, node)
 
+    kept = state.time
+
     def effect(_leaf, _time):
         state.cluster_epoch = number
+        if state.rules >= 5:
+            state.recovered_from.append(kept)
         for id_, node in state.nodes.items():
             if id_ in voters or id_ in learners:
                 node["role"] = 2 if id_ in voters else 1

@@ -39,6 +39,7 @@ class Judge:
         self.nonces, self.heads, self.time, self.ids = [], [], 0, {}
         self.acts, self.cases, self.tables, self.pieces = [], {}, {}, {}
         self.cluster_epoch = self.releases = 0
+        self.recovered_from: list[int] = []
         self.frontiers = [Frontier(tree) for tree in BOTH]
         self.withheld = self.admitted_unseen = self.stated_code = 0
         self.archive_time: int | None = None

@@ -5,6 +5,11 @@ from .base import Refused, need
 from .hours import outside
 from .sealing import is_closed
 from .state import Judge
+from .voting import RESTORED
+
+# The codes and flags that depend on an identification's confidential body, for each value of `online`.
+CONFIDENTIAL_CODES = [(155,), tuple(range(151, 159)), (151, 152, 153, 155, 157, 158)]
+CONFIDENTIAL_FLAGS = [(10, 11), (), (10,)]
 
 
 def stub_is_possible(state: Judge, entry: Entry) -> bool:
@@ -30,11 +35,11 @@ def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bo
         flags = public_flags(state, record, state.sequenced(entry.time))
     except Refused as refused:
         return bool(entry.code == refused.args[0])
-    online = record.body[1] == 1
+    online: int = record.body[1]
     if entry.code:
-        return entry.code in (range(151, 159) if online else (155,))
+        return entry.code in CONFIDENTIAL_CODES[online]
     flags += state.time_flags(state.sequenced(entry.time))
-    return flags == [(code, detail) for code, detail in entry.flags if online or code not in (10, 11)]
+    return flags == [(code, detail) for code, detail in entry.flags if code not in CONFIDENTIAL_FLAGS[online]]
 
 
 def public_flags(state: Judge, record: Record, time: int) -> list[tuple[int, int]]:
@@ -42,7 +47,10 @@ def public_flags(state: Judge, record: Record, time: int) -> list[tuple[int, int
     state.every_record(time, record)
     device = state.one_of(record, 3)
     mode, online, counter = record.body
-    need(mode <= 1 and online <= 1, 107)
+    need(mode <= 1 and online <= (RESTORED if state.recovered_from else 1), 107)
+    if online == RESTORED:
+        is_closed_unit = state.at_work(record.scope).status == "closed"
+        return [(12, device.counter)] * (counter <= device.counter) + [(14, 0)] * is_closed_unit
     if online:
         unit = state.there(record.scope)
         need(unit is not None and unit.status == "open", 150)

@@ -5,13 +5,16 @@ from ..crypto import roll_leaf, verify
 from .base import need
 from .hours import outside
 
+RESTORED = 2
+LOST_PERIOD_MS = 3_600_000
+
 
 def identification(state, record, time):
     device = state.one_of(record, 3)
     mode, online, _ = record.body
-    need(mode <= 1 and online <= 1, 107)
+    need(mode <= 1 and online <= (RESTORED if state.recovered_from else 1), 107)
     need(record.secret is not None, 107)
-    how = permission if online else fact
+    how = [fact, permission, restored][online]
     return how(state, record, time, device)
 
 
@@ -46,7 +49,31 @@ def permission(state, record, time, device):
     return flags, effect
 
 
-def attested(state, record, time):
+def restored(state, record, _time, device):
+    """Judges an online admission that a cluster recovery lost."""
+    unit = state.at_work(record.scope)
+    key, at, _ = signed_attestation(state, record)
+    need(key.since <= at <= key.until, 152)
+    need(any(kept - state.genesis[13] <= at <= kept + LOST_PERIOD_MS for kept in state.recovered_from), 153)
+    roll, by, leaf = admission(state, record)
+    need(roll is not None, 155)
+    station, home = record.scope[1], record.secret[2]
+    remote = home != station
+    need(state.serves(station, home), 157)
+    need(remote == (record.body[0] == 1), 158)
+    flags = [(10, by)] * (by is not None) + [(12, device.counter)] * (record.body[2] <= device.counter)
+    flags += [(14, 0)] * (unit.status == "closed")
+
+    def effect(index, _time):
+        state.unit(record.scope).collisions += by is not None
+        if by is None:
+            admit(state, record, roll, leaf, index, remote)
+
+    return flags, effect
+
+
+def signed_attestation(state, record):
+    """Returns the unrevoked registry key that signed the only attestation, with the attestation's time and nonce."""
     _, tag, home, method, attestations = record.secret
     need(attestations, 151)
     need(len(attestations) == 1, 152)
@@ -56,7 +83,13 @@ def attested(state, record, time):
     scope = record.scope
     message = cbor.encode([state.election_id, [scope[1], scope[2]], record.author, tag, home, method, [at, nonce]])
     need(verify(key.key, "attestation", message, signature), 152)
-    need(key.holder == 2 and not key.revoked and key.since <= time <= key.until, 152)
+    need(key.holder == 2 and not key.revoked, 152)
+    return key, at, nonce
+
+
+def attested(state, record, time):
+    key, at, nonce = signed_attestation(state, record)
+    need(key.since <= time <= key.until, 152)
     validity = state.genesis[13]
     need(time <= at + validity and at <= time + validity, 153)
     need(all(nonce != used for used, _ in state.nonces), 154)
@@ -104,7 +137,7 @@ def stated(state, record, flags):
 
     def effect(index, _time):
         unit = state.unit(record.scope)
-        unit.identified_offline += 1 - online
+        unit.identified_offline += online == 0
         unit.collisions += 10 in codes
         if 10 not in codes:
             state.admitted_unseen += 1
