@@ -69,6 +69,8 @@ pub(super) struct ClientState {
     /// client has received from nodes and verified since it was created.
     learned: RwLock<(Arc<Trust>, Arc<History>)>,
     pub(super) nodes: Vec<NodeChannel>,
+    /// The configured nodes that have been removed from the election.
+    skipped: Vec<u32>,
     pub(super) options: DeviceOptions,
     pub(super) entropy: Arc<dyn Entropy>,
     /// The index of the node that returned the last verdict. New submissions go to this node first.
@@ -82,14 +84,16 @@ pub(super) struct ClientState {
 }
 
 impl DeviceClient {
-    /// Creates a client for the given nodes, initially preferring the first.
+    /// Creates a client for the given nodes, initially preferring the first. Nodes that have been removed are
+    /// [skipped](Self::skipped_nodes).
     ///
     /// Each node must be listed in `trust`, through either the genesis record or a later governance decision. The
     /// client connects on first use. Call this inside a tokio runtime.
     ///
     /// # Errors
-    /// [`DeviceError::NoNodes`] if `endpoints` is empty, [`DeviceError::UnknownNode`] if a node is not registered, and
-    /// [`DeviceError::Address`] or [`DeviceError::Tls`] if an endpoint's address or TLS settings are unusable.
+    /// [`DeviceError::NoNodes`] if `endpoints` is empty, [`DeviceError::UnknownNode`] if a node was never registered or
+    /// all have been removed, and [`DeviceError::Address`] or [`DeviceError::Tls`] if an endpoint's address or TLS
+    /// settings are unusable.
     pub fn new(
         trust: Arc<Trust>,
         endpoints: &[NodeEndpoint],
@@ -116,11 +120,14 @@ impl DeviceClient {
         dial: Arc<dyn Dial>,
         entropy: Arc<dyn Entropy>,
     ) -> Result<Self, DeviceError> {
+        let is_removed = |endpoint: &&NodeEndpoint| nodes.get(endpoint.node).is_some_and(|node| node.removed.is_some());
+        let (removed, endpoints): (Vec<_>, Vec<_>) = endpoints.iter().partition(is_removed);
+        let skipped: Vec<u32> = removed.iter().map(|endpoint| endpoint.node).collect();
         if endpoints.is_empty() {
-            return Err(DeviceError::NoNodes);
+            return Err(skipped.first().map_or(DeviceError::NoNodes, |node| DeviceError::UnknownNode(*node)));
         }
         let channel = |endpoint| NodeChannel::new(endpoint, nodes, &dial, options.attempt);
-        let nodes = endpoints.iter().map(channel).collect::<Result<Vec<_>, _>>()?;
+        let nodes = endpoints.into_iter().map(channel).collect::<Result<Vec<_>, _>>()?;
         let preferred = AtomicUsize::new(0);
         let reader = AtomicUsize::new(0);
         let learned = RwLock::new((Arc::clone(&trust), Arc::default()));
@@ -130,6 +137,7 @@ impl DeviceClient {
                 learned,
                 trust,
                 nodes,
+                skipped,
                 options,
                 entropy,
                 preferred,
@@ -144,12 +152,13 @@ impl DeviceClient {
     /// its stored promises.
     #[must_use]
     pub fn for_another_device(&self) -> Self {
-        let ClientState { trust, nodes, options, entropy, .. } = &*self.inner;
+        let ClientState { trust, nodes, skipped, options, entropy, .. } = &*self.inner;
         Self {
             inner: Arc::new(ClientState {
                 learned: RwLock::new(self.inner.latest_trust()),
                 trust: Arc::clone(trust),
                 nodes: nodes.clone(),
+                skipped: skipped.clone(),
                 options: *options,
                 entropy: Arc::clone(entropy),
                 preferred: AtomicUsize::new(self.inner.first_node()),
@@ -188,6 +197,13 @@ impl DeviceClient {
     #[must_use]
     pub fn trust(&self) -> &Arc<Trust> {
         &self.inner.trust
+    }
+
+    /// Returns the configured nodes that are not contacted, because the organisations have removed them. Warn the
+    /// operator about these.
+    #[must_use]
+    pub fn skipped_nodes(&self) -> &[u32] {
+        &self.inner.skipped
     }
 
     /// Submits a record and returns a verified answer. On failure the same bytes go to the next node. This is safe

@@ -7,6 +7,9 @@
 //! ```
 //! The same bytes are resent until a receipt verifies, and the ledger ignores duplicates. Each record therefore ends up
 //! in the ledger exactly once, wherever a power cut strikes.
+//!
+//! A verdict is only final with its receipt. A cluster recovery gives unpublished records new leaves, and loses those
+//! that no continuing node held. [`Device::deliver`] notices this, and submits everything again in order.
 
 use super::answer::{NodeAnswer, SubmitOutcome};
 use super::client::DeviceClient;
@@ -24,6 +27,7 @@ use tamga_ledger::kinds::{Body as _, Identification, Kind};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
+use tokio::time::timeout;
 
 /// Submits records, and keeps each one on disk until its receipt has been verified. It also keeps the nodes' promises
 /// until the promised records are in the ledger.
@@ -145,6 +149,13 @@ impl DeliveredRecord {
         let entry = receipt.receipt.entry();
         Self { judged: Judgement { leaf, time_ms: entry.time_ms, verdict: entry.verdict.clone() }, receipt }
     }
+}
+
+/// Whether a round of delivery relied on the remembered verdicts to its end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Verdicts {
+    Kept,
+    Dropped,
 }
 
 /// The highest sequence number and identification counter that an author has used.
@@ -301,7 +312,7 @@ impl Device {
     /// Delivers all spooled records, oldest first, and removes each once its receipt verifies.
     ///
     /// `wait` is the timeout for one receipt. `on_delivered` is called for each record before it is removed, and may be
-    /// called for it again after a crash.
+    /// called for it again after a crash. After a cluster recovery, its verdict can differ from the one given earlier.
     ///
     /// # Errors
     /// [`DeliveryError::Nodes`] if the device is offline, or [`DeliveryError::Spool`] if the spool fails. The remaining
@@ -314,6 +325,19 @@ impl Device {
         let _settling = self.fetching_receipts.lock().await;
         // After a restart the nodes already have most records, and fetching receipts avoids resubmitting them.
         self.collect(Duration::ZERO, &mut on_delivered).await?;
+        if self.send_and_settle(wait, &mut on_delivered).await? == Verdicts::Dropped {
+            self.send_and_settle(wait, &mut on_delivered).await?;
+        }
+        Ok(())
+    }
+
+    /// Sends the records that have no verdict, and then fetches all receipts. Stops early if it finds that the
+    /// remembered verdicts no longer hold.
+    async fn send_and_settle(
+        &self,
+        wait: Duration,
+        on_delivered: &mut impl FnMut(&DeliveredRecord),
+    ) -> Result<Verdicts, DeliveryError> {
         for record in self.waiting() {
             // Lock once per record, so that a voter does not have to wait for the whole backlog.
             let _sending = self.sending.lock().await;
@@ -322,14 +346,36 @@ impl Device {
                 self.send(&record).await?;
             }
         }
-        self.collect(wait, &mut on_delivered).await?;
+        self.collect(wait, on_delivered).await?;
         for PendingRecord { record, stage } in self.stages() {
             let DeliveryStage::Judged(judged) = stage else { continue };
-            let receipt = self.client.receipt_at(&record, judged.leaf, wait).await?;
-            on_delivered(&DeliveredRecord { judged, receipt: receipt.clone() });
-            self.forget(&receipt)?;
+            let delivered = match self.client.receipt_at(&record, judged.leaf, wait).await {
+                Ok(receipt) => DeliveredRecord::new(receipt),
+                Err(_) if self.drop_verdicts_if_changed(&record, &judged).await? => return Ok(Verdicts::Dropped),
+                Err(error) => return Err(error.into()),
+            };
+            on_delivered(&delivered);
+            self.forget(&delivered.receipt)?;
         }
-        Ok(())
+        Ok(Verdicts::Kept)
+    }
+
+    /// Submits the oldest record without a receipt again. If its verdict or leaf is no longer `remembered`, the cluster
+    /// has started a new epoch, so this drops all remembered verdicts and returns true.
+    ///
+    /// The epoch's decision cannot be used for this: it can only be proven once publication resumes, which may be long
+    /// after voting does.
+    async fn drop_verdicts_if_changed(&self, record: &RecordId, remembered: &Judgement) -> Result<bool, DeliveryError> {
+        let Some(submission) = self.spool().submission(record)? else { return Ok(false) };
+        let asked = self.client.submit_for_verdict(&submission);
+        let Ok(Ok(answer)) = timeout(self.client.inner.options.budget(), asked).await else { return Ok(false) };
+        if answer.outcome.judged() == Some(remembered) {
+            return Ok(false);
+        }
+        let mut answered_below = self.sending.lock().await;
+        *answered_below = 0;
+        self.answers().clear();
+        Ok(true)
     }
 
     /// Fetches receipts in bulk for all promised or judged records, and removes those records from the spool. A record

@@ -1,6 +1,7 @@
 //! Tests the device client against mock nodes, over real sockets.
 
 mod failover;
+mod recovery;
 mod shares;
 
 use crate::common::mirror::StoreSource;
