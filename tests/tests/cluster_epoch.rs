@@ -6,13 +6,16 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use tamga_client::author::node_add;
+use tamga_client::author::{IdentificationFacts, node_add, release};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Governance, NodeRole};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{AttestedVoter, Governance, NodeRole};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::provision::{self, GeneratedNode};
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_tests::copy::{Copy, Sha256, root};
 use tamga_tests::desk::Desk;
@@ -212,6 +215,12 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     })
     .await;
     assert!(agreed.organisations().len() >= 4);
+    // The retired keys contradict the new history, which is nobody's fault.
+    for node in LEFT {
+        assert_eq!(rehearsal.status(node).await.unwrap()["cosigner"], "signing");
+        let evidence = std::fs::read_dir(rehearsal.data(node).join("evidence"));
+        assert_eq!(evidence.map_or(0, Iterator::count), 0, "node {node}");
+    }
 
     // The published tree was not rolled back. The new one extends it with the decision and the discarded records.
     let copy = Copy::fetch(rehearsal.public(6), &rehearsal.fetch_trust(6).await.unwrap()).await;
@@ -241,4 +250,79 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     let url = format!("http://{}", rehearsal.public(7));
     let genesis = Desk::new(&rehearsal).genesis;
     run(tamga(), &["--json", "audit", &url, "--genesis", &genesis]).await.ended_with(0);
+}
+
+/// Builds an identification at station 1 whose attestation is valid only until `expires_ms`.
+fn identification_expiring(rehearsal: &Rehearsal, voter: Voter, expires_ms: u64) -> Submission {
+    let world = &rehearsal.world;
+    let facts = world.facts(1, voter);
+    let device = world.keys.device(1);
+    let IdentificationFacts { unit, tag, home_station, method, .. } = facts;
+    let attested = AttestedVoter { unit, device: sign::public_key(&device).id(), tag, home_station, method };
+    let attestation = world.registry.attest(&attested, expires_ms - world.trust.election().attestation_validity_ms);
+    let facts = IdentificationFacts { attestation: Some(attestation), ..facts };
+    world.record_builder.identification(&device, &facts).unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_recovery_restores_the_admissions_of_its_last_node_before_voting_reopens() {
+    const CONTINUING: [u32; 3] = [1, 4, 5];
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(5)).await;
+    rehearsal.keep_addresses();
+    rehearsal.agreed(1..=5).await;
+    for node in [4, 5] {
+        rehearsal.node_mut(node).kill().await;
+    }
+    // The author of this unpublished record also writes the recovery's decision, which must not take its number.
+    let mut unpublished = vec![rehearsal.decision(&release("9.9.9", vec![Digest([9; 32])]))];
+    let mut verdicts = vec![judged(&rehearsal.client_alone(1), &unpublished[0]).await];
+    let voters = [0, 1, 2].map(|number| Voter { home: 1, number });
+    let expires_ms = SystemClock.now_ms() + 20_000;
+    for voter in voters {
+        let record = identification_expiring(&rehearsal, voter, expires_ms);
+        verdicts.push(judged(&rehearsal.client_alone(1), &record).await);
+        unpublished.push(record);
+    }
+    assert!(verdicts.iter().all(|judged| judged.verdict.is_accepted()), "{verdicts:?}");
+    for node in [2, 3] {
+        rehearsal.node_mut(node).kill().await;
+    }
+    let (decision, _) = decided(&Desk::new(&rehearsal), "recovery", &["1", "4", "5"]).await;
+    rehearsal.node_mut(1).kill().await;
+    for node in CONTINUING {
+        recover(&rehearsal, node, &decision).await.ended_with(0);
+    }
+
+    // Nodes 4 and 5 are a majority, but neither has the admissions.
+    for node in [4, 5] {
+        rehearsal.node_mut(node).restart().unwrap();
+    }
+    until("the leader to wait for node 1 until the attestations have expired", async || {
+        let is_long_wait = |line: &str| line.contains("waiting for these nodes") && line.contains("600s");
+        let waits = [4, 5].iter().any(|node| rehearsal.log(*node).lines().any(is_long_wait));
+        if waits && SystemClock.now_ms() > expires_ms { Ok(()) } else { Err("not yet") }
+    })
+    .await;
+    for node in [4, 5] {
+        assert_eq!(rehearsal.status(node).await.unwrap()["catching_up"], true);
+    }
+    rehearsal.node_mut(1).restart().unwrap();
+    for node in CONTINUING {
+        rehearsal.serves(node).await;
+    }
+
+    let client = rehearsal.client_alone(4);
+    for voter in voters {
+        let second = judged(&client, &rehearsal.world.identification(5, voter)).await;
+        assert_eq!(second.verdict, Verdict::Refused(Refusal::AlreadyAdmitted));
+    }
+    for (record, before) in unpublished.iter().zip(&verdicts) {
+        let after = judged(&client, record).await;
+        assert_eq!((&after.verdict, after.time_ms / 1_000), (&before.verdict, before.time_ms / 1_000));
+        assert_eq!(after.leaf.get(), before.leaf.get() + 1);
+    }
+    for node in CONTINUING {
+        assert!(!rehearsal.log(node).contains("the leader is keeping"), "node {node} accused the leader");
+        assert!(!rehearsal.data(node).join("unpublished.json").exists());
+    }
 }

@@ -12,6 +12,7 @@ use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use tamga_consensus::PeerIdentity;
 use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tonic::service::Routes;
@@ -20,12 +21,14 @@ use tonic::{Request, Response, Status};
 use crate::core::{Birth, Core, ServeError};
 use crate::proto::numbers_server::{Numbers, NumbersServer};
 use crate::proto::peer_server::{Peer, PeerServer};
+use crate::proto::recovery_server::{Recovery, RecoveryServer};
 use crate::proto::relay_server::{Relay, RelayServer};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
     CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardReply, ForwardRequest, GetCosignaturesReply,
     GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest,
-    OfferCosignatureReply, OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
+    GetSealReceiptReply, GetSealReceiptRequest, GetUnpublishedReply, GetUnpublishedRequest, OfferCosignatureReply,
+    OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 
 /// The maximum message size. Forwarded records arrive in groups of about a megabyte.
@@ -37,6 +40,7 @@ pub fn router(core: &Arc<Core>) -> Router {
     let numbers = NumbersServer::new(PeerService { core: Arc::clone(core) });
     let relay = RelayServer::new(PeerService { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers).add_service(relay);
+    let services = services.add_service(RecoveryServer::new(PeerService { core: Arc::clone(core) }));
     let services = services.add_service(crate::maintenance::repair::service(core));
     let services = services.into_axum_router();
     services.layer(from_fn_with_state(Arc::clone(core), in_force))
@@ -162,6 +166,30 @@ impl Relay for PeerService {
     async fn deliver(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
         caller(&request)?;
         Ok(Response::new(self.core.relay(request.get_ref())))
+    }
+}
+
+#[tonic::async_trait]
+impl Recovery for PeerService {
+    async fn get_unpublished(
+        &self,
+        request: Request<GetUnpublishedRequest>,
+    ) -> Result<Response<GetUnpublishedReply>, Status> {
+        caller(&request)?;
+        let page = self.core.unpublished(request.get_ref());
+        page.map(Response::new).ok_or_else(|| Status::failed_precondition("this node is in another cluster epoch"))
+    }
+
+    async fn get_seal_receipt(
+        &self,
+        request: Request<GetSealReceiptRequest>,
+    ) -> Result<Response<GetSealReceiptReply>, Status> {
+        caller(&request)?;
+        let stage = u8::try_from(request.get_ref().stage).ok().and_then(Stage::from_number);
+        let stage = stage.ok_or_else(|| Status::invalid_argument("there is no such stage"))?;
+        let receipt = self.core.seal_receipt(stage).await;
+        let receipt = receipt.ok_or_else(|| Status::not_found("this node has not published that seal"))?;
+        Ok(Response::new(GetSealReceiptReply { receipt }))
     }
 }
 

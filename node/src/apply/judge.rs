@@ -243,6 +243,7 @@ impl Apply {
             }
         }
         if batch.cut == 1 {
+            self.ledger.restoration.finish(self.context.deps.disk.as_ref());
             // Keep this a separate statement, so that the write lock is released before `repeat_pending_checkpoint`
             // reads.
             let new = self.state.write().checkpoint_candidate();
@@ -356,6 +357,11 @@ impl Apply {
     fn report_outcome(&self, outcome: BatchOutcome) {
         for run in outcome.leaves.chunk_by(|(one, _), (next, _)| verdict_name(one) == verdict_name(next)) {
             metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(&run[0].0)).increment(run.len() as u64);
+        }
+        for (leaf, _) in &outcome.leaves {
+            if let (Kind::Identification, Verdict::Refused(refusal)) = (leaf.kind, &leaf.verdict) {
+                metrics::counter!("tamga_identifications_rejected_total", "code" => refusal.slug()).increment(1);
+            }
         }
         self.waiters.deliver_verdicts(outcome.leaves.iter().map(|(leaf, time_ms)| {
             (leaf.id, Judgement { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() })

@@ -42,6 +42,7 @@ use futures::Stream;
 use tamga_consensus::{RaftServer, Service};
 use tamga_ledger::disk_index::AdmittedList;
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
@@ -58,9 +59,11 @@ pub use self::status::{NodeLine, NodeStatus};
 pub use crate::apply::catchup::ServeError;
 pub use crate::intake::drafts::{DraftFailed, DraftReview};
 pub(crate) use crate::intake::promises::PromiseFormat;
+use crate::leader::unpublished::read_page;
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
-    CompareBatchesRequest, EntriesPart, RelayReply, RelayRequest, TakeEntriesRequest,
+    CompareBatchesRequest, EntriesPart, GetUnpublishedReply, GetUnpublishedRequest, RelayReply, RelayRequest,
+    TakeEntriesRequest,
 };
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
@@ -326,6 +329,17 @@ impl Core {
     /// Handles a peer's request to relay its records to the leader, which that peer cannot reach.
     pub(crate) fn relay(&self, request: &RelayRequest) -> RelayReply {
         self.parts.forwarded.relay.serve(request)
+    }
+
+    /// Handles the leader's request for the records that a recovery took out of this node's ledger. Returns `None` if
+    /// the leader is in another cluster epoch.
+    pub(crate) fn unpublished(&self, request: &GetUnpublishedRequest) -> Option<GetUnpublishedReply> {
+        read_page(&self.parts.ledger.restoration, &self.parts.intake.outbox, request)
+    }
+
+    /// Handles a peer's request for the receipt of a stage's seal. Returns `None` if that seal is not published.
+    pub(crate) async fn seal_receipt(&self, stage: Stage) -> Option<Bytes> {
+        self.parts.catchup.seal_receipt(stage).await
     }
 
     /// Peer service: receives a checkpoint with the cosignatures of node `from`. Returns this node's copy of that

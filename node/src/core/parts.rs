@@ -40,7 +40,7 @@ use crate::intake::refusals::RefusalCounts;
 use crate::leader::forwarded::ForwardedRecords;
 use crate::leader::sequencer::Sequencer;
 use crate::leader::watch::LeaderWatch;
-use crate::publish::{Checkpoints, CosignerState, LastSignedState, PeerContact, PendingCheckpoint};
+use crate::publish::{Checkpoints, CosignerState, LastSignedState, PeerContact, PendingCheckpoint, retired_since};
 use crate::roster::addresses::Addresses;
 use crate::roster::announce::Announcer;
 use crate::roster::epoch::{self, Epoch, NewEpoch};
@@ -59,6 +59,7 @@ use crate::shared::key_cache::KeyCache;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::{Lock, ReadOnly};
 use crate::shared::outbox::{OpenError, Outbox, OutboxWriter};
+use crate::shared::restoration::{Restoration, UnpublishedIndex};
 use crate::shared::supervisor::Supervisor;
 use crate::view::ViewStore;
 
@@ -112,8 +113,10 @@ pub(super) async fn assemble(
     let published_size = opened.published.as_ref().map_or(0, |published| published.checkpoint.size.get());
     let roster = Roster::from_state(&opened.state.read(), &trust);
     let trust_now = trust.with_nodes(roster.ledger())?;
+    let unpublished = kept.as_ref().and_then(|_| UnpublishedIndex::read(deps.disk.as_ref(), &data_dir));
     let epoch = Arc::new(choose_epoch(&opened, &trust, &trust_now, kept, cluster_epoch, &data_dir)?);
-    let cosigning = open_cosigning(&deps, &trust_now, &keys, &data_dir, published_size, !tuning.recall)?;
+    let restoration = Restoration::new(&data_dir, epoch.number(), published_size, unpublished);
+    let cosigning = open_cosigning(&deps, &trust_now, &keys, &data_dir, published_size, &epoch, !tuning.recall)?;
     let incarnations = Incarnations::open(&deps, &data_dir, node)?;
     let (outbox, writer) = open_outbox(&deps, &data_dir, &tuning, &opened.state).await?;
     let refusals = RefusalCounts::new(deps.clock.now_ms());
@@ -139,6 +142,7 @@ pub(super) async fn assemble(
         store,
         damage,
         views,
+        restoration,
     });
 
     let builder =
@@ -213,22 +217,35 @@ fn choose_epoch(
     Ok(epoch)
 }
 
-/// Opens the last-signed state of each cosigner key. `published` is the size of the latest published checkpoint.
+/// Opens the last-signed state of each cosigner key that no recovery has retired. `published` is the size of the latest
+/// published checkpoint.
 fn open_cosigning(
     deps: &CoreDeps,
     trust: &Trust,
     keys: &super::NodeSigners,
     data_dir: &Path,
     published: u64,
+    epoch: &Epoch,
     confirmed: bool,
 ) -> Result<CosignerState, CoreError> {
     let mut cosigners = Vec::new();
+    let mut has_retired_key = false;
     for signer in keys.cosigners() {
-        let last_signed = LastSignedState::open_for(deps.disk.as_ref(), data_dir, &signer.public_key(), published)?;
+        let key = signer.public_key();
+        if let Some(since) = retired_since(deps.disk.as_ref(), data_dir, &key).filter(|since| *since <= epoch.number())
+        {
+            tracing::info!(%key, cluster_epoch = since, "a recovery has retired this cosigner key; it is not used");
+            has_retired_key = true;
+            continue;
+        }
+        let last_signed = LastSignedState::open_for(deps.disk.as_ref(), data_dir, &key, published)?;
         cosigners.push((Arc::clone(signer), last_signed));
     }
+    let lacks_successor = has_retired_key && cosigners.is_empty();
     let cosigning = CosignerState::new(cosigners, keys.logs().cloned().collect(), published, confirmed);
-    if !cosigning.cosigns_under(trust.policy()) {
+    if lacks_successor {
+        cosigning.report_retired();
+    } else if !cosigning.cosigns_under(trust.policy()) {
         tracing::info!(
             "the trust policy does not name this node's cosigner; the node will judge and serve, but not cosign"
         );

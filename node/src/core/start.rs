@@ -20,6 +20,7 @@ use super::{Core, CoreDeps, CoreError, CoreSetup, tasks};
 use crate::apply::judge::Machine;
 use crate::apply::observer::PrepareAhead;
 use crate::apply::open::open_ledger;
+use crate::maintenance::files::remove_files;
 use crate::maintenance::startable::{check_log_covers_ledger, check_own_files, log_gone_error};
 use crate::roster::addresses::{Addresses, RotatingDialer};
 use crate::roster::epoch::{self, NewEpoch};
@@ -126,7 +127,15 @@ async fn start_consensus(
         blocking: Arc::clone(&parts.context.deps.blocking),
         dialer: Arc::clone(&parts.context.deps.dialer),
     };
-    let started = Consensus::start(config, deps, Machine::new(Arc::clone(&background.apply))).await;
+    let start = || Consensus::start(config.clone(), deps.clone(), Machine::new(Arc::clone(&background.apply)));
+    let mut started = start().await;
+    let has_never_joined = !parts.incarnation.known.is_confirmed() && parts.ledger.store.position().is_none();
+    if has_never_joined && matches!(started, Err(StartError::Log(WalError::Foreign { .. }))) {
+        tracing::info!("replacing the unused Raft log, which was created for another cluster epoch");
+        let removed = remove_files(parts.context.deps.disk.as_ref(), &place.folder);
+        removed.map_err(|source| CoreError::Io { action: "remove", path: place.folder.clone(), source })?;
+        started = start().await;
+    }
     let consensus = match started {
         Ok(consensus) => consensus,
         Err(error) => return Err(explain_start_error(parts, place, &error).await),

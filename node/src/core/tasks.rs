@@ -143,6 +143,7 @@ async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
 }
 
 /// At startup and after each catch-up from peers, waits until this node has applied all committed Raft entries.
+/// After a recovery, also waits until the unpublished records have been restored.
 async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensus: Consensus) {
     loop {
         wait_until_caught_up(&checkpoints, &consensus).await;
@@ -162,6 +163,10 @@ async fn wait_until_caught_up(checkpoints: &Arc<Checkpoints>, consensus: &Consen
         };
         match reached {
             Ok(position) => {
+                checkpoints.ledger.wait_for_restoration().await;
+                if context.is_stopping() {
+                    return;
+                }
                 tracing::info!(%position, size = %checkpoints.ledger.store.size(), "caught up");
                 return checkpoints.caught_up().await;
             }

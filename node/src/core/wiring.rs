@@ -189,6 +189,9 @@ impl PartBuilder {
             ledger: Arc::clone(&self.ledger),
             time: Arc::clone(&self.time),
             queue: Arc::clone(&self.queue),
+            members: Arc::clone(&self.members),
+            outbox: Arc::clone(&self.outbox),
+            verifier: Arc::clone(&self.verifier),
             epoch: Arc::clone(epoch),
             genesis: Bytes::from(genesis.to_bytes()),
         })

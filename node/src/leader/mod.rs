@@ -8,6 +8,7 @@
 //! | `in_flight` | tracks the proposed batches until they are applied |
 //! | `proofs` | verifies forwarded cell proofs before they are queued |
 //! | `totals` | checks nationwide totals again just before they are sequenced |
+//! | `unpublished`, `restore` | collect the records that a recovery took out, and sequence them at their old times |
 //! | `relay` | routes records around an unreachable leader, and replaces one that most nodes cannot call |
 //! | `watch` | reports and blocks a leader that holds records back |
 
@@ -16,6 +17,8 @@ mod in_flight;
 pub(crate) mod proofs;
 pub(crate) mod queue;
 pub(crate) mod relay;
+mod restore;
 pub(crate) mod sequencer;
 mod totals;
+pub(crate) mod unpublished;
 pub(crate) mod watch;

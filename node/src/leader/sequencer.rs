@@ -22,14 +22,17 @@ use super::in_flight::{BatchesInFlight, ProposedBatch};
 use super::queue::{Queue, QueuedRecord};
 use super::totals::TotalScreen;
 use crate::roster::epoch::Epoch;
+use crate::roster::members::Members;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
+use crate::shared::outbox::Outbox;
 use crate::shared::pipelining::{PipelinePacer, may_pipeline};
+use crate::shared::verify::Verifier;
 
 /// How long the sequencer waits before retrying after a failed Raft proposal or read.
-const BACKOFF: Duration = Duration::from_millis(50);
+pub(super) const BACKOFF: Duration = Duration::from_millis(50);
 /// How long a pending checkpoint may stay unpublished on an idle ledger before it is proposed again.
 const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 /// The minimum interval between warnings about failed proposals. A leader without a quorum retries many times a second.
@@ -43,8 +46,8 @@ const LARGE_BATCH: usize = 96;
 const PIPELINE_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The sequencer's state for one Raft term in which this node is the leader.
-struct LeaderTerm {
-    term: u64,
+pub(super) struct LeaderTerm {
+    pub(super) term: u64,
     /// Number of the next batch in this term.
     number: u64,
     /// When the last batch was proposed.
@@ -95,6 +98,9 @@ pub(crate) struct Sequencer {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) queue: Arc<Queue>,
+    pub(crate) members: Arc<Members>,
+    pub(crate) outbox: Arc<Outbox>,
+    pub(crate) verifier: Arc<Verifier>,
     /// The cluster epoch that this node takes part in.
     pub(crate) epoch: Arc<Epoch>,
     /// The genesis record as a submission.
@@ -119,7 +125,7 @@ impl Sequencer {
         }
     }
 
-    fn leads(&self, consensus: &Consensus, term: u64) -> bool {
+    pub(super) fn leads(&self, consensus: &Consensus, term: u64) -> bool {
         let status = consensus.status();
         status.role == Role::Leader
             && status.term == term
@@ -140,6 +146,7 @@ impl Sequencer {
         self.time.hear_clocks(consensus).await;
         tracing::info!(term, "this node is now the leader");
         let mut term = LeaderTerm::new(term);
+        self.restore(consensus, &mut term).await;
         while self.leads(consensus, term.term) {
             self.next_batch(consensus, &mut term).await;
             self.wait_for_next_turn(consensus, &mut term).await;
@@ -160,11 +167,8 @@ impl Sequencer {
             let genesis = Self::id_of(&self.genesis).map(|id| (id, self.genesis.clone()));
             return self.propose(consensus, term, genesis.into_iter().collect(), false).await;
         }
-        if let Some((id, decision)) = self.ledger.with_nodes(|nodes| self.epoch.due(nodes)) {
-            if self.ledger.state.read().leaf_of(&id).is_some() {
-                return self.context.fail("the ledger has refused the decision by which this cluster was recovered");
-            }
-            return self.propose(consensus, term, vec![(id, decision)], false).await;
+        if let Some(decision) = self.due_decision() {
+            return self.propose(consensus, term, vec![decision], false).await;
         }
         term.linger.wait(|| self.queue.len()).await;
         let mut records = {
@@ -181,6 +185,16 @@ impl Sequencer {
             return self.idle(consensus, term).await;
         }
         self.propose(consensus, term, records, false).await;
+    }
+
+    /// Returns the decision that starts this cluster epoch, until the ledger has accepted it. Stops this node if the
+    /// ledger has rejected it.
+    pub(super) fn due_decision(&self) -> Option<QueuedRecord> {
+        let (id, decision) = self.ledger.with_nodes(|nodes| self.epoch.due(nodes))?;
+        if self.ledger.is_applied(&id) {
+            self.context.fail("the ledger has refused the decision by which this cluster was recovered");
+        }
+        Some((id, decision))
     }
 
     /// Waits until no batch is in flight, or until queued records may follow the batches that are.
@@ -250,8 +264,33 @@ impl Sequencer {
         };
         // `batch_time_ms` only knows the applied batches, and the clock may have been set back since the last proposal.
         let time_ms = time_ms.max(term.in_flight.last_time_ms());
+        let Some(payload) = self.sign_batch(term, time_ms, &records, cut).await else {
+            // This leader cannot sign. The records are forwarded again once another node leads.
+            self.queue.put_back(records);
+            return sleep(BACKOFF).await;
+        };
+        let started = term.proposed;
+        metrics::histogram!("tamga_batch_items").record(records.len() as f64);
+        let is_exclusive = !term.may_pipeline(&records);
+        let proposer = consensus.clone();
+        let raft_term = term.term;
+        let proposal = async move { proposer.propose_in(raft_term, payload).await.map(drop) };
+        term.in_flight.push(ProposedBatch { records, time_ms, started }, proposal);
+        if is_exclusive {
+            self.finish_all(consensus, term).await;
+        }
+    }
+
+    /// Signs the term's next batch, which the caller must propose at once. Returns `None` if the key does not sign.
+    pub(super) async fn sign_batch(
+        &self,
+        term: &mut LeaderTerm,
+        time_ms: u64,
+        records: &[QueuedRecord],
+        cut: bool,
+    ) -> Option<Bytes> {
         let bytes = records.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();
-        let batch = self.batch(term, time_ms, &records, cut);
+        let batch = self.batch(term, time_ms, records, cut);
         let sign = |key: &dyn Signer| batch.sign_with(key).map(|signed| signed.bytes().to_vec());
         let signed = if bytes <= SIGN_INLINE_BYTES {
             self.context.signing(&self.context.secrets.batch, sign).await
@@ -259,24 +298,11 @@ impl Sequencer {
             let signer = Arc::clone(&self.context.secrets.batch);
             self.context.deps.blocking.run(move || sign(&*signer)).await
         };
-        let Ok(payload) = signed else {
-            // This leader cannot sign. The records are forwarded again once another node leads.
-            self.queue.put_back(records);
-            return sleep(BACKOFF).await;
-        };
-        let started = Instant::now();
-        term.proposed = started;
+        let payload = signed.ok()?;
+        term.proposed = Instant::now();
         // Never reuse a number, even if the proposal fails: two batches with one number are evidence of misbehaviour.
         term.number += 1;
-        metrics::histogram!("tamga_batch_items").record(records.len() as f64);
-        let is_exclusive = !term.may_pipeline(&records);
-        let proposer = consensus.clone();
-        let raft_term = term.term;
-        let proposal = async move { proposer.propose_in(raft_term, Bytes::from(payload)).await.map(drop) };
-        term.in_flight.push(ProposedBatch { records, time_ms, started }, proposal);
-        if is_exclusive {
-            self.finish_all(consensus, term).await;
-        }
+        Some(payload.into())
     }
 
     fn batch(&self, term: &LeaderTerm, time_ms: u64, records: &[QueuedRecord], cut: bool) -> Batch {
@@ -337,7 +363,7 @@ impl Sequencer {
     ///
     /// A leader never discards its own log entries. A batch whose proposal timed out will therefore still be committed
     /// before any later batch. Proposing its records again would only fill the log with duplicates.
-    async fn wait_until_log_is_applied(&self, consensus: &Consensus, term: u64) {
+    pub(super) async fn wait_until_log_is_applied(&self, consensus: &Consensus, term: u64) {
         let end = consensus.status().last_log_index;
         while self.leads(consensus, term) && consensus.status().applied.map(|applied| applied.index) < end {
             sleep(BACKOFF).await;

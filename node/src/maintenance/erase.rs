@@ -7,11 +7,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{ConfidentialClass, Kind, Stage, VotingSeal};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::{ConfidentialClass, Stage};
 use tamga_ledger::store::{Options, Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
+
+use crate::apply::catchup::is_seal_of;
 
 /// The number of ledger entries read at a time.
 const STEP: u64 = 4_096;
@@ -114,10 +116,7 @@ fn is_archived(store: &Store) -> Result<bool, StoreError> {
 }
 
 fn is_archive_seal(entry: &[u8]) -> bool {
-    let Ok(Entry { verdict, payload: Payload::Full(signed), .. }) = Entry::from_bytes(entry) else { return false };
-    let seal = signed.parse().ok().filter(|record| verdict.is_accepted() && record.kind == Kind::Seal as u16);
-    let seal = seal.and_then(|record| VotingSeal::of_record(&record).ok());
-    seal.is_some_and(|body| body.seal.stage == Stage::Archive as u8)
+    Entry::from_bytes(entry).is_ok_and(|entry| is_seal_of(&entry, Stage::Archive))
 }
 
 #[cfg(test)]
@@ -125,8 +124,9 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "test code")]
 
     use super::*;
+    use tamga_ledger::entry::Payload;
     use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, Signature};
-    use tamga_ledger::kinds::{Body as _, Seal};
+    use tamga_ledger::kinds::{Body as _, Kind, Seal};
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
     use tamga_ledger::store::{Confidential, LogPosition, NewEntry};
     use tamga_ledger::verdict::Verdict;

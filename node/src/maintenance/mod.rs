@@ -2,6 +2,7 @@
 //! that has permanently lost its majority, and [`erase`] deletes data that may no longer be kept.
 
 pub mod erase;
+pub(crate) mod files;
 pub mod recovery;
 pub mod repair;
 pub(crate) mod startable;

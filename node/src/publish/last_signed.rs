@@ -187,8 +187,10 @@ impl LastSignedState {
         self.unchecked = None;
     }
 
-    /// Stops this key from signing anything further.
+    /// Stops this key from signing anything further. It is not compared with the ledger again, so that the
+    /// contradiction is reported once.
     pub(crate) fn silence(&mut self, why: String) {
+        self.unchecked = None;
         self.silent.get_or_insert(why);
     }
 

@@ -12,6 +12,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `last_signed` | each key's last-signed state, which is durable before a signature is released |
+//! | `retired` | marks the keys that signed a checkpoint which a recovery abandoned |
 //! | `pending` | pending checkpoints and their notes, and notes from peers that are ahead |
 //! | `contact` | decides whether a batch's time shows that the leader's clock is wrong |
 //! | `backdating` | detects a checkpoint that covers a backdated entry |
@@ -32,6 +33,7 @@ mod last_signed;
 mod missing;
 mod pending;
 mod publisher;
+mod retired;
 mod sign;
 
 use std::sync::atomic::Ordering;
@@ -51,6 +53,7 @@ pub(crate) use self::contact::{PeerContact, record_skew};
 pub(crate) use self::last_signed::{LastSignedState, check_last_signed, cosigned_sizes};
 use self::pending::{PendingNote, PendingNotes, Permission};
 pub(crate) use self::publisher::Publisher;
+pub(crate) use self::retired::{retire, retired_since};
 pub(crate) use self::sign::CheckpointSigner;
 use crate::evidence::EvidenceCollector;
 use crate::roster::members::Members;
@@ -154,6 +157,14 @@ impl CosignerState {
         let inner = Mutex::new(inner);
         let standing = Lock::new(standing);
         Self { keys, logs, inner, standing, time_first_needed: OnceLock::new() }
+    }
+
+    /// Shows in the log and the status that a recovery has retired this node's only cosigner key.
+    pub(crate) fn report_retired(&self) {
+        let why = "a recovery has retired this node's cosigner key: put the organisation's standby.key in keys/next, and \
+                   restart the node";
+        tracing::warn!("{why}");
+        self.standing.write().silent = Some(why.to_owned());
     }
 
     /// After startup, waits briefly until this node's clock can be compared with a peer's.

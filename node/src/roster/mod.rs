@@ -179,6 +179,11 @@ impl SignedDecision {
         quorum.then(|| Self(decision.clone()))
     }
 
+    /// Returns the number of the cluster epoch that this decision starts, or `None` if it is about something else.
+    pub(crate) const fn cluster_epoch(&self) -> Option<u32> {
+        if let Governance::ClusterEpoch { number, .. } = &self.0 { Some(*number) } else { None }
+    }
+
     /// Verifies a peer's list of all decisions since genesis, in order. Each is checked against the keys and policy
     /// that result from the earlier ones.
     ///

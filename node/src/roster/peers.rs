@@ -11,6 +11,8 @@ use parking_lot::Mutex;
 use tamga_consensus::{Dialer, NodeId};
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::receipt::RECEIPT_BYTES_MAX;
 use tamga_ledger::tree::TreeSize;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -20,12 +22,13 @@ use tonic::transport::{Channel, Endpoint};
 use super::Roster;
 use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
+use crate::proto::recovery_client::RecoveryClient;
 use crate::proto::relay_client::RelayClient;
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
     CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardRequest, GetCosignaturesRequest,
-    GetHighestCosignedRequest, GetHistoryRequest, OfferCosignatureRequest, RelayReply, RelayRequest,
-    TakeEntriesRequest,
+    GetHighestCosignedRequest, GetHistoryRequest, GetSealReceiptRequest, GetUnpublishedReply, GetUnpublishedRequest,
+    OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 
 /// The default size limit for a reply, which is enough for a signed checkpoint.
@@ -167,6 +170,32 @@ impl Peers {
     pub(crate) async fn birth(&self, to: u32, request: BirthRequest) -> Result<BirthReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
         self.limited(to, client.birth(request)).await
+    }
+
+    /// Asks node `to` for a page of the records that a recovery took out of its ledger. A node of an earlier version
+    /// has none to offer.
+    pub(crate) async fn unpublished(
+        &self,
+        to: u32,
+        request: GetUnpublishedRequest,
+    ) -> Result<GetUnpublishedReply, String> {
+        let mut client = RecoveryClient::new(self.channel(to)?).max_decoding_message_size(PART_MESSAGE_BYTES);
+        let call = async {
+            match client.get_unpublished(request).await {
+                Err(status) if status.code() == tonic::Code::Unimplemented => {
+                    Ok(tonic::Response::new(GetUnpublishedReply::default()))
+                }
+                reply => reply,
+            }
+        };
+        self.limited(to, call).await
+    }
+
+    /// Asks node `to` for the encoded receipt of a stage's seal.
+    pub(crate) async fn seal_receipt(&self, to: u32, stage: Stage) -> Result<Bytes, String> {
+        let mut client = RecoveryClient::new(self.channel(to)?).max_decoding_message_size(RECEIPT_BYTES_MAX + 1_024);
+        let call = client.get_seal_receipt(GetSealReceiptRequest { stage: u32::from(stage as u8) });
+        Ok(self.limited(to, call).await?.receipt)
     }
 
     fn client(&self, to: u32) -> Result<PeerClient<Channel>, String> {

@@ -227,13 +227,14 @@ impl TimeKeeper {
     /// There are two exceptions. First, a wrong clock may have pushed the ledger time into the future. A batch may
     /// repeat that time, because rules version 1 freezes the ledger time until the clocks catch up. Second, a batch may
     /// be late because the leader was waiting for a quorum. Such lateness is tolerated only for as long as a leader is
-    /// allowed to delay a record.
+    /// allowed to delay a record, or while the leader restores records after a recovery.
     pub(crate) fn check_time(&self, term: u64, payload: &[u8]) -> Result<(), String> {
         // A batch without a time is void, which apply will report.
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return Ok(()) };
         let time = self.cluster_time(self.context.now_ms());
         let far = self.is_far(batch_ms, time);
-        let behind_for = self.clocks.behind_for(term, far && batch_ms < time.now_ms);
+        let is_behind = far && batch_ms < time.now_ms && !self.ledger.restoration.excuses_leader();
+        let behind_for = self.clocks.behind_for(term, is_behind);
         if !far {
             return Ok(());
         }

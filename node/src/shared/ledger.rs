@@ -23,6 +23,7 @@ use super::context::Context;
 use super::damage::Damage;
 use super::key_cache::KeyCache;
 use super::lock::ReadOnly;
+use super::restoration::Restoration;
 use crate::view::Views;
 
 /// This node's copy of the ledger: its files, the state that records are judged against, and the latest published
@@ -51,6 +52,8 @@ pub(crate) struct Ledger {
     pub(crate) replayed_entries: u64,
     /// Whether a catch-up is unfinished. Set before its marker file is written, and cleared after the file is removed.
     pub(crate) catch_up_unfinished: AtomicBool,
+    /// The records that a cluster recovery took out of the ledger, while they are being put back.
+    pub(crate) restoration: Restoration,
 }
 
 impl std::fmt::Debug for Ledger {

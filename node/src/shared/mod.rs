@@ -11,6 +11,7 @@
 //! | `clock` | estimates the cluster's time, and keeps a node with a wrong clock from leading |
 //! | `disk_space` | tracks free disk space, so that nothing is accepted that could not be stored |
 //! | `outbox` | stores records that were promised and are not applied yet |
+//! | `restoration` | keeps the polls closed after a recovery, until the unpublished records are back |
 //! | `waiters` | delivers verdicts to the submissions that wait for them |
 //! | `verify`, `key_cache` | verify signatures once, in parallel, ahead of judging |
 //! | `proofs` | verifies cell proofs once, without holding up identifications |
@@ -30,6 +31,7 @@ pub(crate) mod outbox;
 pub(crate) mod pipelining;
 pub(crate) mod proofs;
 mod receipts;
+pub(crate) mod restoration;
 pub(crate) mod settings;
 pub(crate) mod stall;
 pub(crate) mod stop;

@@ -64,6 +64,24 @@ async fn a_cluster_begins_whatever_the_order_and_waits_for_whoever_is_needed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn node_with_the_wrong_cluster_epoch_names_the_right_one_and_joins_once_corrected() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(folder.path(), election(3));
+    cluster.start_node(1).await;
+    cluster.start_node(2).await;
+    cluster.cluster_epoch = Some(2);
+    cluster.start_node(3).await;
+    eventually("the node stops", || cluster.core(3).status().fatal.is_some()).await;
+    let why = cluster.core(3).status().fatal.unwrap();
+    assert!(why.contains("`cluster_epoch = 1`"), "{why}");
+    cluster.stop_node(3).await;
+    cluster.cluster_epoch = None;
+    cluster.start_node(3).await;
+    cluster.wait_ready().await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_was_born_starts_alone_and_asks_nobody() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;

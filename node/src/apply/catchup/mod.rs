@@ -15,6 +15,7 @@
 //! | `marker` | the marker file of an unfinished transfer |
 //! | `sources` | chooses the peer to ask for each part, and prefetches |
 //! | `part` | proves each received part before it is used |
+//! | `erased` | decides whether a missing confidential body may have been erased |
 //! | `integrate` | judges and stores proven parts |
 //! | `serve` | serves entries to other nodes |
 //!
@@ -26,6 +27,7 @@
 //! finishes, the ledger is ahead of the position in its frames and the log must not be applied. The marker enforces
 //! this across crashes. Meanwhile this node neither cosigns nor reports itself ready.
 
+mod erased;
 mod integrate;
 mod marker;
 mod part;
@@ -39,6 +41,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition, StoreError, stored_body};
@@ -48,6 +51,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
+pub(crate) use self::erased::is_seal_of;
 use self::integrate::CheckedPart;
 use self::marker::CatchUpTarget;
 pub(crate) use self::marker::is_unfinished;
@@ -80,6 +84,8 @@ pub(crate) struct Transfers {
     writing: Mutex<()>,
     /// Notified when a catch-up ends, so that this node checks again how far ahead the other nodes are.
     pub(crate) ended: Notify,
+    /// The leaves of the seals that peers have proven, which may lie beyond this node's ledger.
+    seals: Mutex<BTreeMap<Stage, u64>>,
 }
 
 impl Default for Transfers {
@@ -89,6 +95,7 @@ impl Default for Transfers {
             serving_each: Mutex::default(),
             writing: Mutex::default(),
             ended: Notify::new(),
+            seals: Mutex::default(),
         }
     }
 }
@@ -106,6 +113,11 @@ pub(crate) enum CatchUpError {
     Shorter { target: u64, size: u64 },
     #[error("no node gives entries that the published checkpoint proves: {0}; compare the nodes' ledgers")]
     NobodyLeft(#[from] NoPeersLeft),
+    #[error(
+        "the other nodes have erased the voters' tags, and their Raft logs start before the Voting seal, so this node \
+         cannot judge the entries in between; it can only catch up from a node that has not erased them"
+    )]
+    Erased,
     #[error("{0}; the published ledger is not what the rules give: memory or software is at fault, or a quorum lies")]
     Differs(#[from] EntryMismatch),
     #[error("the ledger's files have roots {:?} and judging has {:?}: memory or software is at fault", .0.0, .0.1)]
@@ -215,6 +227,7 @@ impl CatchUp {
         let mut progress = TransferProgress::new(frontier.size().get(), wanted.get());
         // One part is judged and written while the next one is checked, which is most of the work.
         let mut checked: Option<CheckedPart> = None;
+        let mut has_met_erasure = false;
         loop {
             let is_ahead = checked.is_some();
             let write = async {
@@ -226,6 +239,9 @@ impl CatchUp {
             let next = async { Ok(self.next_part(&mut sources, &frontier, &target).await) };
             let ((), next) = futures::try_join!(write, next)?;
             progress.at(self.ledger.store.size().get());
+            if has_met_erasure && matches!(next, Err(CatchUpError::NobodyLeft(_))) {
+                return Err(CatchUpError::Erased);
+            }
             let Some((arrived, mut result)) = next? else { break };
             let peer = arrived.peer;
             let at = frontier.size().get();
@@ -241,6 +257,11 @@ impl CatchUp {
                     frontier.clone_from(&part.frontier);
                     sources.advance_to(frontier.size().get());
                     checked = Some(part);
+                }
+                Err(PartError::Poison(InvalidPart::Erased(leaf))) => {
+                    tracing::warn!(peer, %leaf, "a peer has erased voters' tags that this node needs; asking another");
+                    has_met_erasure = true;
+                    sources.exclude(peer);
                 }
                 Err(PartError::Poison(poison)) => {
                     self.report_invalid_part(peer, at, &poison);
@@ -300,9 +321,12 @@ impl CatchUp {
         for (read, result) in &round {
             // The tree proves everything except the body, which is checked against its digest in the proven record.
             let is_altered = matches!(result, Some(Err(Rejection::ConfidentialDigest)));
-            let is_missing_or_extra = stored_body(&read.entry).is_some() == read.body.is_empty();
-            if is_altered || is_missing_or_extra {
+            let stored = stored_body(&read.entry);
+            if is_altered || (stored.is_none() && !read.body.is_empty()) {
                 return Err(PartError::Poison(InvalidPart::Body(read.leaf)));
+            }
+            if let Some((class, _)) = stored.filter(|_| read.body.is_empty()) {
+                self.check_erased(read.leaf, class, checkpoint.checkpoint().size).await.map_err(PartError::Poison)?;
             }
         }
         Ok(CheckedPart { round, checkpoints: proven.checkpoints, frontier: proven.frontier })

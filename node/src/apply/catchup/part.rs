@@ -50,6 +50,9 @@ pub(super) enum InvalidPart {
     OtherRoots,
     #[error("the confidential body of entry {0} is missing or is not the one the record names")]
     Body(LeafIndex),
+    /// This one is no defect, but another peer must be asked.
+    #[error("the confidential body of entry {0} has been erased")]
+    Erased(LeafIndex),
     #[error("a checkpoint among the entries does not verify: {0}")]
     Checkpoint(String),
 }

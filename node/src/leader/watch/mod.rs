@@ -168,11 +168,13 @@ impl LeaderWatch {
     /// the Raft log.
     fn oldest_waiting(&self, status: &Status, before: Option<WaitingRecord>) -> Option<WaitingRecord> {
         let leader = status.leader.as_ref()?.id;
+        // A leader that never answers this node's reads must not be excused indefinitely.
+        self.ledger.restoration.start();
         let hangs = self.context.stall().is_some_and(Stall::is_storage);
         let takes_entries = !status.disk_full && !self.disk_space.gauge.is_full() && !hangs;
         let others_could =
             takes_entries && self.members.is_majority_reporting(status, |one| !one.disk_low && !one.stopping);
-        let follows = leader != status.id && status.role != Role::Leader;
+        let follows = leader != status.id && status.role != Role::Leader && !self.ledger.restoration.excuses_leader();
         let record = self.outbox.oldest().filter(|_| others_could && follows)?;
         let same = |one: &WaitingRecord| (one.leader, one.term, one.record) == (leader.0, status.term, record);
         before.filter(same).or_else(|| Some(WaitingRecord::new(leader.0, status.term, record, self.growth())))

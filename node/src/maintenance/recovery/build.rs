@@ -7,10 +7,10 @@ use bytes::Bytes;
 use tamga_consensus::{LogPlace, Member, NewBeginning, NodeId, begin_anew, members_beside};
 use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_platform::disk::Disk;
 
 use super::swap::RecoveryFolders;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};
+use crate::maintenance::files::remove_files;
 use crate::roster::epoch::cluster_id;
 
 /// The new copy of the ledger is synced to disk after this many entries.
@@ -22,7 +22,7 @@ pub(super) fn build(recovery: &Recovery, old: &Store, folders: &RecoveryFolders)
     let disk = &recovery.deps.disk;
     let building = folders.building();
     // Discard the leftovers of an earlier build that was interrupted.
-    remove_all(disk.as_ref(), &building)?;
+    remove_files(disk.as_ref(), &building).map_err(io("remove", &building))?;
     disk.create_dir_all(&building).map_err(io("create", &building))?;
     copy_ledger(recovery, old, folders)?;
     begin_log(recovery, old, folders)?;
@@ -31,16 +31,6 @@ pub(super) fn build(recovery: &Recovery, old: &Store, folders: &RecoveryFolders)
     }
     // The commit point. A crash before it leaves the node unrecovered; after it, the recovery can only be completed.
     folders.mark(disk.as_ref(), &recovery.epoch)
-}
-
-fn remove_all(disk: &dyn Disk, folder: &std::path::Path) -> Result<(), RecoverError> {
-    let names = match disk.list(folder) {
-        Ok(names) => names,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        // Listing fails if the path is a file.
-        Err(_) => return disk.remove(folder).map_err(io("remove", folder)),
-    };
-    names.iter().try_for_each(|name| remove_all(disk, &folder.join(name)))
 }
 
 fn copy_ledger(recovery: &Recovery, old: &Store, folders: &RecoveryFolders) -> Result<(), RecoverError> {

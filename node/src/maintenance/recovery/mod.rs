@@ -4,7 +4,8 @@
 //! 1. Lock the data folder.
 //! 2. Check that the decision is signed, is for the next epoch and names this node.
 //! 3. Check that its size is the last published size and that its roots match this node's.
-//! 4. Copy the records beyond that size to the outbox, whether they were applied or only in the log.
+//! 4. Copy the records beyond that size to the outbox, whether they were applied or only in the log. Note their
+//!    times, and retire the cosigner keys that signed beyond that size.
 //! 5. In `recovering/`, build the ledger up to that size and a log that starts after the epoch's position. Write the
 //!    decision last: this is the commit point.
 //! 6. Swap the old and new folders.
@@ -42,7 +43,7 @@ use crate::config::Config;
 use crate::core::CoreError;
 use crate::keys::LoadedIdentity;
 use crate::provision::read_genesis;
-use crate::publish::cosigned_sizes;
+use crate::publish::{cosigned_sizes, retire};
 use crate::roster::epoch::{NewEpoch, NotAnEpoch, begins_behind};
 use crate::run::{NodeDeps, RunError};
 
@@ -193,11 +194,14 @@ impl Recovery {
             return Err(RecoverError::Refused(what));
         }
         let (old, _) = Store::open(Arc::clone(&self.deps.disk), &data.join("ledger"), Options::default())?;
-        self.check(&old)?;
+        let nodes = self.check(&old)?;
         let size = self.size()?;
         // A crash before the swap leaves the old node intact, except that its outbox repeats some records in its
         // ledger.
-        let resubmission = resubmit::resubmit(self, &old)?;
+        let resubmission = resubmit::resubmit(self, &old, &nodes)?;
+        for CosignedSize { key, .. } in self.keys_beyond_size()? {
+            retire(disk, data, &key, self.epoch.number).map_err(io("write", data))?;
+        }
         build::build(self, &old, &folders)?;
         let given_up = old.size().get() - size.get();
         drop(old);
@@ -209,8 +213,9 @@ impl Recovery {
         TreeSize::new(self.epoch.size).map_err(|error| RecoverError::Refused(error.to_string()))
     }
 
-    /// Checks that the recovery decision matches this node's ledger and is signed by a quorum of organisations.
-    fn check(&self, old: &Store) -> Result<(), RecoverError> {
+    /// Checks that the recovery decision matches this node's ledger and is signed by a quorum of organisations. Returns
+    /// the nodes as they were at the published size.
+    fn check(&self, old: &Store) -> Result<Nodes, RecoverError> {
         let refuse = |what: String| Err(RecoverError::Refused(what));
         let epoch = &self.epoch;
         let size = self.size()?;
@@ -250,7 +255,15 @@ impl Recovery {
         if let Some(unknown) = unknown {
             return refuse(format!("the decision names node {unknown}, which is no node at size {size}"));
         }
-        Ok(())
+        Ok(nodes)
+    }
+
+    /// Returns this node's cosigner keys that have signed a checkpoint beyond the published size.
+    fn keys_beyond_size(&self) -> Result<Vec<CosignedSize>, RecoverError> {
+        let keys: Vec<PublicKey> = self.identity.signers.cosigners().map(|signer| signer.public_key()).collect();
+        let cosigned = cosigned_sizes(self.deps.disk.as_ref(), &self.config.data_dir, &keys)?;
+        let beyond = cosigned.into_iter().filter(|(_, size)| *size > self.epoch.size);
+        Ok(beyond.map(|(key, size)| CosignedSize { key, size }).collect())
     }
 
     fn report(
@@ -259,9 +272,6 @@ impl Recovery {
         given_up: u64,
         resubmission: resubmit::Resubmission,
     ) -> Result<RecoveryReport, RecoverError> {
-        let keys: Vec<PublicKey> = self.identity.signers.cosigners().map(|signer| signer.public_key()).collect();
-        let cosigned = cosigned_sizes(self.deps.disk.as_ref(), &self.config.data_dir, &keys)?;
-        let silenced = cosigned.into_iter().filter(|(_, size)| *size > self.epoch.size);
         Ok(RecoveryReport {
             node: self.config.node,
             cluster_epoch: self.epoch.number,
@@ -269,7 +279,7 @@ impl Recovery {
             entries_given_up: given_up,
             resubmitted: resubmission.resubmitted,
             not_resubmitted: resubmission.passed_over,
-            silenced: silenced.map(|(key, size)| CosignedSize { key, size }).collect(),
+            silenced: self.keys_beyond_size()?,
             kept_in: folders.before(),
         })
     }

@@ -38,7 +38,7 @@ mod table;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -56,7 +56,7 @@ use self::enough::Answers;
 pub use self::table::IncarnationId;
 use self::table::IncarnationTable;
 use super::members::Members;
-use super::voters_after;
+use super::{SignedDecision, voters_after};
 use crate::proto::{BirthReply, BirthRequest, NodeBirth};
 use crate::shared::answer::CoreError;
 use crate::shared::context::Context;
@@ -78,6 +78,8 @@ pub(crate) struct Incarnations {
     /// reachable.
     asked: Notify,
     stale: AtomicBool,
+    /// The latest cluster epoch in the signed decisions that peers have shown, or 0 if they have shown none.
+    shown_epoch: AtomicU32,
 }
 
 impl Incarnations {
@@ -104,7 +106,14 @@ impl Incarnations {
         };
         let table = Mutex::new(table);
         let waits = Mutex::default();
-        Ok(Self { own, table, waits, asked: Notify::new(), stale: AtomicBool::new(false) })
+        Ok(Self {
+            own,
+            table,
+            waits,
+            asked: Notify::new(),
+            stale: AtomicBool::new(false),
+            shown_epoch: AtomicU32::new(0),
+        })
     }
 
     /// Returns whether the other nodes have confirmed the incarnation of a stopped node's data folder.
@@ -251,6 +260,7 @@ impl Incarnation {
                 () = self.context.stopped() => return,
             }
         }
+        self.check_cluster_epoch();
         // After a crash before this is durable, the peers are asked again and give the same answers. Afterwards no peer
         // is asked.
         if self.context.is_stopping() || self.update_table(IncarnationTable::confirm).await.is_none() {
@@ -264,6 +274,20 @@ impl Incarnation {
             && let Err(error) = begin_log(&consensus, first).await
         {
             self.context.fail(&format!("consensus: {error}"));
+        }
+    }
+
+    /// Stops this node if its configuration names another cluster epoch than the peers' decisions. Its Raft log would
+    /// belong to another cluster. The node stays unconfirmed, so the next start may replace that log.
+    fn check_cluster_epoch(&self) {
+        let own = self.ledger.restoration.cluster_epoch;
+        let first = self.context.trust.election().cluster_epoch;
+        let actual = self.known.shown_epoch.load(Ordering::SeqCst).max(first);
+        if own != actual {
+            self.context.fail(&format!(
+                "the other nodes are in cluster epoch {actual}, but this node is set up for epoch {own}: set \
+                 `cluster_epoch = {actual}` in node.toml, and start it again"
+            ));
         }
     }
 
@@ -306,6 +330,8 @@ impl Incarnation {
             return;
         }
         let decisions = self.members.adopt_all_decisions(decisions).await;
+        let epoch = decisions.iter().filter_map(SignedDecision::cluster_epoch).max();
+        self.known.shown_epoch.fetch_max(epoch.unwrap_or(0), Ordering::SeqCst);
         heard.voters(decisions.len(), voters_after(&self.ledger.genesis_nodes, &decisions));
         heard.yes(from, born);
     }

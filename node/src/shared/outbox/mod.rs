@@ -233,6 +233,12 @@ impl Outbox {
         self.inner.lock().numbers.contains_key(id)
     }
 
+    /// Returns a record's submission, if the record is in the outbox.
+    pub(crate) fn get(&self, id: &RecordId) -> Option<Bytes> {
+        let inner = self.inner.lock();
+        inner.live.get(inner.numbers.get(id)?).map(|record| record.stored.bytes.clone())
+    }
+
     /// Adds a record in memory. Call [`Outbox::wait_durable`] to make it durable.
     pub(crate) fn put(&self, id: RecordId, bytes: Bytes, now_ms: u64) -> Put {
         let mut inner = self.inner.lock();

@@ -3,20 +3,21 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use tamga_ledger::kinds::Stage;
+use tamga_ledger::kinds::{Phase, Stage};
 use tamga_ledger::store::fsck;
 use tamga_ledger::store::repair::Proofs as _;
 use tamga_node::core::Answer;
-use tamga_node::erase::{EraseError, erase_shares};
+use tamga_node::erase::{EraseError, erase, erase_shares};
 use tamga_node::proto::EntriesPart;
 use tamga_node::testing::TestElection;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
+use tamga_platform::disk::OsDisk;
 use tamga_platform::sim_disk::{Plan, SimDisk};
-use tamga_test_election::NOON_MS;
 use tamga_test_election::version_2::CLOSES_MS;
+use tamga_test_election::{EMBARGO_MS, NOON_MS, unit};
 
-use super::evening::{EVENING, history, lone_setup, start_lone, start_lone_sealed};
+use super::evening::{EVENING, history, last_record, lone_setup, mirror, start_lone, start_lone_sealed};
 use super::*;
 use crate::catchup::{Shape, shaped};
 use crate::cluster::{Cluster, eventually};
@@ -90,9 +91,8 @@ async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
     panic!("no verdict");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn shares_reach_every_node_and_one_that_catches_up_unless_they_are_withheld() {
-    let folder = tempfile::tempdir().unwrap();
+/// Returns four stopped nodes that compact their logs as often as possible, and their shared clock.
+fn compacting_cluster(folder: &tempfile::TempDir) -> (Cluster, Arc<ManualClock>) {
     let clock = Arc::new(ManualClock::at(NOON_MS));
     let mut cluster = Cluster::new(folder.path(), TestElection::new(4, 1, 1, NOON_MS));
     cluster.world = Some((EVENING.genesis.clone(), Arc::clone(&clock)));
@@ -100,6 +100,75 @@ async fn shares_reach_every_node_and_one_that_catches_up_unless_they_are_withhel
     cluster.tuning.log_entries_kept = 0;
     // The shared clock jumps, which must not look like a wrong clock.
     cluster.tuning.skew_withhold_ms = 86_400_000;
+    (cluster, clock)
+}
+
+/// Records a proof, an identification and every seal, and waits until all nodes have purged their logs past the Voting
+/// seal.
+async fn archive(cluster: &Cluster, clock: &ManualClock) {
+    for (time_ms, record) in history() {
+        clock.set(time_ms);
+        submit_until_accepted(cluster, 1, &record).await;
+    }
+    submit_until_accepted(cluster, 1, &EVENING.proofs[0]).await;
+    submit_until_accepted(cluster, 1, &EVENING.identification).await;
+    let first = Alone { core: Arc::clone(cluster.core(1)) };
+    let mut world = mirror(&first);
+    world.time_ms = EMBARGO_MS;
+    clock.set(world.time_ms);
+    world.report(unit(3), Phase::Close, world.true_counters(3));
+    submit_until_accepted(cluster, 1, &last_record(&world)).await;
+    eventually("a node writes the admission table", || first.core.store().size() > world.state.size()).await;
+    let mut voting_index = None;
+    for stage in [Stage::Voting, Stage::Results, Stage::Archive] {
+        let size = || first.core.store().size().get();
+        eventually("everything is published", || first.core.status().published_size == size()).await;
+        let mut world = mirror(&first);
+        world.seal_by(&[1, 2], stage);
+        clock.set(world.time_ms);
+        submit_until_accepted(cluster, 1, &last_record(&world)).await;
+        voting_index = voting_index.or(first.core.store().position().map(|position| position.index));
+    }
+    let size = first.core.store().size().get();
+    for running in cluster.running.values() {
+        let status = || running.core.status();
+        let is_purged = || status().published_size >= size && Some(status().log_purged) >= voting_index;
+        eventually("the log is purged", is_purged).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_node_catches_up_after_all_others_have_erased_shares_and_tags() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut cluster, clock) = compacting_cluster(&folder);
+    for node in 1..=3 {
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    archive(&cluster, &clock).await;
+    cluster.stop().await;
+    for node in 1..=3 {
+        assert!(erase_shares(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
+        assert!(erase(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
+    }
+    for node in 1..=4 {
+        cluster.start_node(node).await;
+    }
+    cluster.wait_ready().await;
+    let fresh = cluster.core(4);
+    let size = cluster.core(1).store().size();
+    eventually("it has every entry", || fresh.store().size() >= size).await;
+    assert_eq!(fresh.store().roots_at(size).unwrap(), cluster.core(1).store().roots_at(size).unwrap());
+    for record in [&EVENING.proofs[0], &EVENING.identification] {
+        assert_eq!(fresh.store().confidential(fresh.lookup(&id_of(record)).unwrap()).unwrap(), Confidential::None);
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shares_reach_every_node_and_one_that_catches_up_unless_they_are_withheld() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut cluster, clock) = compacting_cluster(&folder);
     let withholds = Arc::new(AtomicBool::new(true));
     for node in 1..=3 {
         let withholds = Arc::clone(&withholds);

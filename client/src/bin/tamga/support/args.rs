@@ -84,7 +84,7 @@ pub(crate) struct IgnoredColumnArgs {
 
 /// The source of a key file's passphrase, or of a hardware key's PIN. Without either option it is read from
 /// `TAMGA_PASSPHRASE` or the terminal.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct PassphraseArgs {
     /// A file whose first line is the passphrase. It must not be readable by other users.
     #[arg(long, value_name = "FILE")]

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 /// Options for numbering a draft and submitting it at once. By default a node reserves a unique sequence number, even
 /// if several people draft at the same time.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct NumberingArgs {
     /// The author's record number, for use without a node. It must exceed every number that the author has used.
     #[arg(long, value_name = "N")]

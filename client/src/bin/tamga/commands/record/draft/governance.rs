@@ -25,7 +25,7 @@ use std::sync::Arc;
 use tamga_client::author::{
     node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
 };
-use tamga_client::verify::VerifiedSource;
+use tamga_client::verify::{VerifiedSource, last_sequence};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
 use tamga_ledger::kinds::{Governance as Decision, NodeKeys};
@@ -36,6 +36,9 @@ use tamga_words::say;
 /// The maximum size of an executable to hash.
 const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 const NAME: &str = "governance";
+/// How many of its author's sequence numbers the decision for a cluster epoch skips. Unpublished records may have them,
+/// and are restored after the decision. The ledger accepts numbers up to 255 below an author's highest.
+const UNPUBLISHED_NUMBERS_MAX: u64 = 200;
 
 /// A node's `public.json`, as produced by `tamga-node keygen` and `tamga-node show-keys`. The certificate is ignored.
 #[derive(serde::Deserialize)]
@@ -199,5 +202,12 @@ pub(crate) fn draft_decision(
             why
         ));
     }
-    write_draft(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    let mut numbering = arguments.numbering.clone();
+    if let (DecisionKind::ClusterEpoch { .. }, None, Some(author)) =
+        (decision, numbering.sequence, draft.record().author_key())
+    {
+        let published = last_sequence(&opened, &author, |_, _| {})?;
+        numbering.sequence = Some(published.saturating_add(UNPUBLISHED_NUMBERS_MAX + 1));
+    }
+    write_draft(family, &opened, (draft, &numbering), &arguments.out, disk, output)
 }

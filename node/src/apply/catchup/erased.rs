@@ -1,0 +1,78 @@
+//! Decides whether a peer may have erased a confidential body, instead of withholding it.
+//!
+//! Nodes erase bodies only after the Archive seal, which may lie beyond the catch-up's target. So this node asks its
+//! peers for the seal's receipt. Shares can then be missing, because no verdict reads them. Voters' tags can be missing
+//! only if the target includes the Voting seal: up to there, this node could not judge the rest of the Raft log without
+//! knowing who was admitted.
+
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::kinds::{ConfidentialClass, Kind, Stage, VotingSeal};
+use tamga_ledger::receipt::Receipt;
+use tamga_ledger::tree::{LeafIndex, TreeSize};
+
+use super::CatchUp;
+use super::part::InvalidPart;
+
+/// Returns whether an entry is the accepted seal of `stage`.
+pub(crate) fn is_seal_of(entry: &Entry, stage: Stage) -> bool {
+    let Payload::Full(signed) = &entry.payload else { return false };
+    let seal = signed.parse().ok().filter(|record| entry.verdict.is_accepted() && record.kind == Kind::Seal as u16);
+    let seal = seal.and_then(|record| VotingSeal::of_record(&record).ok());
+    seal.is_some_and(|body| body.seal.stage == stage as u8)
+}
+
+impl CatchUp {
+    /// Checks that this node can do without the body of `leaf`, on its way to a ledger of size `target`.
+    pub(super) async fn check_erased(
+        &self,
+        leaf: LeafIndex,
+        class: ConfidentialClass,
+        target: TreeSize,
+    ) -> Result<(), InvalidPart> {
+        self.find_seal(Stage::Archive).await.ok_or(InvalidPart::Body(leaf))?;
+        if class == ConfidentialClass::Shares {
+            return Ok(());
+        }
+        let voting_seal = self.find_seal(Stage::Voting).await;
+        if voting_seal.is_some_and(|seal| seal < target.get()) { Ok(()) } else { Err(InvalidPart::Erased(leaf)) }
+    }
+
+    /// Returns the leaf of a stage's seal, if any peer proves that it is published.
+    async fn find_seal(&self, stage: Stage) -> Option<u64> {
+        let known = self.transfers.seals.lock().unwrap_or_else(PoisonError::into_inner).get(&stage).copied();
+        if known.is_some() {
+            return known;
+        }
+        let peers = self.members.peers.ids().into_iter();
+        let mut answers: FuturesUnordered<_> = peers.map(|peer| self.ask_for_seal(peer, stage)).collect();
+        while let Some(answer) = answers.next().await {
+            if let Some(leaf) = answer {
+                tracing::info!(?stage, leaf, "the ledger has this seal, so its confidential bodies may be erased");
+                self.transfers.seals.lock().unwrap_or_else(PoisonError::into_inner).insert(stage, leaf);
+                return Some(leaf);
+            }
+        }
+        None
+    }
+
+    async fn ask_for_seal(&self, peer: u32, stage: Stage) -> Option<u64> {
+        let bytes = self.members.peers.seal_receipt(peer, stage).await.ok()?;
+        let receipt = Receipt::from_bytes(&bytes).ok()?;
+        // The receipt's checkpoint may be newer than the trust policy that this node knows.
+        self.members.learn_history(peer).await;
+        let verified = receipt.verify(&self.members.trust_now()).ok()?;
+        is_seal_of(verified.entry(), stage).then(|| verified.leaf().get())
+    }
+
+    /// Handles a peer's request for the receipt of a stage's seal. Returns `None` if that seal is not published.
+    pub(crate) async fn seal_receipt(self: &Arc<Self>, stage: Stage) -> Option<Bytes> {
+        let leaf = LeafIndex::new(self.ledger.state.read().seal(stage)?).ok()?;
+        Some(self.ledger.receipt(leaf, Duration::ZERO).await.ok()?.to_bytes().into())
+    }
+}
