@@ -112,7 +112,10 @@ fn body(bytes: &[u8]) {
     match kind {
         Kind::Election => check::<kinds::Election>(bytes),
         Kind::DefinitionPart => check::<kinds::DefinitionPart>(bytes),
-        Kind::Key => check::<kinds::KeyRegistration>(bytes),
+        Kind::Key => {
+            check::<kinds::KeyRegistration>(bytes);
+            check::<kinds::Delegation>(bytes);
+        }
         Kind::KeyRevocation => check::<kinds::KeyRevocation>(bytes),
         Kind::RollChunk => check::<kinds::RollChunk>(bytes),
         Kind::RollAmendment => check::<kinds::RollAmendment>(bytes),
@@ -133,9 +136,15 @@ fn body(bytes: &[u8]) {
         Kind::Statement => check::<kinds::Statement>(bytes),
         Kind::ProtocolNotice => check::<kinds::ProtocolNotice>(bytes),
         Kind::UnitSetup => check::<kinds::UnitSetup>(bytes),
-        Kind::AuditPlan => check::<kinds::AuditPlan>(bytes),
+        Kind::AuditPlan => {
+            check::<kinds::AuditPlan>(bytes);
+            check::<kinds::BettingPlan>(bytes);
+        }
         Kind::AuditSeed => check::<kinds::AuditSeed>(bytes),
-        Kind::AuditCount => check::<kinds::AuditCount>(bytes),
+        Kind::AuditCount => {
+            check::<kinds::AuditCount>(bytes);
+            check::<kinds::PileCount>(bytes);
+        }
         Kind::KeyReplacement => check::<kinds::KeyReplacement>(bytes),
         Kind::AdmissionTable => check::<kinds::AdmissionTable>(bytes),
         Kind::RefusalSummary => check::<kinds::RefusalSummary>(bytes),

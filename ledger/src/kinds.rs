@@ -21,11 +21,12 @@ pub use crate::rules::identification::{
     Attestation, AttestedVoter, Identification, IdentificationSecret, IdentificationVoid, VoidedBallot,
 };
 pub use crate::rules::keys::{
-    CarriedRevocation, GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, KeyRevocation,
-    MEMBER_REPLACEMENTS_MAX, ReplacementKey, territory_scope,
+    CarriedRevocation, DELEGATED_KEYS_MAX, DELEGATED_UNITS_MAX, DelegatedGrant, Delegation, GRANTS_MAX, HolderClass,
+    KeyGrant, KeyRegistration, KeyReplacement, KeyRevocation, MEMBER_REPLACEMENTS_MAX, ReplacementKey, territory_scope,
 };
 pub use crate::rules::paper_audit::{
-    AUDIT_DICE, AUDIT_PLANS_MAX, AuditCount, AuditPlan, AuditSeed, BallotCondition, RISK_LIMIT_PPM_MAX,
+    AUDIT_DICE, AUDIT_DRAWS_MAX, AUDIT_PLANS_MAX, AUDIT_STAKE_PPM, AuditCount, AuditMethod, AuditPlan, AuditSeed,
+    BallotCondition, BettingPlan, PileCount, RISK_LIMIT_PPM_MAX,
 };
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
 pub use crate::rules::protocols::{

@@ -188,6 +188,11 @@ impl CourtBundle {
                             registration.grants.iter().map(|grant| (grant.key.id(), grant.key)).collect();
                         keys.extend(granted.iter().map(|(id, key)| (id, key)));
                     }
+                    Content::Delegation(delegation) => {
+                        for grant in &delegation.grants {
+                            keys.extend([(&grant.key.id(), &grant.key)]);
+                        }
+                    }
                     Content::KeyReplacement(replacement) => {
                         for new in &replacement.keys {
                             keys.extend([(&new.key.id(), &new.key)]);

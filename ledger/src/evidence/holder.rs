@@ -7,7 +7,8 @@ use crate::definition::CarriedKeys;
 use crate::entry::{Entry, Payload};
 use crate::ids::{KeyId, PublicKey};
 use crate::kinds::{
-    Body as _, DefinitionPart, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement, Kind, RotationReason,
+    Body as _, DefinitionPart, Delegation, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement, Kind,
+    RotationReason,
 };
 use crate::nodes::decision;
 use crate::note::KeyRole;
@@ -49,6 +50,8 @@ pub enum KeyUse {
     Unknown,
     /// The key signs the records and share requests of a holder of hidden counts.
     ShareHolder,
+    /// The key signs some of an organisation's records, such as an audit board's counts.
+    Delegated,
 }
 
 /// A key and the party responsible for it.
@@ -122,6 +125,11 @@ impl KeyHolders {
             Some(Kind::Key) => {
                 for grant in KeyRegistration::from_bytes(body).into_iter().flat_map(|body| body.grants) {
                     self.add_granted(grant.key, grant.class, grant.scope, None);
+                }
+                if let Ok(Delegation { organisation, grants }) = Delegation::from_bytes(body) {
+                    for grant in grants {
+                        self.add(grant.key, KeyUse::Delegated, Some(organisation.clone()), None, String::new());
+                    }
                 }
             }
             Some(Kind::KeyReplacement) => {

@@ -116,6 +116,7 @@ impl MessagePurpose {
                         | KeyUse::Observer
                         | KeyUse::Custodian
                         | KeyUse::ShareHolder
+                        | KeyUse::Delegated
                 ) | (Domain::Attestation, KeyUse::Registry)
                     | (Domain::Inquiry, KeyUse::Registry | KeyUse::Device | KeyUse::ShareHolder)
                     // A node also signs records, which summarise its refusals.

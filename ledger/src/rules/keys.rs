@@ -4,11 +4,14 @@
 //! the record, its sequence number is unused, and its stage is still open.
 
 mod carry_over;
+mod delegation;
 mod grants;
 mod replacements;
 mod revocations;
 mod seats;
 
+pub(super) use delegation::decide_delegation;
+pub use delegation::{DELEGATED_KEYS_MAX, DELEGATED_UNITS_MAX, DelegatedGrant, DelegatedRights, Delegation};
 pub(super) use grants::decide;
 pub(crate) use grants::may_have;
 pub(crate) use replacements::Replacements;
@@ -49,7 +52,7 @@ pub const GRANTS_MAX: usize = 64;
 /// A record that revokes keys. A revoked key cannot sign any later record, but its earlier signatures stay valid.
 ///
 /// The revocation may be signed either by the commission, which registered the keys, or by a quorum of organisations. A
-/// share holder's key can only be revoked by a quorum.
+/// share holder's key can only be revoked by a quorum, and a delegated key by its own organisation or a quorum.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
@@ -69,7 +72,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum HolderClass: u8 {
-        /// The key with which an organisation signs records. Only the genesis record can register one.
+        /// An organisation's record key, or a key that it has delegated. A [`KeyGrant`] cannot register one.
         Organisation = 1,
         /// The registry, which submits the roll and attests voters to the stations.
         Registry = 2,
@@ -189,6 +192,8 @@ pub struct KeyEntry {
     pub(crate) sequences: SequenceWindow,
     #[n(9)]
     pub(crate) device_counter: u64,
+    #[n(10)]
+    pub(crate) delegation: Option<Box<DelegatedRights>>,
 }
 
 impl KeyEntry {
@@ -205,6 +210,7 @@ impl KeyEntry {
             revoked: None,
             sequences: SequenceWindow::default(),
             device_counter: 0,
+            delegation: None,
         }
     }
 
@@ -287,9 +293,16 @@ impl State {
     }
 
     /// Revokes a key from `leaf` onwards. If the key is already revoked, the earlier revocation stands.
+    ///
+    /// The keys that a record key has delegated are revoked with it, because a thief may have registered them.
     pub(super) fn revoke(&mut self, id: &KeyId, leaf: u64) {
-        if let Some(key) = self.keys.get_mut(id) {
-            key.revoked.get_or_insert(leaf);
+        let Some(key) = self.keys.get_mut(id).filter(|key| key.revoked.is_none()) else { return };
+        key.revoked = Some(leaf);
+        if key.class == HolderClass::Organisation && key.delegation.is_none() {
+            let delegated: Vec<KeyId> = self.keys_delegated_by(*id).collect();
+            for id in &delegated {
+                self.revoke(id, leaf);
+            }
         }
     }
 }
@@ -353,6 +366,9 @@ impl State {
     }
 
     fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: Kind) -> bool {
+        if let Some(rights) = key.delegation() {
+            return rights.covers(*scope) || !self.enforces(Guard::AssignedUnits);
+        }
         let Some(territory) = key.territory() else { return key.scope.covers(scope) };
         match scope.station() {
             Some(station) => self.definition.territory_contains(territory, station),

@@ -6,6 +6,7 @@
 //! admission and turn such records away.
 
 use super::Content;
+use super::paper_audit::PileCount;
 use super::protocols::{LineValue, moves_own_ballots};
 use super::seals::Stage;
 use super::summary::{SummaryTable, check_table};
@@ -99,7 +100,7 @@ impl State {
     /// Whether the record says anything about how ballots were marked.
     fn has_counts(&self, content: &Content) -> bool {
         let discloses = |line: &LineValue| line.value != 0 && self.may_disclose(&line.code);
-        if let Content::AuditCount(count) = content {
+        if let Content::AuditCount(count) | Content::PileCount(PileCount { count, .. }) = content {
             return !count.counts.is_empty() || count.line != 0;
         }
         match content.figures() {

@@ -43,6 +43,11 @@ impl KeyRegister {
         self.by_station.get(&Some(station)).into_iter().flatten().filter_map(|id| self.entries.get_key_value(id))
     }
 
+    /// Iterates over the keys whose scope is wider than a station, including revoked keys.
+    pub(crate) fn above_stations(&self) -> impl Iterator<Item = (&KeyId, &KeyEntry)> {
+        self.by_station.get(&None).into_iter().flatten().filter_map(|id| self.entries.get_key_value(id))
+    }
+
     /// Iterates over the unrevoked keys whose scope covers `unit`, in ascending order of id.
     pub(crate) fn covering(&self, unit: UnitId) -> impl Iterator<Item = (&KeyId, &KeyEntry)> {
         let ids_of = |station| self.by_station.get(&station).into_iter().flatten();

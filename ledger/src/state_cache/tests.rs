@@ -71,6 +71,7 @@ fn state(size: &Size) -> State {
             revoked: None,
             sequences: SequenceWindow::default(),
             device_counter: 700,
+            delegation: None,
         };
         state.keys.insert(key.id(), entry);
     }

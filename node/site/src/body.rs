@@ -16,7 +16,8 @@ use tamga_ledger::kinds::{
     SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
 use tamga_ledger::kinds::{
-    AdmissionRow, AdmissionTable, KeyReplacement, ProtocolNotice, ReplacementKey, Setup, TerritorialTable, UnitSetup,
+    AdmissionRow, AdmissionTable, BettingPlan, DelegatedGrant, Delegation, KeyReplacement, PileCount, ProtocolNotice,
+    ReplacementKey, Setup, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 
@@ -26,6 +27,7 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
     match kind {
         Kind::Election => read(body, election),
         Kind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
+        Kind::Key if Delegation::from_bytes(body).is_ok() => read(body, delegation),
         Kind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
         Kind::KeyRevocation => KeyRevocation::from_any_version(body).map_or(
             Value::Null,
@@ -63,8 +65,10 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::Release => read(body, remote::release),
         Kind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
         Kind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": Setup::from_number(body.setup) })),
+        Kind::AuditPlan if BettingPlan::from_bytes(body).is_ok() => read(body, paper_audit::betting_plan),
         Kind::AuditPlan => read(body, paper_audit::plan),
         Kind::AuditSeed => read(body, paper_audit::seed),
+        Kind::AuditCount if PileCount::from_bytes(body).is_ok() => read(body, paper_audit::pile_count),
         Kind::AuditCount => read(body, paper_audit::count),
         Kind::KeyReplacement => read(body, key_replacement),
         Kind::AdmissionTable => read(body, |table: &AdmissionTable| {
@@ -72,6 +76,19 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
             json!({ "rows": table.rows.iter().map(row).collect::<Vec<_>>() })
         }),
     }
+}
+
+fn delegation(body: &Delegation) -> Value {
+    let key = |grant: &DelegatedGrant| {
+        json!({
+            "key": grant.key,
+            "key_id": grant.key.id(),
+            "kinds": list(&grant.kinds, |kind| json!(Kind::from_number(*kind))),
+            "units": list(&grant.units, |unit| json!(unit.to_string())),
+            "possession": grant.possession,
+        })
+    };
+    json!({ "organisation": body.organisation, "grants": list(&body.grants, key) })
 }
 
 fn key_replacement(body: &KeyReplacement) -> Value {

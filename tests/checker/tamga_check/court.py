@@ -87,7 +87,7 @@ def read(trust, subject, order, items, pinned):
             record = admit_parts(*entry.signed, body, election, keys, trust.rules, withheld=True)
             if body and record.kind == CELL_PROOF:
                 raise Fault("a body of class S")
-            if not entry.code and record.kind == 3:
+            if not entry.code and record.kind == 3 and record.kind_version == 1:
                 keys.update({key_id(grant[0]): grant[0] for grant in record.body[0]})
             if not entry.code:
                 keys.update({key_id(key): key for key in list_other_keys(record)})

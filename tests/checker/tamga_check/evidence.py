@@ -12,7 +12,7 @@ from .trees import BOTH, Frontier, Sha256, root_from_path, verify_consistency
 CLASSES = {
     2: "registry", 3: "device", 4: "scanner", 5: "member", 7: "observer", 8: "custodian", 9: "holder", 10: "member",
 }
-AUTHORS = {"record", *CLASSES.values()}
+AUTHORS = {"record", "delegated", *CLASSES.values()}
 # Nodes sign records too, with their promise keys: what they refused, and statements.
 RIGHTFUL = {
     "record": AUTHORS | {"promise"}, "possession": AUTHORS, "attestation": {"registry"},
@@ -39,6 +39,10 @@ class Holders:
             return
         fields = shaped(entry.signed[0], shapes.RECORD, "not-canonical")
         if fields[1] != election or fields[2] not in (2, 3, 25, 35):
+            return
+        if fields[2:4] == [3, 2]:
+            for grant in shaped(fields[11], shapes.FORMS[5][3, 2], "body-invalid")[1]:
+                self.uses.setdefault(grant[0], "delegated")
             return
         body = shaped(fields[11], shapes.FORMS[4][fields[2], 1], "body-invalid")
         for key, holder in list_registered(fields[2], body):

@@ -130,6 +130,9 @@ def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
         known |= BODIES_4
     if rules >= 5:
         known[16, 1] = either(known[16, 1], fixed(text, text, U8, U32, fixed(only(12), fixed(B32)), NUM, U8, B32))
+        known[3, 2] = fixed(text, many(fixed(B32, many(U16), many(UNIT), B64)))
+        known[31, 2] = fixed(known[31, 1], fixed(U32, U32, U32))
+        known[34, 2] = fixed(known[34, 1], many(U32))
     return known
 
 

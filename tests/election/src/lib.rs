@@ -24,6 +24,7 @@ pub mod bodies;
 mod compat;
 pub mod copy;
 pub mod counted;
+mod delegation;
 #[cfg(feature = "shelved")]
 pub mod disk_index;
 pub mod founding;

@@ -26,6 +26,7 @@ pub mod ceremony;
 
 mod count;
 mod definition;
+mod delegation;
 mod draft;
 mod embargo;
 mod error;
@@ -45,6 +46,7 @@ mod time;
 #[doc(hidden)]
 pub use crate::compat::author::*;
 pub use definition::{DefinitionPlan, PART_CONTENT_BYTES_MAX};
+pub use delegation::{is_delegated_key_proven, prove_delegated_key};
 pub use draft::{Draft, Share};
 pub use embargo::embargo_end_ms;
 pub use error::AuthorError;

@@ -1,11 +1,12 @@
-//! Drafts the records of a paper audit. Each takes organisations' record keys, the first of which is the author.
+//! Drafts the records of a paper audit. Each takes its signers' keys, the first of which is the author.
 
 use super::RecordBuilder;
 use super::draft::Draft;
 use super::error::AuthorError;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed};
+use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, AuditSeed, BettingPlan, PileCount};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::PaperAudit;
 
 impl RecordBuilder {
     /// Drafts an audit plan for a quorum of organisations to sign.
@@ -14,6 +15,22 @@ impl RecordBuilder {
     /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn audit_plan(&self, organisations: &[PublicKey], plan: &AuditPlan) -> Result<Draft, AuthorError> {
         self.draft(Scope::Election, organisations, plan)
+    }
+
+    /// Like [`audit_plan`](Self::audit_plan), with a method if one is given. A method needs rules version 5.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`RecordBuilder::draft`].
+    pub fn audit_plan_with(
+        &self,
+        organisations: &[PublicKey],
+        plan: &AuditPlan,
+        method: Option<AuditMethod>,
+    ) -> Result<Draft, AuthorError> {
+        match method {
+            Some(method) => self.draft(Scope::Election, organisations, &BettingPlan::new(plan.clone(), method)),
+            None => self.audit_plan(organisations, plan),
+        }
     }
 
     /// Drafts the record of the public dice roll for a quorum of organisations to sign.
@@ -30,5 +47,27 @@ impl RecordBuilder {
     /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn audit_count(&self, board: &[PublicKey], unit: UnitId, count: &AuditCount) -> Result<Draft, AuthorError> {
         self.draft(Scope::Unit(unit), board, count)
+    }
+
+    /// Drafts a count in the form that `audit` requires. If its plan has a method, the count covers the constituencies
+    /// in `piles`, and `board` must hold delegated keys. Otherwise it covers all constituencies of the plan.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`RecordBuilder::draft`].
+    pub fn audit_pile_count(
+        &self,
+        board: &[PublicKey],
+        unit: UnitId,
+        audit: &PaperAudit,
+        count: &AuditCount,
+        piles: &[u32],
+    ) -> Result<Draft, AuthorError> {
+        if audit.method.is_none() {
+            return self.audit_count(board, unit, count);
+        }
+        let mut piles = piles.to_vec();
+        piles.sort_unstable();
+        piles.dedup();
+        self.draft(Scope::Unit(unit), board, &PileCount::new(count.clone(), piles))
     }
 }

@@ -11,7 +11,7 @@ use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body as _, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
+    Body as _, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
 };
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
@@ -133,6 +133,8 @@ struct Signers<'a> {
     definition: &'a Definition,
     /// The role (as a `HolderClass` number) and the scope that each key was registered with.
     granted: BTreeMap<KeyId, (u8, Scope)>,
+    /// The name of the organisation that each delegated key signs for.
+    delegated: BTreeMap<KeyId, String>,
 }
 
 impl<'a> Signers<'a> {
@@ -141,6 +143,10 @@ impl<'a> Signers<'a> {
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
         let registrations = records.clone().filter(|record| record.kind == Kind::Key as u16);
+        let mut delegated = BTreeMap::new();
+        for body in registrations.clone().filter_map(|record| Delegation::from_bytes(&record.body).ok()) {
+            delegated.extend(body.grants.iter().map(|grant| (grant.key.id(), body.organisation.clone())));
+        }
         let grants = registrations.filter_map(|record| KeyRegistration::from_bytes(&record.body).ok());
         let grants = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
         let replacements = records.clone().filter(|record| record.kind == Kind::KeyReplacement as u16);
@@ -156,7 +162,7 @@ impl<'a> Signers<'a> {
         let holders =
             holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder as u8, Scope::Election)));
         let granted = grants.chain(replacements).chain(carried).chain(holders).collect();
-        Self { trust: &verified.trust, definition: &verified.definition, granted }
+        Self { trust: &verified.trust, definition: &verified.definition, granted, delegated }
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
@@ -173,15 +179,22 @@ impl<'a> Signers<'a> {
         counted.into_iter().map(with_count).collect::<Vec<_>>().join("; ")
     }
 
+    fn organisation_title(&self, name: &str, language: Language) -> String {
+        let known = self.trust.election().organisations.iter().find(|one| one.name == name);
+        let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en));
+        title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned()
+    }
+
     fn name(&self, key: &KeyId, language: Language) -> String {
         let mut organisations = self.trust.registry().organisations();
         let holds = |entry: &OrganisationEntry| {
             entry.record_key.id() == *key || entry.retired.iter().any(|(record, ..)| record.id() == *key)
         };
         if let Some((name, _)) = organisations.find(|(_, entry)| holds(entry)) {
-            let known = self.trust.election().organisations.iter().find(|one| one.name == name);
-            let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en));
-            return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
+            return self.organisation_title(name, language);
+        }
+        if let Some(name) = self.delegated.get(key) {
+            return format!("{}, {}", self.organisation_title(name, language), language.say("delegated key"));
         }
         match self.granted.get(key) {
             Some(&(class, scope)) => describe_role(

@@ -11,8 +11,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, Holders, KeyRegistration, KeyReplacement,
-    KeyRevocation, Kind, Seal, Stage, StationPhase,
+    Body, CarriedRevocation, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
+    KeyReplacement, KeyRevocation, Kind, Seal, Stage, StationPhase,
 };
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::record_of;
@@ -226,7 +226,8 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
         }) || body::<KeyReplacement>(found, Kind::KeyReplacement).is_some_and(|replacement| {
             replacement.keys.iter().any(|new| needed.contains(&new.key.id()) || needed.contains(&new.old))
-        })
+        }) || body::<Delegation>(found, Kind::Key)
+            .is_some_and(|delegation| delegation.grants.iter().any(|grant| needed.contains(&grant.key.id())))
     };
     // A key is registered before it signs, so one pass from newest to oldest finds every grantor.
     let mut grantors = BTreeSet::new();

@@ -144,6 +144,7 @@ const fn key_use(key_use: KeyUse, language: Language) -> &'static str {
         KeyUse::Observer => language.say("observer's key"),
         KeyUse::Custodian => language.say("custodian's key"),
         KeyUse::ShareHolder => language.say("signing key of a holder"),
+        KeyUse::Delegated => language.say("delegated key"),
         KeyUse::Unknown => language.say("key whose owner is not shown in the file"),
     }
 }

@@ -1,16 +1,16 @@
-//! Describes the kinds of record that rules version 4 adds.
+//! Describes the records that rules versions 4 and 5 add.
 
 use super::{TextOptions, class_word, figures, rotation_word, table, time_in_words};
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    AuditCount, AuditPlan, AuditSeed, BallotCondition, Body as _, CellProof, HolderClass, Holders, KeyReplacement,
-    Kind, ProtocolNotice, RotationReason, Setup, SummaryTable, TerritorialTable, UnitSetup,
+    AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, Body as _, CellProof, Delegation, HolderClass,
+    Holders, KeyReplacement, Kind, ProtocolNotice, RotationReason, Setup, SummaryTable, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::record::Record;
 use tamga_words::say;
 
-/// Describes a record whose kind was introduced in rules version 4. Returns `None` for any other kind.
+/// Describes a record whose body was introduced in rules version 4 or 5. Returns `None` for any other.
 pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let body = record.body.as_slice();
@@ -31,13 +31,23 @@ pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<S
             };
             format!("{place}: {}", table(&sums, language))
         }
-        Some(Kind::AuditPlan) => describe_plan(&AuditPlan::from_bytes(body)?, wording),
+        Some(Kind::Key) if record.kind_version == Delegation::VERSION => {
+            describe_delegation(&Delegation::from_bytes(body)?, language)
+        }
+        Some(Kind::AuditPlan) => {
+            let (plan, method) = AuditPlan::from_any_version(body)?;
+            let method = method.map(|method| describe_method(method, language)).unwrap_or_default();
+            describe_plan(&plan, wording) + &method
+        }
         Some(Kind::AuditSeed) => {
             let AuditSeed { plan, dice } = AuditSeed::from_bytes(body)?;
             let dice = dice.escape_default().to_string();
             say!(language, "the dice for audit plan {plan} show {dice}", plan, dice)
         }
-        Some(Kind::AuditCount) => describe_audit_count(&AuditCount::from_bytes(body)?, wording),
+        Some(Kind::AuditCount) => {
+            let (count, piles) = AuditCount::from_any_version(body)?;
+            describe_audit_count(&count, piles.as_deref(), wording)
+        }
         Some(Kind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, wording),
         _ => return Ok(None),
     }))
@@ -77,8 +87,7 @@ fn describe_setup(body: UnitSetup, language: Language) -> &'static str {
 
 fn describe_plan(body: &AuditPlan, wording: TextOptions) -> String {
     let language = wording.language;
-    let percent = format!("{}.{:04}", body.risk_limit_ppm / 10_000, body.risk_limit_ppm % 10_000);
-    let percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned();
+    let percent = format_percent(body.risk_limit_ppm);
     let time = time_in_words(body.roll_ms);
     if matches!(body.constituencies[..], [only] if wording.omits(only)) {
         return say!(
@@ -98,7 +107,35 @@ fn describe_plan(body: &AuditPlan, wording: TextOptions) -> String {
     )
 }
 
-fn describe_audit_count(body: &AuditCount, wording: TextOptions) -> String {
+/// Describes a plan's method, one figure on each line.
+fn describe_method(method: AuditMethod, language: Language) -> String {
+    let stake = say!(language, "stake on each draw: {percent} %", percent = format_percent(method.stake_ppm));
+    let size = match method.draws_max {
+        0 => language.say("draws continue until the risk limit is met").to_owned(),
+        draws => say!(language, "fixed number of draws: {draws}", draws),
+    };
+    let percent = format_percent(method.turnout_max_ppm);
+    let turnout = say!(language, "assumed highest turnout at a station: {percent} %", percent);
+    format!("\n  {stake}\n  {size}\n  {turnout}")
+}
+
+fn format_percent(ppm: u32) -> String {
+    let percent = format!("{}.{:04}", ppm / 10_000, ppm % 10_000);
+    percent.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+fn describe_delegation(body: &Delegation, language: Language) -> String {
+    let organisation = body.organisation.escape_default().to_string();
+    let mut text = say!(language, "{organisation} delegates keys for the paper audit's counts", organisation);
+    for grant in &body.grants {
+        let units = grant.units.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        let line = say!(language, "key {key} may sign for units {units}", key = grant.key.id(), units);
+        text += &format!("\n  {line}");
+    }
+    text
+}
+
+fn describe_audit_count(body: &AuditCount, piles: Option<&[u32]>, wording: TextOptions) -> String {
     let language = wording.language;
     let condition = match BallotCondition::from_number(body.condition) {
         Some(BallotCondition::Intact) => language.say("the seals were intact and the ballots were counted"),
@@ -108,6 +145,9 @@ fn describe_audit_count(body: &AuditCount, wording: TextOptions) -> String {
     };
     let title = say!(language, "count by an audit board under plan {plan}", plan = body.plan);
     let mut text = format!("{title}\n  {condition}{}", figures(&[], &body.counts, language));
+    if let Some(piles) = piles.filter(|piles| !matches!(**piles, [only] if wording.omits(only))) {
+        text += &format!("\n  {}: {}", language.say("constituencies that this count covers"), join_numbers(piles));
+    }
     if body.line != 0 {
         text += &format!("\n  {}: {}", language.say("value of the line on which the majority is based"), body.line);
     }

@@ -8,8 +8,8 @@ use crate::state::State;
 use std::sync::Arc;
 
 impl KeyEntry {
-    /// Returns whether this key came from a Key or KeyReplacement record. Only such keys are carried into a second
-    /// round.
+    /// Returns whether this key came from a Key or KeyReplacement record, and is not delegated. Only such keys are
+    /// carried into a second round.
     const fn is_granted(&self) -> bool {
         !matches!(self.class, HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder)
     }
@@ -33,6 +33,7 @@ impl State {
                 revoked: None,
                 sequences: SequenceWindow::default(),
                 device_counter: 0,
+                delegation: None,
             });
         }
     }

@@ -121,6 +121,7 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
         revoked: None,
         sequences: SequenceWindow::default(),
         device_counter: 0,
+        delegation: None,
     })
 }
 

@@ -1,10 +1,10 @@
 //! The rules for revoking keys, including revocations that a second round copies from the first.
 
-use super::{GRANTS_MAX, HolderClass, KeyReplacement, KeyRevocation};
+use super::{DelegatedRights, GRANTS_MAX, HolderClass, KeyEntry, KeyReplacement, KeyRevocation};
 use crate::codec::CodecError;
 use crate::entry::Payload;
 use crate::history::History;
-use crate::ids::ElectionId;
+use crate::ids::{ElectionId, KeyId};
 use crate::receipt::Receipt;
 use crate::record::{Body, Kind, Record};
 use crate::rules::denial::{Denial, require};
@@ -91,12 +91,16 @@ pub(in crate::rules) fn decide_revocation(
     revocation: &KeyRevocation,
     &Context { record, .. }: &Context<'_>,
 ) -> Decision {
-    if state.check_commission(record).is_err() {
+    let delegation_of = |id: &KeyId| state.keys.get(id).and_then(KeyEntry::delegation);
+    let is_own = |rights: &DelegatedRights| record.signers == [rights.delegator];
+    let names_own_keys =
+        !revocation.keys.is_empty() && revocation.keys.iter().all(|id| delegation_of(id).is_some_and(is_own));
+    if !names_own_keys && state.check_commission(record).is_err() {
         state.check_quorum(record)?;
     }
     check_revocation(state, revocation)?;
-    // Otherwise the commission alone could block the release of hidden cells.
-    if names_a_holder(state, revocation) {
+    // Otherwise the commission alone could block the release of hidden cells, or disband an audit board.
+    if names_a_holder(state, revocation) || !revocation.keys.iter().filter_map(delegation_of).all(is_own) {
         state.check_quorum(record)?;
     }
     revoke(revocation)
@@ -122,8 +126,9 @@ fn check_revocation(state: &State, KeyRevocation { keys, reason }: &KeyRevocatio
     RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
     for id in keys {
         let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
-        // These keys are changed by Governance records instead.
-        require(!matches!(key.class, HolderClass::Organisation | HolderClass::Node), "keys")?;
+        // Record keys and nodes' keys are changed by Governance records instead.
+        let is_governed = matches!(key.class, HolderClass::Organisation | HolderClass::Node);
+        require(!is_governed || key.delegation().is_some(), "keys")?;
     }
     Ok(())
 }

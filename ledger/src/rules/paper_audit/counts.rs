@@ -1,11 +1,13 @@
 //! An audit board's count of one unit's paper ballots.
 
-use super::PaperAudit;
+use super::RecordedAuditCount;
+use crate::codec::CodecError;
 use crate::definition::Base;
 use crate::ids::RecordId;
-use crate::record::Record;
+use crate::record::{Body, Kind, Record};
 use crate::rules::denial::{Denial, require};
 use crate::rules::keys::unit_of;
+use crate::rules::versions::Guard;
 use crate::rules::{Context, Decision, accept};
 use crate::state::State;
 use crate::tally::FrozenUnit;
@@ -52,73 +54,110 @@ tamga_proof::numbered! {
     }
 }
 
-/// An accepted [`AuditCount`].
+/// An [`AuditCount`] of some of a unit's piles, under a plan that has a method. It is encoded as an audit count with
+/// body version 2. Scope: the unit; signed by delegated keys of at least two organisations, and by nobody else.
+///
+/// A pile may be counted a second time, by a board that shares no key with the first.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
-pub struct RecordedAuditCount {
-    /// The leaf index of the record.
+pub struct PileCount {
+    /// The board's findings for these piles. They include vote counts only for a pile that the protocol shows.
     #[n(0)]
-    pub leaf: u64,
-    /// The names of the organisations that signed.
+    pub count: AuditCount,
+    /// The constituencies whose piles the board counted, in ascending order. There must be at least one.
     #[n(1)]
-    pub board: Vec<String>,
-    /// The condition of the ballots.
-    #[n(2)]
-    pub condition: BallotCondition,
-    /// See [`AuditCount::counts`].
-    #[n(3)]
-    pub counts: Vec<u64>,
-    /// See [`AuditCount::mismatches`].
-    #[n(4)]
-    pub mismatches: Vec<u32>,
-    /// The audit board's value for the protocol line that a majority is measured against. See [`AuditCount::line`].
-    #[n(5)]
-    pub line: u64,
+    pub piles: Vec<u32>,
 }
 
-pub(in crate::rules) fn decide_count(
-    state: &State,
-    body: &AuditCount,
-    &Context { record, .. }: &Context<'_>,
-) -> Decision {
+impl Body for PileCount {
+    const KIND: Kind = Kind::AuditCount;
+    const VERSION: u16 = 2;
+}
+
+impl PileCount {
+    /// Creates the count of these piles.
+    #[must_use]
+    pub const fn new(count: AuditCount, piles: Vec<u32>) -> Self {
+        Self { count, piles }
+    }
+}
+
+impl AuditCount {
+    /// Decodes the body of a [`Kind::AuditCount`] record of either version, with its piles if it lists them. The two
+    /// versions have different lengths, so a body is never ambiguous.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a valid body of either version.
+    pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<Vec<u32>>), CodecError> {
+        match PileCount::from_bytes(body) {
+            Ok(PileCount { count, piles }) => Ok((count, Some(piles))),
+            Err(_) => Ok((Self::from_bytes(body)?, None)),
+        }
+    }
+}
+
+pub(in crate::rules) fn decide_count(state: &State, body: &AuditCount, context: &Context<'_>) -> Decision {
+    decide_any_count(state, body, None, context.record)
+}
+
+pub(in crate::rules) fn decide_pile_count(state: &State, body: &PileCount, context: &Context<'_>) -> Decision {
+    // A record key also signs seals and decisions about nodes, so it has no business in a ballot store.
+    if !context.record.signers.iter().all(|id| state.key(id).is_some_and(|key| key.delegation().is_some())) {
+        return Err(Refusal::KeyNotAuthorised.into());
+    }
+    decide_any_count(state, &body.count, Some(body.piles.as_slice()), context.record)
+}
+
+/// Judges a count of the `listed` piles, or of all the plan's piles if its body has no list.
+fn decide_any_count(state: &State, body: &AuditCount, listed: Option<&[u32]>, record: &Record) -> Decision {
     // Only organisations' keys may sign this kind, so a station's members cannot.
-    if record.signers.len() < 2 {
+    let board = state.signing_organisations(record);
+    if record.signers.len() < 2 || (board.len() < 2 && state.enforces(Guard::MixedBoards)) {
         return Err(Refusal::SecondSignatureMissing.into());
     }
     let condition = BallotCondition::from_number(body.condition).ok_or(Denial::field("condition"))?;
     let unit = unit_of(record)?;
     let audit = state.paper_audit(&body.plan).ok_or(Refusal::AuditUnknown)?;
     let frozen = audit.frozen.units.get(&unit).ok_or(Refusal::AuditUnknown)?;
+    require(listed.is_some() == audit.method.is_some(), "plan")?;
+    let planned = audit.plan.constituencies.as_slice();
+    let piles = listed.unwrap_or(planned);
+    let are_planned = piles.iter().all(|number| planned.contains(number));
+    require(!piles.is_empty() && piles.is_sorted_by(|a, b| a < b) && are_planned, "piles")?;
     if audit.seed.is_none() {
         return Err(Refusal::AuditOutOfOrder.into());
     }
-    if audit.counts.contains_key(&unit) {
-        return Err(Refusal::AuditExists.into());
+    for constituency in piles {
+        audit.check_board(unit, *constituency, &record.signers)?;
     }
     let flag = if condition == BallotCondition::Intact {
-        check_figures(state, audit, frozen, body)?;
-        let differences = count_differences(frozen, &body.counts, &body.mismatches, body.line);
+        check_figures(state, frozen, piles, body)?;
+        let differences = count_differences(frozen, body);
         (differences > 0).then(|| Flag::with(FlagCode::AuditCountDiffers, differences))
     } else {
         require(body.counts.is_empty() && body.mismatches.is_empty() && body.line == 0, "condition")?;
         Some(Flag::with(FlagCode::BallotsUnusable, u64::from(body.condition)))
     };
-    let board = board_names(state, record);
     let AuditCount { plan, counts, mismatches, line, .. } = body.clone();
+    let piles = listed.map(<[u32]>::to_vec);
+    let signers = listed.map(|_| record.signers.clone());
     accept(flag.into_iter().collect(), move |state, leaf| {
+        let count = RecordedAuditCount { leaf, board, condition, counts, mismatches, line, piles, signers };
         if let Some(audit) = state.paper_audit_mut(&plan) {
-            audit.counts.insert(unit, RecordedAuditCount { leaf, board, condition, counts, mismatches, line });
+            audit.add_count(unit, count);
         }
     })
 }
 
-/// Checks that an audit count has the same structure as the protocol frozen by the audit plan. This ensures that the
-/// count publishes nothing that the protocol hides.
-fn check_figures(state: &State, audit: &PaperAudit, frozen: &FrozenUnit, body: &AuditCount) -> Result<(), Denial> {
+/// Checks that a count of `piles` has the same structure as the protocol frozen by the audit plan. This ensures that
+/// the count publishes nothing that the protocol hides. It has no figure that spans piles, so two counts of different
+/// piles cannot be subtracted to isolate a hidden one.
+fn check_figures(state: &State, frozen: &FrozenUnit, piles: &[u32], body: &AuditCount) -> Result<(), Denial> {
     let is_in_range = |figure: &u64| *figure <= u64::from(u32::MAX);
-    require(body.counts.len() == frozen.counts.len() && body.counts.iter().all(is_in_range), "counts")?;
-    let is_hidden = |number: &u32| *number != frozen.shown && audit.plan.constituencies.contains(number);
+    let positions = if piles.contains(&frozen.shown) { frozen.counts.len() } else { 0 };
+    require(body.counts.len() == positions && body.counts.iter().all(is_in_range), "counts")?;
+    let is_hidden = |number: &u32| *number != frozen.shown && piles.contains(number);
     require(body.mismatches.is_sorted_by(|a, b| a < b) && body.mismatches.iter().all(is_hidden), "mismatches")?;
     let may_state_line = match &state.definition.choices().majority_base {
         Base::Line(code) => state.definition.needs_majority() && !(body.counts.is_empty() && state.may_disclose(code)),
@@ -134,24 +173,7 @@ fn check_figures(state: &State, audit: &PaperAudit, frozen: &FrozenUnit, body: &
 
 /// Returns the number of differences between an audit board's count and the frozen protocol. It compares the vote
 /// counts, the hidden cells and the audited form line.
-fn count_differences(frozen: &FrozenUnit, counts: &[u64], mismatches: &[u32], line: u64) -> u64 {
-    let counts = counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
-    (counts + mismatches.len() + usize::from(line != frozen.line)) as u64
-}
-
-impl State {
-    /// Returns whether a board of this audit has disagreed with a protocol that is still in force.
-    pub(super) fn has_standing_discrepancy(&self, audit: &PaperAudit) -> bool {
-        audit.counts.iter().any(|(unit, count)| {
-            let Some(frozen) = audit.frozen.units.get(unit) else { return false };
-            let differs = count.condition != BallotCondition::Intact
-                || count_differences(frozen, &count.counts, &count.mismatches, count.line) > 0;
-            differs && self.hand_protocol(*unit).is_some_and(|protocol| protocol.id == frozen.protocol)
-        })
-    }
-}
-
-fn board_names(state: &State, record: &Record) -> Vec<String> {
-    let names = state.nodes.organisations().map(|(name, _)| name);
-    names.filter(|name| state.has_signed(name, record)).map(str::to_owned).collect()
+fn count_differences(frozen: &FrozenUnit, body: &AuditCount) -> u64 {
+    let counts = body.counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
+    (counts + body.mismatches.len() + usize::from(body.line != frozen.line)) as u64
 }

@@ -6,9 +6,13 @@
 //! `tamga-paper-audit` computes from the state. No audit record changes a result.
 
 mod counts;
+mod findings;
+mod method;
 
-pub(super) use counts::decide_count;
-pub use counts::{AuditCount, BallotCondition, RecordedAuditCount};
+pub use counts::{AuditCount, BallotCondition, PileCount};
+pub(super) use counts::{decide_count, decide_pile_count};
+pub use findings::RecordedAuditCount;
+pub use method::{AUDIT_DRAWS_MAX, AUDIT_STAKE_PPM, AuditMethod, BettingPlan};
 
 use super::denial::require;
 use super::versions::Guard;
@@ -88,9 +92,16 @@ pub struct PaperAudit {
     /// The dice roll, once it has been recorded.
     #[n(4)]
     pub seed: Option<RecordedSeed>,
-    /// The boards' counts, by unit.
+    /// The first count of each unit. A plan with a `method` can have more, which [`counts_of`](Self::counts_of) and
+    /// [`all_counts`](Self::all_counts) include.
     #[n(5)]
     pub counts: BTreeMap<UnitId, RecordedAuditCount>,
+    /// The method that a [`BettingPlan`] fixes, or `None` for a plain [`AuditPlan`].
+    #[n(6)]
+    pub method: Option<AuditMethod>,
+    /// The counts that followed each unit's first, oldest first.
+    #[n(7)]
+    later_counts: Option<BTreeMap<UnitId, Vec<RecordedAuditCount>>>,
 }
 
 /// The dice roll that seeds a paper audit's random sample, as recorded in the ledger.
@@ -137,7 +148,7 @@ impl State {
             |audit: &&PaperAudit| audit.frozen.contests.iter().any(|contest| contest.has_outcome_of(result));
         let mut plans = self.paper_audits().iter().filter(has_outcome);
         plans
-            .find(|audit| self.has_standing_discrepancy(audit))
+            .find(|audit| self.has_standing_discrepancy(audit, result.constituency))
             .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest)))
             .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result)))
     }
@@ -151,12 +162,26 @@ impl State {
     }
 }
 
-pub(super) fn decide_plan(state: &State, plan: &AuditPlan, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
+pub(super) fn decide_plan(state: &State, plan: &AuditPlan, context: &Context<'_>) -> Decision {
+    decide_any_plan(state, plan, None, context)
+}
+
+pub(super) fn decide_betting_plan(state: &State, body: &BettingPlan, context: &Context<'_>) -> Decision {
+    decide_any_plan(state, &body.plan, Some(body.method), context)
+}
+
+fn decide_any_plan(
+    state: &State,
+    plan: &AuditPlan,
+    method: Option<AuditMethod>,
+    &Context { record, id, time_ms }: &Context<'_>,
+) -> Decision {
     state.check_quorum(record)?;
     let numbers = &plan.constituencies;
     let all_exist = numbers.iter().all(|number| state.definition.constituency(*number).is_some());
     require(!numbers.is_empty() && numbers.is_sorted_by(|a, b| a < b) && all_exist, "constituencies")?;
     require((1..=RISK_LIMIT_PPM_MAX).contains(&plan.risk_limit_ppm), "risk_limit_ppm")?;
+    method.map_or(Ok(()), AuditMethod::check)?;
     // A backdated batch must not make a dice roll that has already happened look like a future one.
     let now_ms = state.highest_time_ms(time_ms);
     let interval_ms = state.election.as_ref().map_or(0, |election| election.checkpoint_interval_ms);
@@ -166,7 +191,11 @@ pub(super) fn decide_plan(state: &State, plan: &AuditPlan, &Context { record, id
     if state.paper_audits().len() >= AUDIT_PLANS_MAX {
         return Err(Refusal::TooManyActs.into());
     }
-    let frozen = state.freeze_results(numbers, &state.legal_at(time_ms))?;
+    let legal = state.legal_at(time_ms);
+    let frozen = match method {
+        Some(_) => state.freeze_results_with_rolls(numbers, &legal)?,
+        None => state.freeze_results(numbers, &legal)?,
+    };
     // Each outcome gets one roll, even if that roll is never recorded. Otherwise plans could be repeated until a sample
     // misses the false protocols.
     let is_rolled = |audit: &PaperAudit| audit.seed.is_some() || audit.plan.roll_ms <= now_ms;
@@ -182,7 +211,9 @@ pub(super) fn decide_plan(state: &State, plan: &AuditPlan, &Context { record, id
     }
     let plan = plan.clone();
     accept(Vec::new(), move |state, leaf| {
-        let audit = PaperAudit { id, leaf, plan, frozen: Arc::new(frozen), seed: None, counts: BTreeMap::new() };
+        let frozen = Arc::new(frozen);
+        let counts = BTreeMap::new();
+        let audit = PaperAudit { id, leaf, plan, frozen, seed: None, counts, method, later_counts: None };
         state.paper_audits.get_or_insert_default().push(audit);
     })
 }

@@ -29,15 +29,24 @@ pub struct FrozenResults {
     pub contests: Vec<FrozenContest>,
     /// The units whose hand protocols are part of these results. A unit is left out if it was annulled or awaiting a
     /// recount, or if its protocol was blocked or missing. Units with no figures and no voters in the frozen
-    /// constituencies are left out too.
+    /// constituencies are left out too, except that a snapshot with rolls keeps every voting hall that has one.
     #[n(1)]
     pub units: BTreeMap<UnitId, FrozenUnit>,
     /// The annulled units, in ascending order.
     #[n(2)]
     pub annulled: Vec<UnitId>,
+    /// The number of voters on each station's roll, if the snapshot was taken with rolls.
+    #[n(3)]
+    rolls: Option<BTreeMap<u32, u64>>,
 }
 
 impl FrozenResults {
+    /// Returns the number of voters on a station's roll, or 0 if the snapshot was taken without rolls.
+    #[must_use]
+    pub fn roll_of(&self, station: u32) -> u64 {
+        self.rolls.as_ref().and_then(|rolls| rolls.get(&station).copied()).unwrap_or(0)
+    }
+
     /// Returns a constituency's result, if it was frozen.
     #[must_use]
     pub fn contest(&self, constituency: u32) -> Option<&FrozenContest> {
@@ -147,7 +156,7 @@ pub struct FrozenUnit {
     #[n(4)]
     pub admitted: u64,
     /// The unit's hidden cells for the constituencies whose results are frozen, sorted by constituency. Cells with
-    /// neither ballots nor admitted voters are omitted.
+    /// neither ballots nor admitted voters are omitted, except a voting hall's own cell in a snapshot with rolls.
     #[n(5)]
     pub cells: Vec<FrozenCell>,
     /// The unit's figure on the protocol line that serves as the base for a majority, or 0 if the base is not a
@@ -185,15 +194,34 @@ impl State {
     /// # Errors
     /// [`Refusal::OutcomeUndecided`] if a constituency does not exist, or if its ballots have not decided an outcome.
     pub fn freeze_results(&self, constituencies: &[u32], legal: &Legal) -> Result<FrozenResults, Refusal> {
+        self.freeze(constituencies, legal, None)
+    }
+
+    /// Like [`freeze_results`](Self::freeze_results), for a plan that has a method. The snapshot also has the stations'
+    /// rolls, and the voting halls that report nobody, because a hall may have left out voters with their ballots.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`freeze_results`](Self::freeze_results).
+    #[doc(hidden)]
+    pub fn freeze_results_with_rolls(&self, constituencies: &[u32], legal: &Legal) -> Result<FrozenResults, Refusal> {
+        let rolls = self.rolls.iter().map(|(station, roll)| (*station, u64::from(roll.total())));
+        self.freeze(constituencies, legal, Some(rolls.filter(|(_, voters)| *voters > 0).collect()))
+    }
+
+    fn freeze(
+        &self,
+        constituencies: &[u32],
+        legal: &Legal,
+        rolls: Option<BTreeMap<u32, u64>>,
+    ) -> Result<FrozenResults, Refusal> {
         let units = TallyUnits::new(self, legal);
         let freeze = |number: &u32| freeze_contest(&units, self.definition().constituency(*number)?);
         let contests = constituencies.iter().map(freeze).collect::<Option<_>>().ok_or(Refusal::OutcomeUndecided)?;
         let totals = constituencies.iter().map(|number| (*number, TotalInForce::new(&units, *number))).collect();
-        Ok(FrozenResults {
-            contests,
-            units: units.all.iter().filter_map(|unit| Some((unit.id, freeze_unit(&units, unit, &totals)?))).collect(),
-            annulled: legal.annulled_units.keys().copied().collect(),
-        })
+        let has_roll = |id: UnitId| !id.is_mobile() && rolls.as_ref().is_some_and(|all| all.contains_key(&id.station));
+        let frozen = units.all.iter().map(|unit| (unit.id, freeze_unit(&units, unit, &totals, has_roll(unit.id))));
+        let frozen = frozen.filter_map(|(id, unit)| Some((id, unit?))).collect();
+        Ok(FrozenResults { contests, units: frozen, annulled: legal.annulled_units.keys().copied().collect(), rolls })
     }
 }
 
@@ -227,6 +255,7 @@ fn freeze_unit(
     units: &TallyUnits<'_>,
     unit: &TallyUnit<'_>,
     totals: &BTreeMap<u32, TotalInForce<'_>>,
+    keeps_own_cell: bool,
 ) -> Option<FrozenUnit> {
     let protocol = unit.counted()?;
     let definition = units.state.definition();
@@ -235,7 +264,7 @@ fn freeze_unit(
     for (constituency, (ballots, commitment)) in &protocol.cells {
         let Some(total) = totals.get(constituency) else { continue };
         let admitted = admitted(*constituency);
-        if *ballots > 0 || admitted > 0 {
+        if *ballots > 0 || admitted > 0 || (keeps_own_cell && *constituency == unit.shown) {
             cells.push(FrozenCell {
                 constituency: *constituency,
                 ballots: *ballots,

@@ -8,6 +8,7 @@ from . import (
     acts,
     capacity,
     definition,
+    delegation,
     final_checks,
     holders,
     keys,
@@ -72,6 +73,8 @@ class Judge4(State):
         previous_time = self.time
         entry: bytes = super().take(time, record, stated)
         self._track_step_back(previous_time)
+        if record.kind == 20:
+            delegation.revoke_orphaned_keys(self)
         return entry
 
     def take_stub(self, entry: Entry) -> None:

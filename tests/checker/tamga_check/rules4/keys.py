@@ -12,6 +12,7 @@ from ..rules.deciding import used
 from ..rules.registering import grant_scope_fits, may
 from ..rules.state import covers
 from .choices import ascends
+from .delegation import judge_delegation
 from .seats import is_imposed_majority, require_majority
 from .state import (
     CUSTODIAN,
@@ -34,6 +35,8 @@ MEMBER_REPLACEMENTS_MAX = 64
 
 def judge_grants(state: State, record: Record, _time: int) -> Decision:
     need(state.defined, 108)
+    if record.kind_version == 2:
+        return judge_delegation(state, record)
     (grants,) = record.body
     needs_second = any(grant[1] not in (OBSERVER, CUSTODIAN) for grant in grants)
     check_grantors(state, record, [grant[2] for grant in grants], needs_second)
@@ -115,19 +118,22 @@ def grant_fits(state: State, key_class: int, scope: list[int], kinds: list[int])
 
 def judge_revocation(state: State, record: Record, _time: int) -> Decision:
     is_copy = record.kind_version == 2
-    need(is_copy or record.signers == [state.commission()] or state.has_quorum(record), 200)
     ids, reason = record.body[0] if is_copy else record.body
+    # For each delegated key in the list, whether its own organisation is the only signer.
+    are_own = [record.signers == [state.delegations[one].delegator] for one in ids if one in state.delegations]
+    names_own_keys = bool(ids) and are_own == [True] * len(ids)
+    need(is_copy or names_own_keys or record.signers == [state.commission()] or state.has_quorum(record), 200)
     need(1 <= len(ids) <= 64 and ascends(ids) and 1 <= reason <= 3, 107)
     for revoked in ids:
         need(revoked in state.keys and not state.keys[revoked].revoked, 124)
-        need(state.keys[revoked].holder not in (ORGANISATION, NODE), 107)
+        need(state.keys[revoked].holder not in (ORGANISATION, NODE) or revoked in state.delegations, 107)
     revokes_holder = any(state.keys[revoked].holder == HOLDER for revoked in ids)
     if is_copy:
         need(not revokes_holder, 107)
         original_ids, original_reason = read_original_revocation(state, *record.body[1:])
         need(set(ids) <= set(original_ids) and reason == original_reason, 107)
     else:
-        need(not revokes_holder or state.has_quorum(record), 200)
+        need((not revokes_holder and all(are_own)) or state.has_quorum(record), 200)
 
     def effect(_leaf: int, _time: int) -> None:
         for revoked in ids:
@@ -155,7 +161,9 @@ def read_original_revocation(state: State, genesis: bytes, history: bytes, recei
 
 
 def list_other_keys(record: Record) -> list[bytes]:
-    """The public keys that an accepted record introduces without a grant: holders', carried and replacement keys."""
+    """The keys that an accepted record introduces without a grant: delegated, replacement, holders' or carried keys."""
+    if (record.kind, record.kind_version) == (3, 2):
+        return [grant[0] for grant in record.body[1]]
     if record.kind == 35:
         return [row[1] for row in record.body[0]]
     if record.kind == 25:

@@ -1,16 +1,19 @@
 """AuditPlan, AuditSeed and AuditCount: who signs a paper audit's records, and in which order."""
 
 import re
+from collections.abc import Container
+from typing import Any
 
 from ..hidden.context import UnitId
 from ..record import Record
 from ..rules.base import Refused, need
 from ..rules.legal import annulled_units, out_before_seats
 from . import choices
-from .capacity import count_admitted
+from .capacity import count_admitted, is_confirmed
 from .choices import ascends
+from .delegation import list_signing_organisations
 from .outcomes import Contest, find_outcome
-from .paper_state import AuditCount, FrozenCell, FrozenContest, FrozenUnit, PaperAudit
+from .paper_state import AuditCount, AuditMethod, FrozenCell, FrozenContest, FrozenUnit, PaperAudit
 from .results import Tally, count_constituency
 from .state import Decision, Protocol, State, count_flags, unit_of
 
@@ -18,13 +21,18 @@ DECIDED = ("elected", "second-round", "failed-against-all", "failed-cancelled", 
 INTACT, BALLOTS_MISSING, SEALS_BROKEN = 1, 2, 3
 PLANS_MAX = 64
 RISK_LIMIT_PPM_MAX = 200_000
+DRAWS_MAX = 10_000
 
 
 def judge_plan(state: State, record: Record, time: int) -> Decision:
     need(state.has_quorum(record), 200)
-    numbers, risk_limit_ppm, roll_ms = record.body
+    method = AuditMethod(*record.body[1]) if record.kind_version == 2 else None
+    numbers, risk_limit_ppm, roll_ms = record.body[0] if method else record.body
     need(numbers and ascends(numbers) and all(state.constituency(number) is not None for number in numbers), 107)
     need(1 <= risk_limit_ppm <= RISK_LIMIT_PPM_MAX, 107)
+    if method:
+        need(500_000 <= method.stake_ppm <= 1_000_000 and method.draws_max <= DRAWS_MAX, 107)
+        need(method.turnout_max_ppm <= 1_000_000, 107)
     now = state.highest_time(time)
     need(roll_ms >= now + state.genesis[11], 292)
     need(len(state.paper_audits) < PLANS_MAX, 221)
@@ -36,11 +44,14 @@ def judge_plan(state: State, record: Record, time: int) -> Decision:
         same = [(audit, frozen) for audit, frozen in plans if frozen.has_same_outcome(contest)]
         earlier = [audit for audit, frozen in same if state.rules == 4 or frozen.has_same_runners(contest)]
         need(not earlier or (earlier[-1].dice is None and earlier[-1].roll_ms > now), 293)
-    units = freeze_units(state, numbers, time)
+    rolls = {station: voters for station in state.stations if method and (voters := state.count_roll(station))}
+    units = freeze_units(state, numbers, time, rolls)
     annulled = sorted(annulled_units(state, time))
 
     def effect(leaf: int, _time: int) -> None:
-        state.paper_audits.append(PaperAudit(record.id, leaf, risk_limit_ppm, roll_ms, contests, units, annulled))
+        state.paper_audits.append(
+            PaperAudit(record.id, leaf, risk_limit_ppm, roll_ms, contests, units, annulled, method=method, rolls=rolls)
+        )
 
     return [], effect
 
@@ -74,11 +85,12 @@ def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
     )
 
 
-def freeze_units(state: State, numbers: list[int], time: int) -> dict[UnitId, FrozenUnit]:
+def freeze_units(state: State, numbers: list[int], time: int, rolls: Container[int] = ()) -> dict[UnitId, FrozenUnit]:
+    """Copies the protocols in force. The halls of the stations in `rolls` keep their own cell even if it is empty."""
     annulled = annulled_units(state, time)
     tally = Tally(state, numbers[0], time)
     protocols = sorted(tally.protocols.items())
-    frozen = {unit: freeze_unit(state, unit, one, numbers) for unit, one in protocols if unit not in annulled}
+    frozen = {unit: freeze_unit(state, unit, one, numbers, rolls) for unit, one in protocols if unit not in annulled}
     # A line can be a base only if there is one constituency.
     if (code := find_majority_line(state)) is not None:
         for unit, one in frozen.items():
@@ -86,7 +98,9 @@ def freeze_units(state: State, numbers: list[int], time: int) -> dict[UnitId, Fr
     return {unit: one for unit, one in frozen.items() if one.counts or one.cells or one.line}
 
 
-def freeze_unit(state: State, unit: UnitId, protocol: Protocol, numbers: list[int]) -> FrozenUnit:
+def freeze_unit(
+    state: State, unit: UnitId, protocol: Protocol, numbers: list[int], rolls: Container[int]
+) -> FrozenUnit:
     frozen = FrozenUnit(protocol["id"], protocol["leaf"])
     home = state.home(unit[0])
     if protocol["counts"] and home in numbers:
@@ -98,7 +112,7 @@ def freeze_unit(state: State, unit: UnitId, protocol: Protocol, numbers: list[in
         opened = [release for release in state.remote_totals[number].releases if release.counts is not None]
         released = opened[-1].cells.get(unit) if opened else None
         is_in_total = released is not None and released[:2] == (ballots, commitment)
-        if ballots or admitted:
+        if ballots or admitted or (number == home and unit[1] <= 1 and unit[0] in rolls):
             frozen.cells.append(FrozenCell(number, ballots, admitted, commitment, is_in_total))
     return frozen
 
@@ -131,37 +145,77 @@ def judge_seed(state: State, record: Record, time: int) -> Decision:
 
 
 def judge_count(state: State, record: Record, _time: int) -> Decision:
-    need(len(record.signers) >= 2, 280)
-    plan, condition, counts, mismatches, line = record.body
+    body, listed = record.body if record.kind_version == 2 else (record.body, None)
+    need(listed is None or all(signer in state.delegations for signer in record.signers), 100)
+    board = list_signing_organisations(state, record)
+    need(len(board) >= 2, 280)
+    plan, condition, counts, mismatches, line = body
     need(INTACT <= condition <= SEALS_BROKEN, 107)
     audit = require_audit(state, plan)
     unit = unit_of(record.scope)
     need(unit in audit.units, 291)
+    need((listed is None) == (audit.method is None), 107)
+    planned = [contest.constituency for contest in audit.contests]
+    piles = planned if listed is None else listed
+    need(piles and ascends(piles) and set(piles) <= set(planned), 107)
     need(audit.dice is not None, 292)
-    need(unit not in audit.counts, 293)
+    for constituency in piles:
+        earlier = audit.counts_of(unit, constituency)
+        need(len(earlier) < (2 if audit.method else 1), 293)
+        need(all(set(count.signers).isdisjoint(record.signers) for count in earlier), 100)
     frozen = audit.units[unit]
     if condition == INTACT:
-        check_figures(state, audit, frozen, record)
-        differing = sum(found != stated for found, stated in zip(counts, frozen.counts, strict=True))
+        check_figures(state, frozen, piles, body)
+        differing = sum(found != stated for found, stated in zip(counts, frozen.counts, strict=False))
         flags = count_flags((75, differing + len(mismatches) + (line != frozen.line)))
     else:
         need(not (counts or mismatches or line), 107)
         flags = [(76, condition)]
-    board = sorted(state.signed_organisations(record))
+    signers = [] if listed is None else list(record.signers)
 
     def effect(leaf: int, _time: int) -> None:
-        audit.counts[unit] = AuditCount(leaf, board, condition, counts, mismatches, line, bool(flags))
+        count = AuditCount(leaf, board, condition, counts, mismatches, line, listed, signers)
+        if unit in audit.counts:
+            audit.later_counts.setdefault(unit, []).append(count)
+        else:
+            audit.counts[unit] = count
 
     return flags, effect
 
 
-def check_figures(state: State, audit: PaperAudit, frozen: FrozenUnit, record: Record) -> None:
-    """Checks that a count publishes nothing that the frozen protocol hides."""
-    _, _, counts, mismatches, line = record.body
-    need(len(counts) == len(frozen.counts) and max([*counts, line]) <= 0xFFFFFFFF, 107)
-    hidden = {contest.constituency for contest in audit.contests} - {frozen.shown}
-    need(ascends(mismatches) and hidden.issuperset(mismatches), 107)
+def check_figures(state: State, frozen: FrozenUnit, piles: list[int], body: list[Any]) -> None:
+    """Checks that a count of these piles publishes nothing that the frozen protocol hides."""
+    _, _, counts, mismatches, line = body
+    positions = len(frozen.counts) if frozen.shown in piles else 0
+    need(len(counts) == positions and max([*counts, line]) <= 0xFFFFFFFF, 107)
+    need(ascends(mismatches) and set(mismatches) <= set(piles) - {frozen.shown}, 107)
     code = find_majority_line(state)
     discloses = any(one[0] == code and one[2] == 1 for form in state.forms.values() for one in form[2])
     need(not line or (code is not None and (counts or not discloses)), 107)
     need(not counts or state.may_show(sum(counts)), 171)
+
+
+def has_standing_discrepancy(state: State, audit: PaperAudit, constituency: int) -> bool:
+    """Whether a board disagreed with a protocol about this constituency, and the unit has not put that right."""
+    return any(
+        differs(count, audit.units[unit], constituency) and not is_put_right(state, unit, audit.units[unit], count)
+        for unit, count in audit.all_counts()
+        if count.covers(constituency)
+    )
+
+
+def differs(count: AuditCount, frozen: FrozenUnit, constituency: int) -> bool:
+    if count.condition != INTACT or count.line != frozen.line:
+        return True
+    return count.counts != frozen.counts if frozen.shown == constituency else constituency in count.mismatches
+
+
+def is_put_right(state: State, unit: UnitId, frozen: FrozenUnit, count: AuditCount) -> bool:
+    """Whether a later protocol has the board's figures, or has been confirmed by two organisations."""
+    protocol = state.get_hand_protocol(unit)
+    if protocol is None or protocol["id"] == frozen.protocol:
+        return False
+    code = find_majority_line(state)
+    has_line = code is None or dict(protocol["lines"]).get(code) == count.line
+    has_figures = bool(count.counts) and protocol["counts"] == count.counts and not count.mismatches and has_line
+    return has_figures or is_confirmed(state, unit, protocol, state.time)

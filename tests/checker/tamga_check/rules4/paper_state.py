@@ -61,8 +61,21 @@ class AuditCount:
     counts: list[int]
     mismatches: list[int]
     line: int
-    # Whether the record got flag 75 or 76.
-    is_flagged: bool
+    # The constituencies that the board counted, and its keys' ids. There are none if the plan has no method.
+    piles: list[int] | None = None
+    signers: list[bytes] = field(default_factory=list)
+
+    def covers(self, constituency: int) -> bool:
+        return self.piles is None or constituency in self.piles
+
+
+@dataclass(frozen=True)
+class AuditMethod:
+    """The figures that a plan with body version 2 adds."""
+
+    stake_ppm: int
+    draws_max: int
+    turnout_max_ppm: int
 
 
 @dataclass
@@ -78,4 +91,20 @@ class PaperAudit:
     annulled: list[UnitId]
     dice: str | None = None
     seed_leaf: int | None = None
+    # Each unit's first count, and those that followed it.
     counts: dict[UnitId, AuditCount] = field(default_factory=dict)
+    later_counts: dict[UnitId, list[AuditCount]] = field(default_factory=dict)
+    method: AuditMethod | None = None
+    # The size of each station's roll, unless it is 0. Empty if the plan has no method.
+    rolls: dict[int, int] = field(default_factory=dict)
+
+    def counts_of(self, unit: UnitId, constituency: int) -> list[AuditCount]:
+        """Returns the counts of one pile, oldest first."""
+        return [count for count in self._list_counts(unit) if count.covers(constituency)]
+
+    def all_counts(self) -> list[tuple[UnitId, AuditCount]]:
+        """Returns all counts in ascending order of unit, and oldest first for each unit."""
+        return [(unit, count) for unit in sorted(self.counts) for count in self._list_counts(unit)]
+
+    def _list_counts(self, unit: UnitId) -> list[AuditCount]:
+        return [self.counts[unit], *self.later_counts.get(unit, [])] if unit in self.counts else []

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from ..crypto import key_id
 from ..hidden.cells import ProvenCells
 from ..hidden.context import Context, UnitId
 from ..record import Record
@@ -43,6 +44,14 @@ class StationLimits(NamedTuple):
     seats: int
     desks: int
     ceiling: int
+
+
+class DelegatedRights(NamedTuple):
+    """A delegated key's organisation, the id of the record key that delegated it, and its units."""
+
+    organisation: str
+    delegator: bytes
+    units: set[UnitId]
 
 
 @dataclass
@@ -143,6 +152,7 @@ class State(Judge):
         # The id of each replaced key's successor.
         self.replaced_keys: dict[bytes, bytes] = {}
         self.imposed_keys: set[bytes] = set()
+        self.delegations: dict[bytes, DelegatedRights] = {}
         # How many keys each station's own members have replaced.
         self.member_replacements: Counter[int] = Counter()
 
@@ -223,6 +233,8 @@ class State(Judge):
                 self.first_devices.setdefault(tuple(key.scope), leaf)
 
     def key_covers(self, key: Key, record: Record) -> bool:
+        if key.holder == ORGANISATION and (rights := self.delegations.get(key_id(key.key))):
+            return record.scope[0] == 3 and unit_of(record.scope) in rights.units
         if key.holder != TERRITORIAL:
             return super().key_covers(key, record)
         if record.scope == ELECTION_SCOPE:

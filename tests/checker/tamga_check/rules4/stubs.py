@@ -12,7 +12,8 @@ def has_secret_content(state: State, record: Record) -> bool:
     if record.kind == 28:
         return any(summed for _, _, summed in record.body[1])
     if record.kind == 34:
-        return bool(record.body[2] or record.body[4])
+        count = record.body[0] if record.kind_version == 2 else record.body
+        return bool(count[2] or count[4])
     if record.kind not in (12, 13, 15):
         return record.kind in STUB_KINDS
     body = record.body[2] if record.kind_version == 2 else record.body

@@ -1,0 +1,211 @@
+//! Keys that an organisation delegates to its own people, so that its record key need not travel (since rules version
+//! 5).
+//!
+//! A delegated key has the class [`HolderClass::Organisation`], but signs only the kinds and units that its
+//! organisation has listed. One organisation can have many such keys, so a rule that admits them must count
+//! [organisations](State::signing_organisations) and never signatures. Check that before adding to [`DELEGABLE_KINDS`].
+
+use super::grants::check_unregistered;
+use super::{GRANTS_MAX, HolderClass, KeyEntry};
+use crate::codec;
+use crate::ids::{ElectionId, KeyId, PublicKey, Signature};
+use crate::record::{Body, Kind, Record, Scope, UnitId};
+use crate::rules::denial::{Denial, require};
+use crate::rules::{Context, Decision, accept};
+use crate::sign::{self, Domain};
+use crate::state::State;
+use crate::verdict::Refusal;
+use itertools::Itertools as _;
+use minicbor::{Decode, Encode};
+
+/// The most keys that one record key can delegate, including revoked ones. Every node stores them all.
+pub const DELEGATED_KEYS_MAX: usize = 4_096;
+
+/// The most units that one delegated key can be assigned.
+pub const DELEGATED_UNITS_MAX: usize = 256;
+
+/// The kinds of record that a delegated key can be allowed to sign.
+const DELEGABLE_KINDS: [u16; 1] = [Kind::AuditCount as u16];
+
+/// A record in which an organisation registers delegated keys, or changes what they may sign. It is encoded as a Key
+/// record with body version 2. Scope: the election; signed by the organisation's record key alone.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct Delegation {
+    /// The name of the organisation that signs. With it, the record alone shows whose keys these are.
+    #[n(0)]
+    pub organisation: String,
+    /// Between 1 and 64 keys. If the organisation has delegated one of them before, its kinds and units are replaced.
+    #[n(1)]
+    pub grants: Vec<DelegatedGrant>,
+}
+
+impl Body for Delegation {
+    const KIND: Kind = Kind::Key;
+    const VERSION: u16 = 2;
+}
+
+impl Delegation {
+    /// Creates the body with which `organisation` delegates these keys.
+    #[must_use]
+    pub const fn new(organisation: String, grants: Vec<DelegatedGrant>) -> Self {
+        Self { organisation, grants }
+    }
+}
+
+/// A key to delegate, with its permissions.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct DelegatedGrant {
+    /// The public key.
+    #[n(0)]
+    pub key: PublicKey,
+    /// The numbers of the record kinds that the key may sign, in ascending order. Only audit counts can be delegated.
+    #[n(1)]
+    pub kinds: Vec<u16>,
+    /// The 1 to [`DELEGATED_UNITS_MAX`] units for which the key may sign, in ascending order.
+    #[n(2)]
+    pub units: Vec<UnitId>,
+    /// The key owner's signature over [`DelegatedGrant::possession_message`].
+    #[n(3)]
+    pub possession: Signature,
+}
+
+impl DelegatedGrant {
+    /// Creates the grant for a member of an audit board, who may sign the counts of `units`.
+    #[must_use]
+    pub fn for_audit_board(key: PublicKey, possession: Signature, units: impl IntoIterator<Item = UnitId>) -> Self {
+        let units = units.into_iter().sorted_unstable().dedup().collect();
+        Self { key, kinds: vec![Kind::AuditCount as u16], units, possession }
+    }
+
+    /// Returns the message that a key's owner signs to prove possession of the key. It names the organisation, so that
+    /// no other can claim the key. It leaves out the units, which are only known once the dice have been rolled.
+    #[must_use]
+    pub fn possession_message(election: &ElectionId, key: &PublicKey, organisation: &str) -> Vec<u8> {
+        codec::encode(&(election, key, organisation))
+    }
+}
+
+/// The organisation that a delegated key signs for, and where it may do so. The kinds are in its [`KeyEntry`].
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct DelegatedRights {
+    /// The organisation's name.
+    #[n(0)]
+    pub organisation: String,
+    /// The record key that delegated the key.
+    #[n(1)]
+    pub delegator: KeyId,
+    /// The units for which the key may sign, in ascending order.
+    #[n(2)]
+    pub units: Vec<UnitId>,
+}
+
+impl DelegatedRights {
+    pub(super) fn covers(&self, scope: Scope) -> bool {
+        matches!(scope, Scope::Unit(unit) if self.units.binary_search(&unit).is_ok())
+    }
+}
+
+impl KeyEntry {
+    /// Returns the key's organisation and units, if it is a delegated key.
+    #[must_use]
+    pub fn delegation(&self) -> Option<&DelegatedRights> {
+        self.delegation.as_deref()
+    }
+}
+
+impl State {
+    /// Iterates over all delegated keys, including revoked ones, in ascending order of id.
+    pub fn delegated_keys(&self) -> impl Iterator<Item = (&KeyId, &KeyEntry, &DelegatedRights)> {
+        self.keys.above_stations().filter_map(|(id, key)| Some((id, key, key.delegation()?)))
+    }
+
+    pub(super) fn keys_delegated_by(&self, delegator: KeyId) -> impl Iterator<Item = KeyId> {
+        self.delegated_keys().filter(move |(_, _, rights)| rights.delegator == delegator).map(|(id, ..)| *id)
+    }
+
+    /// Returns the name of the organisation that delegated `key`, or whose current record key it is.
+    #[must_use]
+    pub fn organisation_of(&self, key: &KeyId) -> Option<&str> {
+        match self.keys.get(key)?.delegation() {
+            Some(rights) => Some(rights.organisation.as_str()),
+            None => self.nodes.organisations().find(|(_, own)| own.record_key.id() == *key).map(|(name, _)| name),
+        }
+    }
+
+    /// Returns whether `key` is a delegated key that may now sign an audit count of `unit`.
+    #[must_use]
+    pub fn may_count(&self, key: &KeyId, unit: UnitId) -> bool {
+        let may_sign = |key: &&KeyEntry| key.revoked.is_none() && key.kinds.contains(&(Kind::AuditCount as u16));
+        let rights = self.keys.get(key).filter(may_sign).and_then(KeyEntry::delegation);
+        rights.is_some_and(|rights| rights.covers(Scope::Unit(unit)))
+    }
+
+    /// Returns the names of the organisations whose record keys or delegated keys signed `record`, in ascending order.
+    pub(in crate::rules) fn signing_organisations(&self, record: &Record) -> Vec<String> {
+        let names = record.signers.iter().filter_map(|key| self.organisation_of(key));
+        names.sorted_unstable().dedup().map(str::to_owned).collect()
+    }
+}
+
+pub(in crate::rules) fn decide_delegation(
+    state: &State,
+    body: &Delegation,
+    &Context { record, .. }: &Context<'_>,
+) -> Decision {
+    if !state.is_defined() {
+        return Err(Refusal::NotReady.into());
+    }
+    let delegator = state.record_key(&body.organisation).map(|key| key.id());
+    let delegator = delegator.filter(|key| record.signers == [*key]).ok_or(Refusal::KeyNotAuthorised)?;
+    let is_unique = body.grants.iter().map(|grant| grant.key).all_unique();
+    require((1..=GRANTS_MAX).contains(&body.grants.len()) && is_unique, "grants")?;
+    for grant in &body.grants {
+        check_grant(state, &body.organisation, delegator, grant)?;
+    }
+    let new_keys = body.grants.iter().filter(|grant| !state.keys.contains_key(&grant.key.id())).count();
+    if state.keys_delegated_by(delegator).count() + new_keys > DELEGATED_KEYS_MAX {
+        return Err(Refusal::TooManyActs.into());
+    }
+    let Delegation { organisation, grants } = body.clone();
+    accept(Vec::new(), move |state, leaf| {
+        for DelegatedGrant { key, kinds, units, .. } in grants {
+            let id = key.id();
+            // A key that is delegated again keeps its sequence numbers, and the leaf of its first registration.
+            let new_entry = || KeyEntry::for_whole_election(key, HolderClass::Organisation, Vec::new(), leaf);
+            state.keys.insert_if_absent(id, new_entry);
+            if let Some(entry) = state.keys.get_mut(&id) {
+                let rights = DelegatedRights { organisation: organisation.clone(), delegator, units };
+                entry.kinds = kinds;
+                entry.delegation = Some(Box::new(rights));
+            }
+        }
+    })
+}
+
+fn check_grant(state: &State, organisation: &str, delegator: KeyId, grant: &DelegatedGrant) -> Result<(), Denial> {
+    let DelegatedGrant { key, kinds, units, possession } = grant;
+    let earlier = state.keys.get(&key.id()).filter(|entry| entry.revoked.is_none()).and_then(KeyEntry::delegation);
+    if earlier.is_none_or(|rights| rights.delegator != delegator) {
+        check_unregistered(state, key)?;
+    }
+    if !sign::is_acceptable(key) {
+        return Err(Refusal::KeyUnacceptable.into());
+    }
+    let are_delegable = kinds.iter().all(|kind| DELEGABLE_KINDS.contains(kind));
+    require(!kinds.is_empty() && kinds.is_sorted_by(|a, b| a < b) && are_delegable, "kinds")?;
+    let all_exist = units.iter().all(|unit| state.definition.has_unit(*unit));
+    let is_ascending = units.is_sorted_by(|a, b| a < b);
+    require((1..=DELEGATED_UNITS_MAX).contains(&units.len()) && is_ascending && all_exist, "units")?;
+    let message = DelegatedGrant::possession_message(&state.election_id(), key, organisation);
+    if sign::verify(key, Domain::Possession, &message, possession) {
+        Ok(())
+    } else {
+        Err(Refusal::PossessionInvalid.into())
+    }
+}

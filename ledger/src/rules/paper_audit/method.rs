@@ -1,0 +1,99 @@
+//! The statistical method that a plan fixes before the dice are rolled (since rules version 5).
+
+use super::{AuditPlan, PaperAudit};
+use crate::codec::CodecError;
+use crate::record::{Body, Kind};
+use crate::rules::denial::{Denial, require};
+use minicbor::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+
+const MILLION: u32 = 1_000_000;
+
+/// The stakes that a plan may set, in parts per million.
+pub const AUDIT_STAKE_PPM: RangeInclusive<u32> = MILLION / 2..=MILLION;
+
+/// The largest fixed sample that a plan may set, in draws for each constituency.
+pub const AUDIT_DRAWS_MAX: u32 = 10_000;
+
+/// How a paper audit draws its sample and measures its risk. No verdict depends on the figures, but whoever chose them
+/// after the dice could pick those that confirm a wrong outcome.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct AuditMethod {
+    /// The share of the evidence so far that the test stakes on each draw, in parts per million ([`AUDIT_STAKE_PPM`]).
+    /// If everything is staked, one unusable bag ends the test.
+    #[n(0)]
+    pub stake_ppm: u32,
+    /// The fixed number of draws for each constituency, or 0 to draw until the risk limit is met.
+    #[n(1)]
+    pub draws_max: u32,
+    /// The share of its station's roll that each voting hall is assumed to be able to hold, whatever it reports, in
+    /// parts per million.
+    #[n(2)]
+    pub turnout_max_ppm: u32,
+}
+
+impl AuditMethod {
+    /// Creates a method from its three figures.
+    #[must_use]
+    pub const fn new(stake_ppm: u32, draws_max: u32, turnout_max_ppm: u32) -> Self {
+        Self { stake_ppm, draws_max, turnout_max_ppm }
+    }
+
+    pub(super) fn check(self) -> Result<(), Denial> {
+        require(AUDIT_STAKE_PPM.contains(&self.stake_ppm), "stake_ppm")?;
+        require(self.draws_max <= AUDIT_DRAWS_MAX, "draws_max")?;
+        require(self.turnout_max_ppm <= MILLION, "turnout_max_ppm")
+    }
+}
+
+/// An [`AuditPlan`] with a method. It is encoded as an audit plan with body version 2, and its boards report with
+/// [`PileCount`](super::PileCount)s.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct BettingPlan {
+    /// The constituencies, the risk limit and the time of the dice roll.
+    #[n(0)]
+    pub plan: AuditPlan,
+    /// The method.
+    #[n(1)]
+    pub method: AuditMethod,
+}
+
+impl Body for BettingPlan {
+    const KIND: Kind = Kind::AuditPlan;
+    const VERSION: u16 = 2;
+}
+
+impl BettingPlan {
+    /// Adds a method to a plan.
+    #[must_use]
+    pub const fn new(plan: AuditPlan, method: AuditMethod) -> Self {
+        Self { plan, method }
+    }
+}
+
+impl AuditPlan {
+    /// Decodes the body of a [`Kind::AuditPlan`] record of either version, with its method if it has one. The two
+    /// versions have different lengths, so a body is never ambiguous.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a valid body of either version.
+    pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<AuditMethod>), CodecError> {
+        match BettingPlan::from_bytes(body) {
+            Ok(BettingPlan { plan, method }) => Ok((plan, Some(method))),
+            Err(_) => Ok((Self::from_bytes(body)?, None)),
+        }
+    }
+}
+
+impl PaperAudit {
+    /// Returns the size of a station's roll when the plan was accepted. Returns 0 if the plan has no method.
+    #[must_use]
+    pub fn roll_of(&self, station: u32) -> u64 {
+        self.frozen.roll_of(station)
+    }
+}

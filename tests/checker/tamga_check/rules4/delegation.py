@@ -1,0 +1,50 @@
+"""Key records with body version 2, in which an organisation delegates keys (RULES.md §6c)."""
+
+from .. import cbor
+from ..crypto import acceptable, key_id, verify
+from ..record import Record
+from ..rules.base import Key, need
+from ..rules.deciding import used
+from .choices import ascends
+from .state import ELECTION_SCOPE, ORGANISATION, Decision, DelegatedRights, State
+
+DELEGABLE_KINDS = {34}
+KEYS_MAX = 4096
+UNITS_MAX = 256
+
+
+def judge_delegation(state: State, record: Record) -> Decision:
+    organisation, grants = record.body
+    need(state.signed_organisations(record) == [organisation] and len(record.signers) == 1, 100)
+    need(1 <= len(grants) <= 64 and len({grant[0] for grant in grants}) == len(grants), 107)
+    delegated = {id_ for id_, rights in state.delegations.items() if rights.delegator == record.author}
+    for key, kinds, units, possession in grants:
+        if key_id(key) not in delegated or state.keys[key_id(key)].revoked:
+            need(not used(state, key), 120)
+            need(key_id(key) not in state.definition.revoked_keys, 281)
+        need(acceptable(key), 122)
+        need(kinds and ascends(kinds) and DELEGABLE_KINDS.issuperset(kinds), 107)
+        need(1 <= len(units) <= UNITS_MAX and ascends(units) and all(state.has_unit(*unit) for unit in units), 107)
+        need(verify(key, "possession", cbor.encode([state.election_id, key, organisation]), possession), 121)
+    need(len(delegated | {key_id(grant[0]) for grant in grants}) <= KEYS_MAX, 221)
+
+    def effect(_leaf: int, _time: int) -> None:
+        for key, kinds, units, _ in grants:
+            state.keys.setdefault(key_id(key), Key(key, ORGANISATION, ELECTION_SCOPE, kinds)).kinds = kinds
+            assigned = {(station, unit) for station, unit in units}
+            state.delegations[key_id(key)] = DelegatedRights(organisation, record.author, assigned)
+
+    return [], effect
+
+
+def revoke_orphaned_keys(state: State) -> None:
+    """Revokes the delegated keys of every record key that has been replaced."""
+    for id_, rights in state.delegations.items():
+        if state.keys[rights.delegator].revoked:
+            state.keys[id_].revoked = True
+
+
+def list_signing_organisations(state: State, record: Record) -> list[str]:
+    """Returns the organisations whose record keys or delegated keys signed, in ascending order."""
+    delegating = {state.delegations[signer].organisation for signer in record.signers if signer in state.delegations}
+    return sorted(delegating.union(state.signed_organisations(record)))
