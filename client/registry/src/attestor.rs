@@ -33,6 +33,29 @@ pub struct AttestationResponse {
 pub type AttestationFuture<'a> =
     Pin<Box<dyn Future<Output = Result<Option<AttestationResponse>, RegistryError>> + Send + 'a>>;
 
+/// The outcome of asking the registry, with the details that a desk needs in order to try again.
+#[doc(hidden)]
+pub struct RegistryReply {
+    pub answer: Result<Option<AttestationResponse>, RegistryError>,
+    /// The number of the instance that answered.
+    pub instance: usize,
+    /// If the device is above its rate limit, the number of seconds that it must wait.
+    pub retry_after_s: Option<u64>,
+}
+
+impl RegistryReply {
+    pub(crate) const fn new(answer: Result<Option<AttestationResponse>, RegistryError>) -> Self {
+        Self { answer, instance: 0, retry_after_s: None }
+    }
+
+    pub(crate) const fn unavailable() -> Self {
+        Self::new(Err(RegistryError::Unavailable(String::new())))
+    }
+}
+
+#[doc(hidden)]
+pub type RegistryFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
 /// A source of attestations. Retrying a request is always safe, because each attestation has its own nonce and only one
 /// of them is used.
 pub trait Attestor: Send + Sync {
@@ -53,6 +76,29 @@ pub trait Attestor: Send + Sync {
         _request: AttestationRequest,
     ) -> SurnameFuture<'a> {
         Box::pin(async { Ok(SurnameCheck::Unknown) })
+    }
+
+    /// Like [`attest`](Self::attest), but skips the instances that have given an unusable attestation for this voter.
+    #[doc(hidden)]
+    fn attest_except<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        request: AttestationRequest,
+        tried: &'a [usize],
+    ) -> RegistryFuture<'a, RegistryReply> {
+        Box::pin(async move {
+            if !tried.is_empty() {
+                return RegistryReply::unavailable();
+            }
+            RegistryReply::new(self.attest(number, request).await)
+        })
+    }
+
+    /// Checks, without naming a voter, whether an instance could attest one now. An instance that signs with one of
+    /// `rejected_keys` does not count. An attestor that cannot tell reports `true`.
+    #[doc(hidden)]
+    fn is_ready<'a>(&'a self, _rejected_keys: &'a [KeyId]) -> RegistryFuture<'a, bool> {
+        Box::pin(async { true })
     }
 }
 

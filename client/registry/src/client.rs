@@ -1,13 +1,13 @@
 //! The station's side of the connection to the registry.
 
 use crate::protocol::{
-    MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, SURNAME_PATH, SurnameRequest, SurnameResponse, VOTER_LIST_PATH,
-    Voter,
+    MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, STATUS_PATH, SURNAME_PATH, StatusResponse, SurnameRequest,
+    SurnameResponse, VOTER_LIST_PATH, Voter,
 };
 use crate::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
 use crate::{
-    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, StationCard, SurnameCheck, SurnameFuture,
-    TlsIdentity, VOTER_LIST_BYTES_MAX,
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, RegistryFuture, RegistryReply, StationCard,
+    SurnameCheck, SurnameFuture, TlsIdentity, VOTER_LIST_BYTES_MAX,
 };
 use axum::body::{Body, Bytes};
 use ed25519_dalek::SigningKey;
@@ -19,7 +19,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tamga_author::registry::{PersonalNumber, RegistryError};
 use tamga_device::pin;
-use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_ledger::ids::{Digest, ElectionId, KeyId};
 use tamga_platform::clock::Clock;
 use tamga_web::tls::{connect, exchange};
 use tokio::time::{Instant, timeout};
@@ -29,6 +29,8 @@ use zeroize::Zeroizing;
 const DOWNLOAD_WITHIN: Duration = Duration::from_secs(30);
 /// How long to wait before trying surname checks again, after the registry has answered that it has no names.
 const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
+/// A device's allowance of requests refills within a minute, so no honest registry asks for a longer wait.
+const RETRY_AFTER_S_MAX: u64 = 60;
 
 /// A client for a registry at one address, with a pinned TLS key.
 pub struct RegistryClient {
@@ -85,9 +87,17 @@ impl RegistryClient {
         Ok(Some(response.into_body().into()))
     }
 
-    async fn ask(&self, payload: &RequestBody) -> Result<Option<AttestationResponse>, RegistryError> {
-        let response = self.post(PATH, payload, MESSAGE_BYTES_MAX).await?;
-        parse_reply(response.status(), response.body())
+    async fn ask(&self, number: &PersonalNumber, request: AttestationRequest) -> RegistryReply {
+        let AttestationRequest { unit, device, method } = request;
+        let payload =
+            RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
+        match self.post(PATH, &payload, MESSAGE_BYTES_MAX).await {
+            Ok(response) => RegistryReply {
+                retry_after_s: read_retry_after_s(&response),
+                ..RegistryReply::new(parse_reply(response.status(), response.body()))
+            },
+            Err(error) => RegistryReply::new(Err(error)),
+        }
     }
 
     /// Sends a surname check. Only a connection failure is an error. An unexpected response, for example from an older
@@ -151,6 +161,14 @@ fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResp
     Ok(serde_json::from_value::<Option<Voter>>(voter).map_err(unavailable)?.map(AttestationResponse::from))
 }
 
+/// Returns how many seconds to wait if the response says that the device is above its rate limit.
+fn read_retry_after_s(response: &Response<Bytes>) -> Option<u64> {
+    let header = response.headers().get(http::header::RETRY_AFTER);
+    let stated = header.and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    let wait_s = stated.unwrap_or(RETRY_AFTER_S_MAX).clamp(1, RETRY_AFTER_S_MAX);
+    (response.status() == StatusCode::TOO_MANY_REQUESTS).then_some(wait_s)
+}
+
 fn check_status(status: StatusCode, body: &[u8]) -> Result<(), RegistryError> {
     match status {
         StatusCode::OK => Ok(()),
@@ -166,10 +184,30 @@ fn unavailable(error: impl Display) -> RegistryError {
 
 impl Attestor for RegistryClient {
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
-        let AttestationRequest { unit, device, method } = request;
-        let payload =
-            RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
-        Box::pin(async move { self.ask(&payload).await })
+        Box::pin(async move { self.ask(number, request).await.answer })
+    }
+
+    fn attest_except<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        request: AttestationRequest,
+        tried: &'a [usize],
+    ) -> RegistryFuture<'a, RegistryReply> {
+        Box::pin(async move {
+            if tried.is_empty() { self.ask(number, request).await } else { RegistryReply::unavailable() }
+        })
+    }
+
+    fn is_ready<'a>(&'a self, rejected_keys: &'a [KeyId]) -> RegistryFuture<'a, bool> {
+        Box::pin(async move {
+            let Ok(response) = self.post(STATUS_PATH, &(), MESSAGE_BYTES_MAX).await else { return false };
+            match response.status() {
+                StatusCode::OK => serde_json::from_slice::<StatusResponse>(response.body())
+                    .is_ok_and(|status| !rejected_keys.contains(&status.registry)),
+                // An older registry does not know this request, but it has answered.
+                status => status == StatusCode::NOT_FOUND,
+            }
+        })
     }
 
     fn can_check_surnames(&self) -> bool {

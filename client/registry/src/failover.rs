@@ -1,10 +1,12 @@
 //! Asks several instances of the registry, so that a station keeps working when one of them fails.
 
-use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, SurnameFuture};
+use crate::{AttestationFuture, AttestationRequest, Attestor, RegistryFuture, RegistryReply, SurnameFuture};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tamga_author::registry::{PersonalNumber, RegistryError};
+use tamga_ledger::ids::KeyId;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -16,8 +18,8 @@ const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
 /// An [`Attestor`] that fails over between several registry instances, and returns the first attestation it gets.
 ///
 /// It starts with the instance that last succeeded. If an instance does not know the voter or refuses the device, the
-/// others are asked too, because that instance may have missed a roll amendment or a new key. Asking twice is safe: the
-/// station uses one attestation, and the other is never recorded.
+/// others are asked too, because that instance may have missed a record or may be lying. Asking twice is safe: the
+/// ledger admits a voter only once, and rejects a revoked device whatever the registry says.
 pub struct RegistryFailover {
     instances: Vec<Arc<dyn Attestor>>,
     preferred: AtomicUsize,
@@ -30,44 +32,40 @@ impl RegistryFailover {
         Self { instances, preferred: AtomicUsize::new(0) }
     }
 
-    async fn ask(
-        &self,
-        number: &PersonalNumber,
-        request: AttestationRequest,
-    ) -> Result<Option<AttestationResponse>, RegistryError> {
+    async fn ask(&self, number: &PersonalNumber, request: AttestationRequest, tried: &[usize]) -> RegistryReply {
         let first = self.preferred.load(Ordering::Relaxed);
         let count = self.instances.len();
-        let mut unasked = (0..count).map(|offset| (first + offset) % count);
+        let order = (0..count).map(|offset| (first + offset) % count);
+        let mut unasked: VecDeque<usize> = order.filter(|index| !tried.contains(index)).collect();
         // Dropping the set cancels the requests that are still open.
         let mut requests = JoinSet::new();
-        let mut fallback = Err(RegistryError::Unavailable(String::new()));
+        let mut fallback = RegistryReply::unavailable();
         let mut deadline = None;
         loop {
-            if let Some(index) = unasked.next() {
+            if let Some(index) = unasked.pop_front() {
                 let instance = Arc::clone(&self.instances[index]);
                 let number = number.clone();
-                requests.spawn(async move { (index, instance.attest(&number, request).await) });
+                requests.spawn(async move {
+                    RegistryReply { instance: index, ..instance.attest_except(&number, request, &[]).await }
+                });
             }
-            let wake = if unasked.len() > 0 { Some(Instant::now() + ASK_NEXT_AFTER) } else { deadline };
+            let wake = if unasked.is_empty() { deadline } else { Some(Instant::now() + ASK_NEXT_AFTER) };
             let finished = match wake {
                 None => requests.join_next().await,
                 Some(wake) => match timeout_at(wake, requests.join_next()).await {
                     Ok(finished) => finished,
-                    Err(_) if unasked.len() > 0 => continue,
+                    Err(_) if !unasked.is_empty() => continue,
                     Err(_) => None,
                 },
             };
             let Some(finished) = finished else { return fallback };
-            let Ok((index, answer)) = finished else { continue };
-            match answer {
-                Ok(Some(_)) => {
-                    self.preferred.store(index, Ordering::Relaxed);
-                    return answer;
-                }
-                // Revocations are permanent, so no instance can know better.
-                Err(RegistryError::Revoked) => return answer,
-                _ if usefulness(&answer) >= usefulness(&fallback) => fallback = answer,
-                _ => {}
+            let Ok(reply) = finished else { continue };
+            if matches!(reply.answer, Ok(Some(_))) {
+                self.preferred.store(reply.instance, Ordering::Relaxed);
+                return reply;
+            }
+            if usefulness(&reply) >= usefulness(&fallback) {
+                fallback = reply;
             }
             if usefulness(&fallback) > 0 {
                 deadline.get_or_insert_with(|| Instant::now() + SECOND_OPINION_WITHIN);
@@ -76,11 +74,12 @@ impl RegistryFailover {
     }
 }
 
-/// Ranks the registry responses that carry no attestation: "not listed" is more useful than a refusal, and a refusal is
-/// more useful than a failure.
-const fn usefulness(answer: &Result<Option<AttestationResponse>, RegistryError>) -> u8 {
-    match answer {
-        Ok(_) => 2,
+/// Ranks the replies that carry no attestation by how much they tell the clerk.
+const fn usefulness(reply: &RegistryReply) -> u8 {
+    match reply.answer {
+        Ok(_) => 4,
+        Err(_) if reply.retry_after_s.is_some() => 3,
+        Err(RegistryError::Revoked) => 2,
         Err(RegistryError::Refused) => 1,
         Err(_) => 0,
     }
@@ -88,7 +87,33 @@ const fn usefulness(answer: &Result<Option<AttestationResponse>, RegistryError>)
 
 impl Attestor for RegistryFailover {
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
-        Box::pin(self.ask(number, request))
+        Box::pin(async move { self.ask(number, request, &[]).await.answer })
+    }
+
+    fn attest_except<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        request: AttestationRequest,
+        tried: &'a [usize],
+    ) -> RegistryFuture<'a, RegistryReply> {
+        Box::pin(self.ask(number, request, tried))
+    }
+
+    fn is_ready<'a>(&'a self, rejected_keys: &'a [KeyId]) -> RegistryFuture<'a, bool> {
+        Box::pin(async move {
+            let mut checks = JoinSet::new();
+            for instance in &self.instances {
+                let instance = Arc::clone(instance);
+                let rejected_keys = rejected_keys.to_vec();
+                checks.spawn(async move { instance.is_ready(&rejected_keys).await });
+            }
+            while let Some(checked) = checks.join_next().await {
+                if checked.unwrap_or(false) {
+                    return true;
+                }
+            }
+            false
+        })
     }
 
     fn can_check_surnames(&self) -> bool {
@@ -123,8 +148,9 @@ impl Attestor for RegistryFailover {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::AttestationResponse;
     use tamga_author::registry::RollEntry;
-    use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
+    use tamga_ledger::ids::{Nonce, Signature, Tag};
     use tamga_ledger::kinds::Attestation;
     use tamga_ledger::record::UnitId;
 
@@ -186,7 +212,8 @@ mod tests {
             (&[NotListed, Refuses, Attests], Attests),
             (&[Refuses, NotListed, Down], NotListed),
             (&[Refuses, Down], Refuses),
-            (&[Revoked, Attests], Revoked),
+            (&[Revoked, Attests], Attests),
+            (&[Revoked, Refuses, Down], Revoked),
             (&[NotListed, Hangs], NotListed),
             (&[Down, Down], Down),
             (&[], Down),

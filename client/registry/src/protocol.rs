@@ -13,6 +13,9 @@
 //!
 //! POST /v1/voter-list                                      the body is the device's card
 //! ─► 200 the signed offline voter list, encrypted for that device;  403 not registered;  404 no list
+//!
+//! POST /v1/status                                          the body is ignored
+//! ─► 200 { "registry": "KEY ID" };  503 nodes would reject this instance's attestations
 //! ```
 //!
 //! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
@@ -26,6 +29,7 @@ use tamga_ledger::kinds::Attestation;
 pub(crate) const PATH: &str = "/v1/attestations";
 pub(crate) const SURNAME_PATH: &str = "/v1/surname-checks";
 pub(crate) const VOTER_LIST_PATH: &str = "/v1/voter-list";
+pub(crate) const STATUS_PATH: &str = "/v1/status";
 /// The maximum size of a request or response body.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 4_096;
 /// The body of the 403 response to a revoked device.
@@ -66,6 +70,13 @@ impl Drop for SurnameRequest {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SurnameResponse {
     pub(crate) result: SurnameCheck,
+}
+
+/// The answer of an instance that is able to attest voters.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StatusResponse {
+    /// The key that signs its attestations.
+    pub(crate) registry: KeyId,
 }
 
 #[derive(Serialize)]

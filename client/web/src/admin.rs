@@ -18,7 +18,7 @@ use tokio::task::JoinHandle;
 const DURATION_BUCKETS_S: [f64; 8] = [0.000_5, 0.001, 0.005, 0.025, 0.1, 0.5, 1.5, 8.0];
 
 /// A service that an [`AdminPort`] reports on.
-pub trait Monitored: Send + Sync + 'static {
+pub trait MonitoredService: Send + Sync + 'static {
     /// Checks whether the service can do its work.
     ///
     /// # Errors
@@ -36,7 +36,7 @@ pub struct AdminPort(JoinHandle<io::Result<()>>);
 impl AdminPort {
     /// Starts serving in the background. Call this inside a tokio runtime.
     #[must_use]
-    pub fn spawn(listener: TcpListener, service: Arc<dyn Monitored>) -> Self {
+    pub fn spawn(listener: TcpListener, service: Arc<dyn MonitoredService>) -> Self {
         let router = Router::new()
             .route("/healthz", get(|| async { "ok\n" }))
             .route("/readyz", get(report_readiness))
@@ -63,14 +63,14 @@ pub async fn bind_loopback(address: SocketAddr) -> io::Result<TcpListener> {
     TcpListener::bind(address).await
 }
 
-async fn report_readiness(State(service): State<Arc<dyn Monitored>>) -> (StatusCode, String) {
+async fn report_readiness(State(service): State<Arc<dyn MonitoredService>>) -> (StatusCode, String) {
     match service.check_readiness() {
         Ok(()) => (StatusCode::OK, "ready\n".to_owned()),
         Err(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")),
     }
 }
 
-async fn render_metrics(State(service): State<Arc<dyn Monitored>>) -> impl IntoResponse {
+async fn render_metrics(State(service): State<Arc<dyn MonitoredService>>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], service.render_metrics())
 }
 

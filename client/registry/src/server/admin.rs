@@ -4,7 +4,7 @@ use super::RegistryServer;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tamga_author::registry::RegistryAdapter;
-use tamga_web::admin::{Metrics, Monitored};
+use tamga_web::admin::{Metrics, MonitoredService};
 
 /// If the registry has not read the ledger for this long, it reports itself as not ready. It still answers stations.
 const LEDGER_AGE_MS_MAX: u64 = 30_000;
@@ -43,7 +43,22 @@ impl ServerMetrics {
     }
 }
 
-impl<A> RegistryServer<A> {
+impl<A: RegistryAdapter> RegistryServer<A> {
+    /// Checks that the server can issue attestations which the nodes accept. The error is the reason for `/readyz`.
+    pub(super) fn check_attesting(&self) -> Result<(), &'static str> {
+        if self.is_stopping.load(Ordering::Relaxed) {
+            Err("stopping")
+        } else if self.clock_check.is_wrong() {
+            Err("clock-wrong")
+        } else if !self.service.has_valid_key(self.service.clock.now_ms()) {
+            Err("key-invalid")
+        } else if self.service.signer.is_failing() {
+            Err("signing-failed")
+        } else {
+            Ok(())
+        }
+    }
+
     /// Returns the time since the server last read the ledger, or `None` if it runs without a ledger.
     fn ledger_age_ms(&self) -> Option<u64> {
         let updated_ms = self.service.ledger.as_ref()?.summary().updated_ms;
@@ -51,19 +66,13 @@ impl<A> RegistryServer<A> {
     }
 }
 
-impl<A: RegistryAdapter + 'static> Monitored for RegistryServer<A> {
+impl<A: RegistryAdapter + 'static> MonitoredService for RegistryServer<A> {
     fn check_readiness(&self) -> Result<(), &'static str> {
-        if self.is_stopping.load(Ordering::Relaxed) {
-            Err("stopping")
-        } else if !self.service.has_valid_key(self.service.clock.now_ms()) {
-            Err("key-invalid")
-        } else if self.service.signer.is_failing() {
-            Err("signing-failed")
-        } else if self.ledger_age_ms().is_some_and(|age_ms| age_ms > LEDGER_AGE_MS_MAX) {
-            Err("ledger-unreachable")
-        } else {
-            Ok(())
+        self.check_attesting()?;
+        if self.ledger_age_ms().is_some_and(|age_ms| age_ms > LEDGER_AGE_MS_MAX) {
+            return Err("ledger-unreachable");
         }
+        Ok(())
     }
 
     fn render_metrics(&self) -> String {
@@ -74,6 +83,10 @@ impl<A: RegistryAdapter + 'static> Monitored for RegistryServer<A> {
             "Open connections from devices.",
             self.tls.connections() as u64,
         );
+        if let Some(offset_ms) = self.clock_check.offset_ms() {
+            let help = "This instance's clock minus the clocks of the servers that it reads the ledger from.";
+            metrics.set_float_gauge("tamga_registry_clock_offset_seconds", help, (offset_ms / 1_000) as f64);
+        }
         if let Some(ledger) = &self.service.ledger {
             let summary = ledger.summary();
             let age_s = self.ledger_age_ms().unwrap_or(0) / 1_000;

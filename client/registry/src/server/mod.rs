@@ -5,14 +5,18 @@
 //! | `service` | decides whether a request is answered, and signs the attestation |
 //! | `directory` | answers surname checks, and serves offline voter lists |
 //! | `limit` | limits each device's requests and wrong guesses |
+//! | `clock` | compares this instance's clock with the nodes' |
 //! | `admin` | readiness and metrics |
 
 mod admin;
+mod clock;
 mod directory;
 mod limit;
 mod service;
 
-use crate::protocol::{MESSAGE_BYTES_MAX, PATH, SURNAME_PATH, VOTER_LIST_PATH};
+pub use clock::ClockCheck;
+
+use crate::protocol::{MESSAGE_BYTES_MAX, PATH, STATUS_PATH, SURNAME_PATH, StatusResponse, VOTER_LIST_PATH};
 use crate::{LocalRegistry, StationCard, TlsIdentity, VoterDirectory};
 use admin::ServerMetrics;
 use axum::body::Bytes;
@@ -20,7 +24,7 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
-use axum::{Extension, Router};
+use axum::{Extension, Json, Router};
 use service::{AttestationService, RegistryRefusal};
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -72,6 +76,7 @@ pub struct RegistryServer<A> {
     cards: Option<BTreeMap<Digest, StationCard>>,
     tls: TlsServer,
     metrics: ServerMetrics,
+    clock_check: ClockCheck,
     is_stopping: AtomicBool,
 }
 
@@ -147,7 +152,14 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             guesses: Mutex::default(),
         };
         let tls = TlsServer::new(config, TIMEOUTS);
-        Ok(Self { service, cards, tls, metrics: ServerMetrics::new(), is_stopping: AtomicBool::new(false) })
+        Ok(Self {
+            service,
+            cards,
+            tls,
+            metrics: ServerMetrics::new(),
+            clock_check: ClockCheck::default(),
+            is_stopping: AtomicBool::new(false),
+        })
     }
 
     /// Refuses devices whose record key is in this set. The caller keeps it up to date with [`RevokedKeys::update`].
@@ -179,6 +191,15 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         self
     }
 
+    /// Makes the server report that it is not ready while `check` finds its clock wrong. The caller keeps the check up
+    /// to date.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_clock_check(mut self, check: ClockCheck) -> Self {
+        self.clock_check = check;
+        self
+    }
+
     /// Serves requests until the program ends.
     pub async fn serve(self, listener: TcpListener) {
         self.serve_until(listener, None, std::future::pending()).await;
@@ -194,6 +215,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             .route(PATH, post(attest::<A>))
             .route(SURNAME_PATH, post(check_surname::<A>))
             .route(VOTER_LIST_PATH, post(send_voter_list::<A>))
+            .route(STATUS_PATH, post(report_status::<A>))
             .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
             .with_state(Arc::clone(&server));
         let compact_metrics = async {
@@ -255,4 +277,13 @@ async fn send_voter_list<A: RegistryAdapter + 'static>(
     body: Bytes,
 ) -> Result<Vec<u8>, RegistryRefusal> {
     server.service.seal_voter_list(server.find_card(&client)?, &body).await
+}
+
+/// Tells a station that works offline whether this instance could attest its voters.
+async fn report_status<A: RegistryAdapter + 'static>(
+    State(server): State<Arc<RegistryServer<A>>>,
+    _body: Bytes,
+) -> Result<Json<StatusResponse>, RegistryRefusal> {
+    server.check_attesting().map_err(|_| RegistryRefusal::Unavailable)?;
+    Ok(Json(StatusResponse { registry: server.service.signer.key_id() }))
 }

@@ -72,6 +72,17 @@ impl HttpSource {
         self.known.unknown()
     }
 
+    /// Returns the server's time from the `Date` header of a response, in Unix milliseconds. The time is not signed,
+    /// and is rounded down to a second. Returns `None` if the server does not answer, or a cache answers for it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn fetch_time_ms(&self) -> Option<u64> {
+        let response = self.reading.head(format!("{}/{}", self.base, Resource::Checkpoint)).call().ok()?;
+        let date = response.headers().get("date").filter(|_| !response.headers().contains_key("age"))?;
+        let time = httpdate::parse_http_date(date.to_str().ok()?).ok()?;
+        u64::try_from(time.duration_since(std::time::UNIX_EPOCH).ok()?.as_millis()).ok()
+    }
+
     fn unreadable(place: &str, error: &ureq::Error) -> SourceError {
         let what = match is_refused(error) {
             true => {

@@ -14,23 +14,26 @@ use std::io::BufReader;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
+use std::thread;
 use std::time::Duration;
 use tamga_client::registry::{AttestationSigner, LedgerRegistry};
-use tamga_client::station::VoterDirectory;
-use tamga_client::station::connection::{RegistryServer, TlsIdentity};
+use tamga_client::source::{HttpSource, Source};
 use tamga_client::streams::FileReader;
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::RegistryPin;
 use tamga_keys::{KeyFile, Purpose, check_mode};
-use tamga_platform::clock::SystemClock;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
+use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
 use tamga_words::say;
 use tokio::net::TcpListener;
 
 /// How often each source of the ledger is checked for new records.
 const POLL_EVERY: Duration = Duration::from_secs(2);
+/// How often this machine's clock is compared with each source's.
+const COMPARE_CLOCKS_EVERY: Duration = Duration::from_secs(5);
 
 #[derive(Serialize)]
 struct ServiceInfo {
@@ -80,6 +83,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         server = server.with_directory(load_directory(table, &registry, &**disk, output)?);
     }
     sources.extend(others.iter().cloned());
+    let server = server.with_clock_check(watch_clock(&sources));
     let followed = registry.clone();
     follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
@@ -87,6 +91,24 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     // Do not wait for a signing device that hangs.
     runtime.shutdown_background();
     served
+}
+
+/// Keeps comparing this machine's clock with those of the sources that are servers. Each has its own thread, so that one
+/// that hangs delays no other.
+fn watch_clock(sources: &[Arc<dyn Source>]) -> ClockCheck {
+    let check = ClockCheck::default();
+    for server in sources.iter().filter_map(|source| HttpSource::new(source.name()).ok()) {
+        let check = check.clone();
+        thread::spawn(move || {
+            loop {
+                let asked_ms = SystemClock.now_ms();
+                let server_ms = server.fetch_time_ms();
+                check.record(server.name(), server_ms, asked_ms..=SystemClock.now_ms());
+                thread::sleep(COMPARE_CLOCKS_EVERY);
+            }
+        });
+    }
+    check
 }
 
 /// Unlocks the record key and the TLS key. In a real election the same passphrase protects both.
