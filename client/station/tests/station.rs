@@ -4,7 +4,10 @@
 mod answers;
 mod confirmation;
 mod evening;
+mod faulty_registry;
 mod interrupted;
+mod long_outage;
+mod recovery;
 mod registry;
 mod scanner_secrecy;
 mod sealing;

@@ -7,7 +7,7 @@ pub(crate) use checklist::EveningTask;
 use crate::count::WithheldReason;
 use crate::desk::{Desk, DeskError, RECEIPT_WITHIN};
 use std::time::{Duration, Instant};
-use tamga_device::DeliveryStage;
+use tamga_device::{DeliveredRecord, DeliveryStage};
 use tamga_ledger::verdict::Refusal;
 use tokio::time::sleep;
 
@@ -15,6 +15,8 @@ use tokio::time::sleep;
 pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
 /// How often the desk checks the ledger for reports about this unit that were submitted from another machine.
 const READ_EVERY: Duration = Duration::from_secs(60);
+/// How often a desk that works offline checks whether the nodes and the registry answer again.
+const CHECK_CONNECTION_EVERY: Duration = Duration::from_secs(5);
 
 impl Desk {
     /// Makes one attempt to deliver the stored records, and applies their verdicts to the journal.
@@ -30,33 +32,52 @@ impl Desk {
         self.send_tracked_records().await?;
         self.send_count().await?;
         self.promote_corrected_part()?;
-        // Do this before the device discards refused records.
+        self.refile_pending()?;
         self.resend_unanswered().await?;
         let mut failed = None;
-        let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
-            self.observe_node_time(&delivered.receipt.receipt);
-            let record = delivered.receipt.receipt.record_id();
-            let applied = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged));
-            if let Err(error) = applied.and_then(|()| self.apply_tracked_verdict(&record, &delivered.judged)) {
+        let on_delivered = |delivered: &DeliveredRecord| {
+            if let Err(error) = self.apply_receipt(delivered) {
                 failed.get_or_insert(error);
             }
         };
         self.device().deliver(RECEIPT_WITHIN, on_delivered).await?;
-        failed.map_or(Ok(()), |error| Err(error.into()))
+        failed.map_or(Ok(()), Err)
     }
 
-    /// Keeps delivering records to the nodes until the program exits. Also periodically fetches any of the unit's
-    /// reports that were not submitted from this machine.
+    /// Applies the final verdict on a record that is about to leave the spool.
+    fn apply_receipt(&self, DeliveredRecord { judged, receipt }: &DeliveredRecord) -> Result<(), DeskError> {
+        self.observe_node_time(&receipt.receipt);
+        let record = receipt.receipt.record_id();
+        let refiled = self.refile_if_rejected(&record, judged);
+        self.journal().update(|day| day.apply_final_verdict(&record, judged))?;
+        self.apply_tracked_verdict(&record, judged)?;
+        refiled
+    }
+
+    /// Keeps delivering records to the nodes until the program exits. Also periodically reads the legal acts and the
+    /// unit's reports from other machines, and checks the connection while the desk works offline.
     pub async fn keep_delivering(&self) {
+        tokio::join!(self.keep_exchanging(), self.keep_checking_connection());
+    }
+
+    async fn keep_exchanging(&self) {
         let mut read: Option<Instant> = None;
         loop {
-            // Errors are ignored: while offline, the page shows what is waiting.
-            let delivered = self.deliver().await.is_ok();
+            // Errors are ignored: while offline, the page shows what is waiting. A record that gets no receipt must not
+            // stop the desk from reading.
+            let _ = self.deliver().await;
             let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
-            if delivered && due && self.catch_up().await.is_ok() {
+            if due && self.catch_up().await.is_ok() {
                 read = Some(Instant::now());
             }
             sleep(DELIVER_EVERY).await;
+        }
+    }
+
+    async fn keep_checking_connection(&self) {
+        loop {
+            self.check_connection().await;
+            sleep(CHECK_CONNECTION_EVERY).await;
         }
     }
 

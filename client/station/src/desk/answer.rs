@@ -55,11 +55,16 @@ pub enum DeskAnswer {
     NoLine,
     /// The identification was sent, but its verdict is not known yet.
     NoAnswer,
+    /// This device has asked the registry about too many voters in the last minute. Nothing was submitted.
+    RateLimited {
+        /// How long to wait before trying again, in seconds.
+        wait_s: u64,
+    },
     /// The station is offline and has no offline voter list.
     NoPack,
     /// The station is offline, so it can only identify its own voters.
     OnlyOwn,
-    /// The unit has used up its offline allowance, so it cannot identify more voters without a connection.
+    /// The unit has used up its offline allowance, and its members have not signed to continue.
     OfflineLimit(u32),
     /// The ledger rejected the identification.
     Refused(Refusal),
@@ -89,7 +94,8 @@ impl DeskAnswer {
             Self::NotListed => "not-listed",
             Self::NotANumber => "not-a-number",
             Self::NotOpen | Self::Closed => "not-open",
-            Self::NoLine => "no-line",
+            // Devices already know that they must retry after this answer.
+            Self::NoLine | Self::RateLimited { .. } => "no-line",
             Self::NoAnswer => "no-answer",
             Self::NoPack => "no-pack",
             Self::OnlyOwn => "only-own",
@@ -127,6 +133,7 @@ impl DeskAnswer {
             Self::NotOpen => language.say("The polls are not open").to_owned(),
             Self::Closed => language.say("The polls are closed").to_owned(),
             Self::NoLine | Self::NoAnswer => language.say("No connection: no ballot yet").to_owned(),
+            Self::RateLimited { .. } => language.say("The registry asks to wait: no ballot yet").to_owned(),
             Self::NoPack | Self::OnlyOwn | Self::OfflineLimit(_) => language.say("Not possible offline").to_owned(),
             Self::Refused(_) | Self::NotTaken(_) => language.say("No ballot: not admitted").to_owned(),
             Self::Disk(_) => language.say("Stop: this device cannot save data").to_owned(),
@@ -199,12 +206,23 @@ impl DeskAnswer {
                      down, commission members can switch to offline work on the “Election day” page.",
                 )
                 .to_owned(),
+            Self::RateLimited { wait_s } => say!(
+                language,
+                "This desk has looked up too many voters in the last minute. Wait {seconds} s, and type the same \
+                 number again.",
+                seconds = wait_s
+            ),
             Self::NoPack => language.say("This device has no offline voter list for the station.").to_owned(),
             Self::OnlyOwn => language
                 .say("Not on this station's roll. Ask the voter to wait until the connection is restored.")
                 .to_owned(),
             Self::OfflineLimit(limit) => {
-                say!(language, "The limit on voters identified offline ({limit}) has been reached.", limit)
+                say!(
+                    language,
+                    "The offline allowance ({limit}) is used up. Commission members can sign to continue on the \
+                     “Election day” page. Then type the same number again.",
+                    limit
+                )
             }
             Self::Refused(refusal) => language.localize(refusal.text()).to_owned(),
             Self::NotTaken(text) | Self::Disk(text) => language.translate_error(text),

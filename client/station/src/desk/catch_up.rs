@@ -11,7 +11,7 @@ use serde::Deserialize;
 use tamga_author::registry::RollEntry;
 use tamga_device::{DeviceError, Question};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::RecordId;
+use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::inquiry::VoterPresence;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, Protocol, ProtocolBasis, StationPhase,
@@ -156,12 +156,20 @@ impl Desk {
         let question = Question { home_station, tag, standing: Some(VoterPresence { unit, method, attestation }) };
         let Ok(answer) = client.inquire(&question, &self.key, self.node_time_ms()).await else { return Ok(false) };
         let Some(leaf) = answer.answer.admitted else { return Ok(false) };
-        let Ok(receipt) = client.receipt_of_leaf(leaf, PATIENCE.deadline).await else { return Ok(false) };
+        self.note_if_on_failed_machine(&tag.roll_leaf(), leaf.get()).await
+    }
+
+    /// Checks whether a voter's earlier admission at `leaf` was made in this unit, and if so notes that in the journal.
+    pub(super) async fn note_if_on_failed_machine(&self, voter: &RollLeaf, leaf: u64) -> Result<bool, DeskError> {
+        let Some(leaf) = LeafIndex::new(leaf).ok().filter(|_| self.day().before.is_some()) else { return Ok(false) };
+        let Ok(receipt) = self.device().client().receipt_of_leaf(leaf, PATIENCE.deadline).await else {
+            return Ok(false);
+        };
         let Payload::Full(admission) = &receipt.receipt.entry().payload else { return Ok(false) };
-        let here = admission.parse().is_ok_and(|admission| admission.scope == Scope::Unit(unit));
+        let here = admission.parse().is_ok_and(|admission| admission.scope == Scope::Unit(self.unit()));
         if here {
             self.journal().update(|day| {
-                if let Some(visit) = day.visits.get_mut(&tag.roll_leaf()) {
+                if let Some(visit) = day.visits.get_mut(voter).filter(|visit| visit.was_elsewhere()) {
                     visit.progress = Visit::ON_FAILED_MACHINE;
                 }
             })?;
@@ -284,7 +292,7 @@ mod tests {
     use ed25519_dalek::SigningKey;
     use std::sync::Arc;
     use tamga_author::author::{RecordBuilder, balance_phase, open_phase, phase};
-    use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
+    use tamga_ledger::ids::{Digest, ElectionId};
     use tamga_ledger::kinds::{ClosureReason, Counters, Issuer, VoidedBallot};
     use tamga_ledger::record::SignedRecord;
     use tamga_ledger::sign::public_key;

@@ -2,7 +2,7 @@
 //! stranger their vote.
 
 use super::Desk;
-use super::identify::REGISTRY_WITHIN;
+use super::online::REGISTRY_WITHIN;
 use tamga_author::registry::PersonalNumber;
 use tamga_registry::{AttestationRequest, SurnameCheck, SurnameStart};
 use tokio::time::timeout;

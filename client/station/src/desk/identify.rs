@@ -10,20 +10,16 @@
 //! identification is retried, and an admitted voter is shown as still being due a ballot.
 
 use super::ballots::{AnnouncedBallot, AnswerSubject};
-use super::{Desk, DeskAnswer, DeskError, attested_secret};
-use crate::storage::{Day, Visit, VisitState};
-use std::time::Duration;
+use super::{Desk, DeskAnswer, DeskError};
+use crate::storage::{Visit, VisitState};
+use std::sync::PoisonError;
 use tamga_author::author::{IdentificationFacts, Mode};
-use tamga_author::registry::{PersonalNumber, RegistryError};
+use tamga_author::registry::{PersonalNumber, RollEntry};
 use tamga_device::{DeliveryError, DeviceError, SubmitOutcome};
-use tamga_ledger::ids::{RecordId, RollLeaf, Tag};
+use tamga_ledger::ids::RollLeaf;
+use tamga_ledger::kinds::Attestation;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_registry::{AttestationRequest, AttestationResponse};
-use tokio::time::timeout;
-
-/// The timeout for a request to the registry. A voter is kept waiting during the request.
-pub(super) const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 impl Desk {
     /// Identifies a voter and returns which ballot they should get, if any. The previous voter is assumed to have
@@ -70,193 +66,111 @@ impl Desk {
         if !day.is_open() {
             return Ok((if day.is_closed() { DeskAnswer::Closed } else { DeskAnswer::NotOpen }, None));
         }
-        if day.is_offline() {
-            // Verdicts may have arrived since the connection failed.
-            self.apply_pending_verdicts()?;
-            return self.answer_offline(number, method, &self.day());
-        }
-        let Some(attestor) = &self.attestor else { return Ok((DeskAnswer::NoLine, None)) };
-        let request = AttestationRequest { unit: self.unit, device: self.device_id(), method };
-        let attested = match timeout(REGISTRY_WITHIN, attestor.attest(number, request)).await {
-            Ok(Ok(attested)) => attested,
-            Ok(Err(error @ (RegistryError::Refused | RegistryError::Revoked))) => {
-                return Ok((DeskAnswer::NotTaken(error.to_string()), None));
-            }
-            Ok(Err(_)) | Err(_) => return Ok((DeskAnswer::NoLine, None)),
-        };
-        let Some(attested) = attested else { return Ok((DeskAnswer::NotListed, None)) };
-        let voter = attested.voter.tag.roll_leaf();
-        let answer = match self.answer_known_voter(&voter).await? {
-            Some(answer) => answer,
-            None => {
-                let listed = self.voter_list().and_then(|voter_list| voter_list.lookup_hash_of(number));
-                self.admit(attested.clone(), (&voter, listed), method).await?
-            }
-        };
-        if answer == DeskAnswer::Elsewhere && self.was_on_failed_machine(attested, method).await? {
-            let visit = self.day().visits.remove(&voter);
-            return Ok((visit.as_ref().and_then(answer_from_visit).unwrap_or(answer), Some(voter)));
-        }
-        Ok((answer, Some(voter)))
+        if day.is_offline() { self.answer_offline(number, method) } else { self.answer_online(number, method).await }
+    }
+
+    pub(super) fn visit(&self, voter: &RollLeaf) -> Option<Visit> {
+        self.journal().day().visits.get(voter).cloned()
+    }
+
+    /// Returns the voter's identification if the connection or the power failed before its verdict arrived.
+    pub(super) fn find_unjudged(&self, voter: &RollLeaf) -> Result<Option<Submission>, DeskError> {
+        let asked = self.visit(voter).filter(|visit| visit.progress() == VisitState::Asked);
+        let Some(record) = asked.and_then(|visit| visit.records.last().copied()) else { return Ok(None) };
+        Ok(self.device.submission(&record)?)
     }
 
     /// Returns the answer for a voter whom this station has seen before, or `None` if a new identification is needed.
-    async fn answer_known_voter(&self, voter: &RollLeaf) -> Result<Option<DeskAnswer>, DeskError> {
-        let Some(visit) = self.day().visits.remove(voter) else { return Ok(None) };
-        // The connection or the power failed before the verdict arrived. Resending the record yields the same verdict.
-        if let (VisitState::Asked, Some(record)) = (visit.progress(), visit.records.last())
-            && let Some(submission) = self.device.submission(record)?
-        {
-            return match self.submit_identification(&submission).await? {
-                // An attestation is only valid for a few minutes.
-                DeskAnswer::Refused(Refusal::AttestationExpired) => Ok(None),
-                answer => Ok(Some(answer)),
-            };
-        }
-        Ok(answer_from_visit(&visit))
+    pub(super) async fn answer_known_voter(&self, voter: &RollLeaf) -> Result<Option<DeskAnswer>, DeskError> {
+        let Some(submission) = self.find_unjudged(voter)? else {
+            return Ok(self.visit(voter).as_ref().and_then(answer_from_visit));
+        };
+        // Resending the record yields the same verdict. A rejection may be due to its old attestation.
+        let answer = self.submit_identification(voter, &submission).await?;
+        Ok(Some(answer).filter(|answer| !matches!(answer, DeskAnswer::Refused(_) | DeskAnswer::NotTaken(_))))
     }
 
-    async fn admit(
-        &self,
-        attested: AttestationResponse,
-        (voter, listed): (&RollLeaf, Option<[u8; 16]>),
-        method: u8,
-    ) -> Result<DeskAnswer, DeskError> {
-        let AttestationResponse { voter: entry, attestation } = attested;
-        let home = self.definition.station(entry.home_station);
-        let constituency = self.definition.shown_constituency(entry.home_station);
-        let remote = entry.home_station != self.unit.station;
-        let is_served = match self.has_rules_4() {
-            true => self.definition.admits(self.unit.station, entry.home_station),
-            false => !remote || constituency != self.station.constituency,
-        };
-        if !is_served {
-            let title = home.map(|home| home.title.clone()).unwrap_or_default();
-            return Ok(DeskAnswer::OtherStation { station: entry.home_station, title });
-        }
-        let facts = self.identification_facts(entry.tag, entry.home_station, method)?;
-        let facts = IdentificationFacts {
-            mode: if remote { Mode::Remote } else { Mode::Local },
-            attestation: Some(attestation),
-            ..facts
-        };
-        let submission = self.builder.identification(&self.key, &facts)?;
-        self.record_visit((*voter, listed), submission.signed.id(), (constituency, remote), false)?;
-        self.submit_identification(&submission).await
+    /// Returns the counter for this device's next identification. The caller must hold `numbering`.
+    pub(super) fn next_device_counter(&self) -> Result<u64, DeskError> {
+        // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
+        Ok(self.device.used_numbers(&self.device_id())?.identifications + 1)
     }
 
-    /// Identifies a voter offline. Only the station's own voters, on the offline voter list, can be admitted.
-    fn answer_offline(
+    /// Builds an identification, notes it in the journal and stores it. Without an attestation, it is an offline one.
+    pub(super) fn store_identification(
         &self,
         number: &PersonalNumber,
+        RollEntry { tag, home_station }: RollEntry,
+        attestation: Option<Attestation>,
         method: u8,
-        day: &Day,
-    ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
-        let Some(voter_list) = self.voter_list() else { return Ok((DeskAnswer::NoPack, None)) };
-        let Some(tag) = voter_list.find(number) else { return Ok((DeskAnswer::OnlyOwn, None)) };
-        let voter = tag.roll_leaf();
-        if let Some(answer) = day.visits.get(&voter).and_then(answer_from_visit) {
-            return Ok((answer, Some(voter)));
-        }
-        let constituency = self.definition.shown_constituency(self.unit.station);
-        // If the connection or the power failed after a record was stored but before the journal had its outcome, reuse
-        // that record. A second one would count the voter twice.
-        let asked = day.visits.get(&voter).filter(|visit| visit.progress() == VisitState::Asked);
-        let stored = match asked.and_then(|visit| visit.records.last()) {
-            Some(record) => self.device.submission(record)?,
-            None => None,
-        };
-        let unanswered =
-            stored.as_ref().filter(|stored| attested_secret(stored).is_some()).map(|stored| stored.signed.id());
-        if stored.is_none() {
-            if day.identified_offline >= self.offline_max {
-                return Ok((DeskAnswer::OfflineLimit(self.offline_max), None));
-            }
-            let submission = self.build_offline_identification(tag, method)?;
-            self.record_visit(
-                (voter, voter_list.lookup_hash_of(number)),
-                submission.signed.id(),
-                (constituency, false),
-                true,
-            )?;
-            self.device.keep(&submission)?;
-        }
-        self.journal().update(|day| {
-            if let Some(visit) = day.visits.get_mut(&voter) {
-                visit.progress = VisitState::Due as u8;
-            }
-            if let Some(record) = unanswered {
-                day.unanswered.get_or_insert_default().push(record);
-            }
-        })?;
-        Ok((DeskAnswer::Ballot { constituency, remote: false }, Some(voter)))
-    }
-
-    /// Builds the record stating that one of the station's own voters was identified offline.
-    pub(crate) fn build_offline_identification(&self, tag: Tag, method: u8) -> Result<Submission, DeskError> {
-        Ok(self.builder.identification(&self.key, &self.identification_facts(tag, self.unit.station, method)?)?)
-    }
-
-    /// Builds the details of a local voter's identification, leaving the attestation empty.
-    fn identification_facts(&self, tag: Tag, home_station: u32, method: u8) -> Result<IdentificationFacts, DeskError> {
-        // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
-        let device_counter = self.device.used_numbers(&self.device_id())?.identifications + 1;
-        let unit = self.unit;
-        let mode = Mode::Local;
-        Ok(IdentificationFacts { unit, tag, home_station, method, mode, device_counter, attestation: None })
-    }
-
-    fn record_visit(
-        &self,
-        (voter, listed): (RollLeaf, Option<[u8; 16]>),
-        record: RecordId,
-        (constituency, remote): (u32, bool),
-        offline: bool,
-    ) -> Result<(), DeskError> {
-        let at_ms = self.clock.now_ms();
+    ) -> Result<Submission, DeskError> {
+        let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_offline = attestation.is_none();
+        let remote = home_station != self.unit.station;
+        let mode = if remote { Mode::Remote } else { Mode::Local };
+        let device_counter = self.next_device_counter()?;
+        let facts =
+            IdentificationFacts { unit: self.unit, tag, home_station, method, mode, device_counter, attestation };
+        let submission = self.builder.identification(&self.key, &facts)?;
+        let constituency = self.definition.shown_constituency(home_station);
         let progress = VisitState::Asked as u8;
-        let visit = Visit { at_ms, constituency, remote, records: Vec::new(), leaves: Vec::new(), progress, listed };
-        Ok(self.journal().update(|day| {
-            let visit = day.visits.entry(voter).or_insert(visit);
-            visit.records.push(record);
+        let listed = self.voter_list().and_then(|voter_list| voter_list.lookup_hash_of(number));
+        let at_ms = self.now_ms();
+        let first = Visit { at_ms, constituency, remote, records: Vec::new(), leaves: Vec::new(), progress, listed };
+        self.journal().update(|day| {
+            let visit = day.visits.entry(tag.roll_leaf()).or_insert(first);
+            visit.records.push(submission.signed.id());
+            // A faulty registry instance may have named another home station in an earlier attempt.
+            visit.constituency = constituency;
+            visit.remote = remote;
             visit.progress = progress;
-            day.identified_offline += u32::from(offline);
-        })?)
+            day.identified_offline += u32::from(is_offline);
+        })?;
+        self.device.keep(&submission)?;
+        Ok(submission)
     }
 
-    /// Stores and sends an identification, and converts the verdict into an answer.
-    async fn submit_identification(&self, submission: &Submission) -> Result<DeskAnswer, DeskError> {
+    /// Sends a voter's identification, and converts the verdict into an answer.
+    pub(super) async fn submit_identification(
+        &self,
+        voter: &RollLeaf,
+        submission: &Submission,
+    ) -> Result<DeskAnswer, DeskError> {
         let record = submission.signed.id();
         let answered = match self.device.submit_for_verdict(submission).await {
             Ok(answered) => answered,
             Err(DeliveryError::Nodes(DeviceError::Deadline { .. })) => return Ok(DeskAnswer::NoAnswer),
             Err(error) => return Err(error.into()),
         };
-        match answered.outcome {
-            SubmitOutcome::Promised { promise, .. } => {
-                let Some(judged) = promise.judged else { return Ok(DeskAnswer::NoAnswer) };
-                self.apply_verdict(&record, &judged)?;
-                let visit = self.day().visits.into_values().find(|visit| visit.records.contains(&record));
-                Ok(match (judged.verdict, visit) {
-                    (Verdict::Accepted(_), Some(visit)) => {
-                        DeskAnswer::Ballot { constituency: visit.constituency, remote: visit.remote }
-                    }
-                    (Verdict::Refused(Refusal::AlreadyAdmitted), _) => DeskAnswer::Elsewhere,
-                    (Verdict::Refused(refusal), _) => DeskAnswer::Refused(refusal),
-                    (Verdict::Accepted(_), None) => DeskAnswer::NoAnswer,
-                })
-            }
+        let judged = match answered.outcome {
+            SubmitOutcome::Promised { promise, .. } => promise.judged,
             SubmitOutcome::Refused { refusal, .. } => {
                 // The record is not in the ledger, so discard it and tell the voter.
                 self.device.withdraw(&record)?;
-                Ok(DeskAnswer::NotTaken(refusal.text))
+                return Ok(DeskAnswer::NotTaken(refusal.text));
             }
+        };
+        let Some(judged) = judged else { return Ok(DeskAnswer::NoAnswer) };
+        self.apply_verdict(&record, &judged)?;
+        let flags = match judged.verdict {
+            Verdict::Accepted(flags) => flags,
+            Verdict::Refused(Refusal::AlreadyAdmitted) => return Ok(DeskAnswer::Elsewhere),
+            Verdict::Refused(refusal) => return Ok(DeskAnswer::Refused(refusal)),
+        };
+        if let Some(collision) = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number()) {
+            self.note_if_on_failed_machine(voter, collision.detail).await?;
         }
+        Ok(match self.visit(voter) {
+            Some(visit) if visit.progress() == VisitState::Due => {
+                DeskAnswer::Ballot { constituency: visit.constituency, remote: visit.remote }
+            }
+            visit => visit.as_ref().and_then(answer_from_visit).unwrap_or(DeskAnswer::NoAnswer),
+        })
     }
 }
 
 /// Returns the desk's answer for a voter based on their earlier visit, or `None` if the ledger must be asked again.
-fn answer_from_visit(visit: &Visit) -> Option<DeskAnswer> {
+pub(super) fn answer_from_visit(visit: &Visit) -> Option<DeskAnswer> {
     let Visit { at_ms, constituency, .. } = *visit;
     match visit.progress() {
         VisitState::Due => Some(DeskAnswer::StillDue { at_ms, constituency }),

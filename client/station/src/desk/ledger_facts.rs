@@ -40,7 +40,7 @@ pub(crate) struct HandBallots {
     pub(crate) own: u64,
 }
 
-/// What the desk has read from the ledger since the program started, and how far it has searched.
+/// The facts that the desk has read from the ledger since the program started, and how far it has searched.
 #[derive(Debug, Default)]
 pub(super) struct LedgerFacts {
     /// The accepted acts in ledger order, or `None` until they have been read.

@@ -2,11 +2,14 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `identify` | identifies voters, online and offline |
+//! | `identify` | identifies one voter at a time, and stores the identification |
+//! | `online` | asks one registry instance after another, until the ledger accepts an attestation |
+//! | `offline` | admits the station's own voters from its list, within the offline allowance |
+//! | `connection` | finds out whether a desk that works offline could go back online |
 //! | `confirm` | confirms that a typed number belongs to the person at the desk |
 //! | `answer` | [`DeskAnswer`]: what to do with the voter, in three languages |
 //! | `ballots` | tracks who has received a ballot, and who left without one |
-//! | `unanswered` | identifications that were in flight when the connection failed |
+//! | `refile` | reports a voter again whose identification was rejected after they received a ballot |
 //! | `reports` | signs and sends the members' reports |
 //! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
 //! | `cases` | complaints, incidents, dissenting opinions and disputed admissions |
@@ -24,25 +27,30 @@ mod cases;
 mod catch_up;
 mod clock;
 mod confirm;
+mod connection;
 mod error;
 mod hand_protocol;
 mod identify;
 mod ledger_facts;
+mod offline;
+mod online;
+mod refile;
 mod reports;
 mod sequence_numbers;
 mod setup;
 mod tracked;
-mod unanswered;
 
 pub use answer::DeskAnswer;
 pub(crate) use ballots::AnswerSubject;
 pub(crate) use clock::format_time_of_day;
 pub(crate) use confirm::Confirmation;
+pub(crate) use connection::Reachable;
 pub use error::{DeskError, ReportOutcome};
 
 use crate::storage::{Annex, Count, Day, EncryptedFile, ScannerCount, StationJournal, Storage, Visit, VisitState};
 use ballots::AnnouncedBallot;
 use clock::DeskClock;
+use connection::ConnectionState;
 use ed25519_dalek::SigningKey;
 use ledger_facts::LedgerFacts;
 use std::collections::BTreeMap;
@@ -127,6 +135,9 @@ pub struct Desk {
     clock: DeskClock,
     entropy: Arc<dyn Entropy>,
     facts: Mutex<LedgerFacts>,
+    connection: Mutex<ConnectionState>,
+    /// Held from choosing an identification's counter until it is in the spool, so that no two get the same one.
+    numbering: Mutex<()>,
     /// The voter whose ballot the desk most recently told the clerk to hand out. This lock also ensures that only one
     /// identification runs at a time.
     pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
@@ -171,6 +182,8 @@ impl Desk {
             clock: DeskClock::new(clock),
             entropy,
             facts: Mutex::default(),
+            connection: Mutex::default(),
+            numbering: Mutex::default(),
             last_announced: tokio::sync::Mutex::default(),
             protocol_refusal: Mutex::default(),
         })
@@ -345,9 +358,12 @@ impl Desk {
     }
 }
 
-/// Returns the confidential body of an online identification, which includes the registry's attestation. Returns `None`
-/// for an offline identification.
-pub(crate) fn attested_secret(identification: &Submission) -> Option<IdentificationSecret> {
-    let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
-    Some(secret).filter(|secret| !secret.attestation.is_empty())
+/// Returns the confidential body of an identification, or `None` for any other record.
+fn read_secret(identification: &Submission) -> Option<IdentificationSecret> {
+    codec::decode(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()
+}
+
+/// Whether an identification has the registry's attestation, which an offline one lacks.
+fn is_attested(identification: &Submission) -> bool {
+    read_secret(identification).is_some_and(|secret| !secret.attestation.is_empty())
 }

@@ -39,14 +39,21 @@ impl Desk {
     /// the scanner's counts and the filed cases.
     pub(crate) fn apply_tracked_verdict(&self, id: &RecordId, judged: &Judgement) -> io::Result<()> {
         match &judged.verdict {
-            Verdict::Accepted(_) => self.update_tracked(id, |record| record.leaf = Some(judged.leaf.get())),
+            Verdict::Accepted(_) => self.update_tracked(id, |record| {
+                record.leaf = Some(judged.leaf.get());
+                record.rejection = None;
+            }),
             Verdict::Refused(Refusal::SmallCell) if self.withhold_refused_opening(id)? => Ok(()),
             Verdict::Refused(refusal) => self.reject_tracked(id, refusal.text().to_owned()),
         }
     }
 
     pub(crate) fn reject_tracked(&self, id: &RecordId, reason: String) -> io::Result<()> {
-        self.update_tracked(id, |record| record.rejection = Some(reason))
+        self.update_tracked(id, |record| {
+            // A cluster recovery can reverse a verdict that has no receipt yet.
+            record.leaf = None;
+            record.rejection = Some(reason);
+        })
     }
 
     fn update_tracked(&self, id: &RecordId, change: impl FnOnce(&mut TrackedRecord)) -> io::Result<()> {

@@ -25,6 +25,9 @@ use zeroize::Zeroizing;
 
 /// The maximum number of personal numbers that can await confirmation at once, in different browser tabs.
 const PENDING_MAX: usize = 8;
+/// How often a surname may fail to match before the clerk retypes the number instead. The registry has the same limit,
+/// but a faulty instance could report a mismatch every time.
+const MISMATCHES_MAX: u8 = 3;
 /// How long a typed personal number awaits confirmation before it expires.
 const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
 
@@ -38,6 +41,7 @@ pub(super) struct PendingVoter {
     /// Whether the registry has stopped checking surnames for this personal number, because too many guesses were
     /// wrong.
     is_out_of_guesses: bool,
+    mismatches: u8,
 }
 
 impl PendingVoter {
@@ -69,7 +73,7 @@ pub(super) fn begin(site: &PageState, typed: &str, language: Language) -> Option
     let number = PersonalNumber::parse_grouped(typed).ok()?;
     let step = desk.confirmation_for(&number)?;
     let id = hex::encode(random_bytes::<8>(desk.entropy()));
-    let voter = PendingVoter { id, number, typed_ms: desk.now_ms(), step, is_out_of_guesses: false };
+    let voter = PendingVoter { id, number, typed_ms: desk.now_ms(), step, is_out_of_guesses: false, mismatches: 0 };
     let response = redirect(language, &voter.path());
     let mut pending = pending(site);
     if pending.len() == PENDING_MAX {
@@ -181,7 +185,10 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
     match check {
         None => finish(site, voter, &site.log_failure(DeskAnswer::NoLine), language),
         Some(SurnameCheck::Match) => admit(site, voter, language).await,
-        Some(SurnameCheck::NoMatch) => {
+        Some(SurnameCheck::NoMatch) if voter.mismatches < MISMATCHES_MAX => {
+            if let Some(waiting) = pending(site).iter_mut().find(|waiting| waiting.id == voter.id) {
+                waiting.mismatches = voter.mismatches + 1;
+            }
             let text = language.say(
                 "The surname does not match this number, and nobody was admitted. The number is probably mistyped.",
             );
@@ -194,7 +201,7 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
         Some(check) => {
             if let Some(waiting) = pending(site).iter_mut().find(|waiting| waiting.id == voter.id) {
                 waiting.step = Confirmation::Retype;
-                waiting.is_out_of_guesses = check == SurnameCheck::TooManyGuesses;
+                waiting.is_out_of_guesses = check != SurnameCheck::Unknown;
             }
             redirect(language, &voter.path())
         }

@@ -1,6 +1,5 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
-use super::PageState;
 use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::protocol::render_extended_embargo;
@@ -9,6 +8,7 @@ use super::reports::{
     sign_report, visitors_label,
 };
 use super::seats::StationSeats;
+use super::{PageState, offline};
 use crate::desk::format_time_of_day;
 use crate::{Conflict, Day, MemberReport, ReportOutcome};
 use axum::Router;
@@ -29,6 +29,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/day", get(show).post(post_report))
         .route("/{language}/day/admitted", post(post_admitted))
+        .route("/{language}/day/allowance", post(post_allowance))
         .route("/{language}/day/ballot", post(post_ballot_given))
         .route("/{language}/day/setup", post(post_setup))
 }
@@ -81,6 +82,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
                     ))
                 }
                 (render_warnings(site, &day, language))
+                (offline::render_allowance(site, language))
                 (render_balance(site, &day, language))
                 @if day.before.is_some() && !day.is_closed() {
                     (render_admitted_correction(site, &day, language, form))
@@ -94,6 +96,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
                     p { a.button href=(url(language, "/protocol")) { (language.say("Protocol")) } }
                     (setup::render_form_after_closing(site, language, form))
                 }
+                (offline::render_allowance_form(site, language, form))
                 @if !day.is_closed() || site.desk().can_reopen() { (render_report_forms(site, &day, language, form)) }
             }
         }
@@ -129,6 +132,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
                      command line or on another computer."))
             }
         }
+        (offline::render_disagreements(site, language))
         @for conflict in &day.conflicts { p.conflict { (describe_conflict(conflict, language)) } }
         @for reason in refusals(waiting).into_iter().chain(site.desk().protocol_refusal()) {
             p.conflict {
@@ -280,6 +284,15 @@ async fn post_admitted(
     {
         form.reject("", language.translate_error(&error));
     }
+    respond(&site, language, &form)
+}
+
+async fn post_allowance(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
+) -> Response {
+    offline::sign_allowance_form(&site, &mut form, language).await;
     respond(&site, language, &form)
 }
 

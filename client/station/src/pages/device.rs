@@ -136,11 +136,14 @@ struct StateResponse {
     admitted: u32,
     ballots_due: usize,
     not_sent: usize,
+    offline_allowance_left: u32,
+    may_exceed_allowance: bool,
 }
 
 async fn state(State(site): State<Arc<PageState>>) -> Response {
     let desk = site.desk();
     let day = site.desk().day();
+    let allowance = desk.offline_allowance();
     Json(StateResponse {
         station: desk.unit().station,
         unit: desk.unit().unit,
@@ -149,6 +152,8 @@ async fn state(State(site): State<Arc<PageState>>) -> Response {
         admitted: day.admitted().iter().sum(),
         ballots_due: day.due().len(),
         not_sent: desk.not_sent(),
+        offline_allowance_left: allowance.left,
+        may_exceed_allowance: allowance.may_exceed,
     })
     .into_response()
 }

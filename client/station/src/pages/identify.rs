@@ -6,16 +6,15 @@
 use super::answers::{BallotState, LoggedAnswer, RequestOrigin};
 use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
-use super::{PageState, confirm};
+use super::{PageState, confirm, offline};
+use crate::DeskAnswer;
 use crate::desk::format_time_of_day;
-use crate::{Day, DeskAnswer};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use std::sync::Arc;
-use tamga_ledger::kinds::Phase;
 use tamga_words::{Language, say};
 
 /// The identification method for a voter whose document the operator has checked.
@@ -86,18 +85,9 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
         @if due > 0 {
             (remind(&format!("{}.", say!(language, "Voters admitted who have no ballot yet: {count}", count = due))))
         }
-        @if is_connection_back(site, &day) {
-            (remind(language.say("The connection seems to be back. To serve voters from other stations again, members \
-                 must sign “Connection restored”.")))
-        }
+        (offline::render_connection(site, language))
+        (offline::render_allowance(site, language))
     }
-}
-
-/// Returns whether the connection appears to be restored: the station is still in offline mode, but its records are
-/// reaching the ledger.
-fn is_connection_back(site: &PageState, day: &Day) -> bool {
-    let went_offline = day.reports.iter().rfind(|report| report.phase == Phase::OfflineStart as u8);
-    day.is_offline() && went_offline.is_some_and(|report| report.leaf.is_some()) && site.desk().not_sent() == 0
 }
 
 fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
@@ -128,6 +118,11 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
                     p.waits { (language.say("This is an earlier answer. Another number has been entered since.")) }
                 } @else if answer.is_ballot() {
                     p { (language.say("Press Enter when the voter has the ballot, or type the next number.")) }
+                } @else if matches!(answer, DeskAnswer::NotTaken(_)) {
+                    p {
+                        (language.say("If this happens for every voter, tell the commission. Members can switch to \
+                             offline work in the meantime."))
+                    }
                 }
             }
         }

@@ -168,6 +168,17 @@ fn render_group(quorum: usize, rows: &Markup, sent: &FormData, language: Languag
     }
 }
 
+/// Whether the member at `index` is signing. One who has typed a passphrase means to sign, even without a tick.
+fn signs(form: &FormData, index: usize) -> bool {
+    form.has(&format!("signs{index}")) || !form.text(&format!("passphrase{index}")).is_empty()
+}
+
+/// Returns the names of the members who are signing, in member order.
+pub(super) fn chosen_names(site: &PageState, form: &FormData) -> Vec<String> {
+    let members = site.members().into_iter().enumerate();
+    members.filter(|(index, _)| signs(form, *index)).map(|(_, member)| member.name).collect()
+}
+
 /// Returns the members who are signing, with their indexes. Rejects the form if they are fewer than `quorum`.
 fn chosen_signers(
     site: &PageState,
@@ -175,10 +186,7 @@ fn chosen_signers(
     form: &mut FormData,
     language: Language,
 ) -> Option<Vec<(usize, SigningMember)>> {
-    // A member who has typed a passphrase means to sign, even without a tick.
-    let signs =
-        |index: usize| form.has(&format!("signs{index}")) || !form.text(&format!("passphrase{index}")).is_empty();
-    let signers: Vec<_> = site.members().into_iter().enumerate().filter(|(index, _)| signs(*index)).collect();
+    let signers: Vec<_> = site.members().into_iter().enumerate().filter(|(index, _)| signs(form, *index)).collect();
     if signers.len() < quorum {
         form.reject(QUORUM, say!(language, "At least {quorum} members must sign.", quorum));
         return None;

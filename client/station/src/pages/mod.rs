@@ -7,6 +7,7 @@
 //! | `confirm` | the check that a typed number belongs to the person at the desk |
 //! | `answers` | the most recent answers, by which pages and devices refer to a voter |
 //! | `day` | the current state of the unit's day |
+//! | `offline` | the offline allowance, and whether the connection is back |
 //! | `reports` | the reports that members can sign next, from opening to closing |
 //! | `scanner` | the ballot scanner's counts, typed in or read from a file |
 //! | `protocol` | the hand count: entered twice, signed and printed |
@@ -31,6 +32,7 @@ mod finish;
 mod identify;
 mod layout;
 mod members;
+mod offline;
 mod paper;
 mod protocol;
 mod reports;

@@ -4,8 +4,9 @@ use super::cases::FiledCase;
 use super::encrypted_file::FileContent;
 use super::tracked::TrackedRecord;
 use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
 use tamga_author::counting::CountsByConstituency;
-use tamga_ledger::ids::RecordId;
+use tamga_ledger::ids::{RecordId, RollLeaf};
 
 /// The state that is stored alongside the station journal: scanner counts, filed cases and the hand-over of hidden
 /// counts.
@@ -21,6 +22,9 @@ pub(crate) struct Annex {
     /// under rules versions 1 to 3.
     #[n(2)]
     pub(crate) part_handed_over: Option<RecordId>,
+    /// The voters who are on the station's own list, but whom the registry did not confirm.
+    #[n(3)]
+    pub(crate) unconfirmed: Option<BTreeSet<RollLeaf>>,
 }
 
 impl FileContent for Annex {

@@ -220,6 +220,8 @@ impl Count {
         match &judged.verdict {
             Verdict::Accepted(_) => attachment.is_accepted = true,
             Verdict::Refused(refusal) => {
+                // A cluster recovery can reverse a verdict that has no receipt yet.
+                attachment.is_accepted = false;
                 attachment.rejections = REJECTIONS_MAX;
                 refusal.text().clone_into(&mut attachment.reason);
             }

@@ -18,6 +18,9 @@ pub(crate) enum CaseKind {
     /// A voter who is recorded as admitted denies having voted.
     #[n(3)]
     DisputedAdmission,
+    /// The members have decided to identify more voters offline than the election allows without a flag.
+    #[n(4)]
+    OfflineAllowance,
 }
 
 impl CaseKind {
@@ -28,6 +31,7 @@ impl CaseKind {
             Self::Incident => "incident",
             Self::Dissent => "dissent",
             Self::DisputedAdmission => "disputed-admission",
+            Self::OfflineAllowance => "offline-allowance",
         }
     }
 
@@ -36,7 +40,7 @@ impl CaseKind {
     pub(crate) const fn category(self) -> u8 {
         match self {
             Self::Complaint => 1,
-            Self::Incident | Self::Dissent => 2,
+            Self::Incident | Self::Dissent | Self::OfflineAllowance => 2,
             Self::DisputedAdmission => 3,
         }
     }
@@ -87,7 +91,10 @@ pub(crate) struct FiledCase {
 impl FiledCase {
     /// Whether filing `statement` would duplicate this case.
     pub(crate) fn covers(&self, statement: &CaseStatement) -> bool {
-        self.statement.salt == statement.salt || statement.voter.is_some_and(|voter| self.disputes(&voter))
+        let is_allowance = [self.statement.kind, statement.kind] == [CaseKind::OfflineAllowance; 2];
+        is_allowance
+            || self.statement.salt == statement.salt
+            || statement.voter.is_some_and(|voter| self.disputes(&voter))
     }
 
     /// Whether this case disputes the voter's admission, and has not been rejected.

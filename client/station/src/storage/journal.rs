@@ -33,8 +33,9 @@ pub struct Visit {
     /// The leaf indexes of this station's records about the voter, where known.
     #[n(4)]
     pub leaves: Vec<u64>,
-    /// A [`VisitState`] as a number, or one of two more specific rejection codes. Code 4 means that the voter was
-    /// already admitted elsewhere. Code 5 means that they were admitted here, on the machine that this one replaced.
+    /// A [`VisitState`] as a number, or a more specific rejection code. Code 4 means that the voter was already
+    /// admitted elsewhere. Code 5 means that they were admitted here, on the machine that this one replaced. Code 6
+    /// means that the ledger does not have them on this station's roll.
     #[n(5)]
     pub progress: u8,
     /// The voter's identifier in the current offline voter list, if they are on it.
@@ -63,13 +64,19 @@ impl Visit {
         match self.progress {
             1 => VisitState::Due,
             2 => VisitState::Given,
-            3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE => VisitState::Refused,
+            3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE | Self::NOT_ON_ROLL => VisitState::Refused,
             _ => VisitState::Asked,
         }
     }
 
     const ELSEWHERE: u8 = 4;
     pub(crate) const ON_FAILED_MACHINE: u8 = 5;
+    const NOT_ON_ROLL: u8 = 6;
+
+    /// Whether the ledger reported that the voter is not on this station's roll, whatever the offline voter list says.
+    pub(crate) const fn is_off_the_roll(&self) -> bool {
+        self.progress == Self::NOT_ON_ROLL
+    }
 
     /// Whether the ledger reported that the voter was already admitted elsewhere. The answer is stored, so it is also
     /// available offline.
@@ -320,7 +327,8 @@ impl Day {
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
     }
 
-    /// Applies the ledger's verdict on one of this station's records. This is idempotent.
+    /// Applies the ledger's verdict on one of this station's records. This is idempotent. After a cluster recovery, a
+    /// record can get another verdict, but a voter who has or is due a ballot keeps it.
     pub(crate) fn apply_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         let leaf = judged.leaf.get();
         let refusal = match &judged.verdict {
@@ -346,14 +354,16 @@ impl Day {
                 if !visit.leaves.contains(&leaf) {
                     visit.leaves.push(leaf);
                 }
-                if !had_ballot {
-                    visit.progress = VisitState::Due as u8;
-                }
                 let collision = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number());
                 // A collision with this station's own retry after a lost connection is no conflict: only one ballot was
                 // issued.
-                let elsewhere = collision.filter(|flag| !visit.leaves.contains(&flag.detail));
-                elsewhere.map(|flag| Conflict { first: Some(flag.detail), ..conflict })
+                let elsewhere =
+                    collision.filter(|flag| visit.records.len() == 1 || !visit.leaves.contains(&flag.detail));
+                // The desk may have waited for the verdict on an offline identification before handing out the ballot.
+                if !had_ballot && !visit.was_on_failed_machine() {
+                    visit.progress = if elsewhere.is_some() { Visit::ELSEWHERE } else { VisitState::Due as u8 };
+                }
+                elsewhere.filter(|_| had_ballot).map(|flag| Conflict { first: Some(flag.detail), ..conflict })
             }
             // A later record about the same voter decides.
             Verdict::Refused(_) if visit.records.last() != Some(record) => None,
@@ -362,13 +372,22 @@ impl Day {
             // The station has since learned where the voter was admitted.
             Verdict::Refused(_) if visit.was_on_failed_machine() => None,
             Verdict::Refused(refusal) => {
-                let elsewhere = *refusal == Refusal::AlreadyAdmitted;
-                visit.progress = if elsewhere { Visit::ELSEWHERE } else { VisitState::Refused as u8 };
+                visit.progress = match refusal {
+                    Refusal::AlreadyAdmitted => Visit::ELSEWHERE,
+                    Refusal::NotOnRoll if !visit.remote => Visit::NOT_ON_ROLL,
+                    _ => VisitState::Refused as u8,
+                };
                 None
             }
         };
-        let known = self.conflicts.iter().any(|known| known.leaf == leaf);
-        self.conflicts.extend(conflict.filter(|_| !known));
+        let Some(conflict) = conflict else { return };
+        // A cluster recovery gives a record a new leaf, but the conflict is still the same one.
+        let is_same =
+            |known: &Conflict| known.leaf == leaf || (known.at_ms == visit.at_ms && visit.leaves.contains(&known.leaf));
+        match self.conflicts.iter_mut().find(|known| is_same(known)) {
+            Some(known) => *known = conflict,
+            None => self.conflicts.push(conflict),
+        }
     }
 
     /// Like [`apply_verdict`](Self::apply_verdict), but for a record that the device is about to discard. A discarded

@@ -16,13 +16,14 @@ use tamga_client::station::{
 };
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::ElectionId;
+use tamga_ledger::ids::{ElectionId, KeyId};
 use tamga_ledger::kinds::{HolderClass, StationPhase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::{OsEntropy, SeededEntropy};
+use tamga_registry::RegistryFuture;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
     deadline: Duration::from_millis(1_500),
@@ -39,7 +40,7 @@ const SPARE: &str = "device 1, spare";
 /// The test election's registry, behind a connection that can be cut.
 pub(crate) struct Line {
     registry: LocalRegistry<FileRegistry>,
-    cut: AtomicBool,
+    pub(crate) cut: AtomicBool,
 }
 
 impl Attestor for Line {
@@ -50,6 +51,10 @@ impl Attestor for Line {
             }
             self.registry.attest_now(number, &asking)
         })
+    }
+
+    fn is_ready<'a>(&'a self, _: &'a [KeyId]) -> RegistryFuture<'a, bool> {
+        Box::pin(async { !self.cut.load(Ordering::Relaxed) })
     }
 }
 

@@ -37,6 +37,7 @@ const fn kind_title(kind: CaseKind, language: Language) -> &'static str {
         CaseKind::Incident => language.say_as("case", "Incident"),
         CaseKind::Dissent => language.say_as("case", "A member's dissenting opinion"),
         CaseKind::DisputedAdmission => language.say_as("case", "Disputed admission"),
+        CaseKind::OfflineAllowance => language.say_as("case", "Voting continued beyond the offline allowance"),
     }
 }
 

@@ -4,7 +4,7 @@
 //! signed.
 
 use super::closing::ClosingRecords;
-use super::{EARLY, can_follow, counters, describe_outcome, phase_name, setup, warn};
+use super::{EARLY, SIGN_ANYWAY, can_follow, counters, describe_outcome, phase_name, setup, warn};
 use crate::desk::format_time_of_day;
 use crate::pages::PageState;
 use crate::pages::kit::FormData;
@@ -35,6 +35,7 @@ pub(in crate::pages) async fn sign_report(
     match kind {
         Phase::Open => check_opening(site, &body, form, language),
         Phase::Balance => counters::check(&body.counters, &day, 0, form, language),
+        Phase::OfflineEnd if !form.has(SIGN_ANYWAY) => check_registry(site, form, language).await,
         Phase::Close => closing = Some(ClosingRecords::check(site, &body.counters, &day, form, language).await),
         _ => {}
     }
@@ -82,6 +83,14 @@ fn require_next(kind: Phase, day: &Day, form: &mut FormData, language: Language)
         return None;
     }
     Some(())
+}
+
+/// Warns if going back online would leave the desk unable to identify anyone.
+async fn check_registry(site: &PageState, form: &mut FormData, language: Language) {
+    if !site.desk().is_registry_ready().await {
+        let text = language.say("The registry cannot be reached yet. Without it, no voter can be identified online.");
+        warn(form, "", text.to_owned());
+    }
 }
 
 fn check_opening(site: &PageState, body: &StationPhase, form: &mut FormData, language: Language) {

@@ -127,7 +127,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     let StationRunArgs { place, device, .. } = arguments;
     let election = place.pinned.genesis;
     let key = device.open(disk)?;
-    let Startup { trust, nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
+    let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor = connect_registry(arguments, &key, disk)?;
     // The address of the public site. Defaults to the node that the station starts from.
@@ -141,11 +141,21 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     let device_token = hex::encode(random_bytes::<32>(&OsEntropy));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
+        let client = connect(trust, &nodes, PATIENCE)?;
+        for node in client.skipped_nodes() {
+            let language = output.language();
+            output.print_notice(&say!(
+                language,
+                "Node {node} has been removed from this election, and is not contacted.",
+                node
+            ));
+        }
+        nodes.retain(|(node, _)| !client.skipped_nodes().contains(node));
         let plan = DeskPlan {
             unit: device.unit(),
             definition: saved.definition.clone(),
             key: key.clone(),
-            client: connect(trust, &nodes, PATIENCE)?,
+            client,
             attestor,
             pack: pack.map(|pack| pack.voters),
             disk: Arc::clone(disk),

@@ -266,7 +266,8 @@ fn choose_nodes(
 }
 
 fn warn_of_missing_nodes(trust: &Trust, nodes: &[NodeAddress], output: &Output) {
-    let known = nodes.iter().map(|(_, address)| address).collect::<BTreeSet<_>>().len();
+    let current = nodes.iter().filter(|(id, _)| trust.registry().member(*id).is_some());
+    let known = current.map(|(_, address)| address).collect::<BTreeSet<_>>().len();
     let total = trust.registry().voters().count();
     if known < total {
         output.print_notice(&say!(

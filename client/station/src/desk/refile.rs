@@ -1,0 +1,101 @@
+//! Reports a voter again whose identification the ledger rejected after they had received a ballot.
+//!
+//! That happens in two cases. The identification was in flight when the connection dropped, the voter was given a
+//! ballot offline, and the record then arrived too late. Or a cluster recovery lost the accepted record, and the ledger
+//! rejected it the second time. Without a new record, the voter could vote again unnoticed.
+//!
+//! The second record cannot be written earlier: if only the response was lost, the ledger would have two admissions of
+//! one voter by this unit.
+
+use super::{Desk, DeskError, is_attested, read_secret};
+use std::sync::PoisonError;
+use tamga_device::{DeliveryStage, PendingRecord};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::promise::Judgement;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::{Refusal, Verdict};
+
+/// The last rules version without restored identifications, in which every second record is an offline one.
+const RULES_WITHOUT_RESTORING: u32 = 4;
+
+impl Desk {
+    /// Resends the identifications that were in flight when the connection dropped, and acts on their verdicts.
+    ///
+    /// # Errors
+    /// [`DeskError::Device`] if the station is offline. The identifications are then retried later.
+    pub(crate) async fn resend_unanswered(&self) -> Result<(), DeskError> {
+        for record in self.day().unanswered.unwrap_or_default() {
+            if let Some(submission) = self.device.submission(&record)? {
+                let answered = self.device.submit_for_verdict(&submission).await?;
+                if let Some(judged) = answered.outcome.judged() {
+                    self.refile_if_rejected(&record, judged)?;
+                } else {
+                    // The nodes refused to take it, so it is not in the ledger.
+                    self.refile(&record, Refusal::AttestationInvalid, None)?;
+                    self.device.withdraw(&record)?;
+                }
+            }
+            self.journal().update(|day| day.forget_unanswered(&record))?;
+        }
+        Ok(())
+    }
+
+    /// Acts on the rejections that have no receipt yet. After a recovery, receipts may take much longer than verdicts.
+    pub(crate) fn refile_pending(&self) -> Result<(), DeskError> {
+        for PendingRecord { record, stage } in self.device.stages() {
+            if let DeliveryStage::Judged(judged) = stage {
+                self.refile_if_rejected(&record, &judged)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores a second record if `record` is a rejected identification on which a voter has, or is due, a ballot. Call
+    /// this before the record leaves the spool. It is idempotent.
+    pub(crate) fn refile_if_rejected(&self, record: &RecordId, judged: &Judgement) -> Result<(), DeskError> {
+        match judged.verdict {
+            Verdict::Refused(refusal) => self.refile(record, refusal, Some(judged.leaf.get())),
+            Verdict::Accepted(_) => Ok(()),
+        }
+    }
+
+    fn refile(&self, record: &RecordId, refusal: Refusal, leaf: Option<u64>) -> Result<(), DeskError> {
+        let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
+        if !self.journal().day().visits_with_ballot().any(|visit| visit.records.last() == Some(record)) {
+            return Ok(());
+        }
+        let Some(rejected) = self.device.submission(record)? else { return Ok(()) };
+        let Some(second) = self.store_second_record(&rejected, refusal)? else { return Ok(()) };
+        Ok(self.journal().update(|day| {
+            if let Some(visit) = day.visits.values_mut().find(|visit| visit.records.last() == Some(record)) {
+                visit.records.push(second.signed.id());
+                // A leaf from before a recovery now belongs to another record.
+                visit.leaves.clear();
+            }
+            day.identified_offline += u32::from(is_attested(&rejected) && !is_attested(&second));
+            // The second record's verdict decides whether there is a conflict.
+            day.conflicts.retain(|conflict| Some(conflict.leaf) != leaf || conflict.first.is_some());
+        })?)
+    }
+
+    /// Stores the record that replaces `rejected`, or finds the one that was stored just before a power cut. Returns
+    /// `None` if the ledger would accept no other record either.
+    fn store_second_record(&self, rejected: &Submission, refusal: Refusal) -> Result<Option<Submission>, DeskError> {
+        let id = rejected.signed.id();
+        let Some(secret) = read_secret(rejected) else { return Ok(None) };
+        for later in self.device.waiting().iter().skip_while(|record| **record != id).skip(1) {
+            let later = self.device.submission(later)?;
+            if later.as_ref().and_then(read_secret).is_some_and(|other| other.tag == secret.tag) {
+                return Ok(later);
+            }
+        }
+        let was_unanswered = self.journal().day().unanswered.iter().flatten().any(|record| *record == id);
+        let rules = if was_unanswered { RULES_WITHOUT_RESTORING } else { self.election().rules_version };
+        let second =
+            self.builder.refile_identification(&self.key, rejected, refusal, self.next_device_counter()?, rules)?;
+        if let Some(second) = &second {
+            self.device.keep(second)?;
+        }
+        Ok(second)
+    }
+}

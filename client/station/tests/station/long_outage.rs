@@ -1,0 +1,79 @@
+//! An outage outlasts the offline allowance, or affects only the registry.
+
+use super::town::{OWN, Town, ask, report};
+use super::version_4::SIGNED;
+use super::{Browser, pages};
+use crate::common::{ROLL, Setting, World, genesis_plan, unit};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tamga_client::author::{open_phase, phase};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::Phase;
+use tamga_ledger::verdict::{Flag, FlagCode, Verdict};
+use tamga_station::DeskAnswer;
+
+async fn wait_for(browser: &Browser, path: &str, text: &str) -> String {
+    let mut page = String::new();
+    for _ in 0..600 {
+        page = browser.get(path).await;
+        if page.contains(text) {
+            return page;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("{path} never said {text}: {page}");
+}
+
+#[tokio::test]
+async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_those_voters() {
+    let mut plan = genesis_plan();
+    plan.offline_identifications_max = 2;
+    let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::default())).await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    town.cut(true);
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    assert!(browser.identify("10000000000001").await.contains("Offline allowance: 1 of 2 voters left."));
+    browser.identify("10000000000002").await;
+    let page = browser.post("/en/day/allowance", "allowance=yes&signs0=yes").await;
+    assert!(page.contains("At least 2 members must sign."), "{page}");
+    let page = browser.identify("10000000000003").await;
+    assert!(page.contains(r#"data-answer="offline-limit""#) && page.contains("can sign to continue"), "{page}");
+
+    for _ in 0..2 {
+        let page = browser.post("/en/day/allowance", &format!("allowance=yes{SIGNED}")).await;
+        assert!(page.contains("have signed to continue") && !page.contains(r#"id="allowance""#), "{page}");
+    }
+    assert!(browser.identify("10000000000003").await.contains(r#"data-answer="ballot""#));
+    assert!(browser.get("/en/cases/1").await.contains("chair, secretary"));
+    town.cut(false);
+    wait_for(&browser, "/en", "The connection seems to be back").await;
+    let world = town.world.lock().unwrap();
+    assert_eq!((world.state.unit(unit(1)).unwrap().identified_local, world.state.cases().len()), (3, 1));
+    let last = Entry::from_bytes(&world.entries.last().unwrap().0).unwrap();
+    assert_eq!(last.verdict, Verdict::Accepted(vec![Flag::new(FlagCode::LateIdentification)]));
+}
+
+#[tokio::test]
+async fn the_connection_is_not_called_back_while_only_the_registry_is_down() {
+    let town = Town::new().await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    assert_eq!(ask(&desk, "10000000000001").await, OWN);
+    town.line.cut.store(true, Ordering::Relaxed);
+    assert_eq!(ask(&desk, "10000000000002").await, DeskAnswer::NoLine);
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let page = wait_for(&browser, "/en", "but the registry cannot").await;
+    assert!(!page.contains("seems to be back"), "{page}");
+    let page = browser.post("/en/day", &format!("phase=5{SIGNED}")).await;
+    assert!(page.contains("The registry cannot be reached yet") && page.contains("open, offline"), "{page}");
+
+    town.line.cut.store(false, Ordering::Relaxed);
+    wait_for(&browser, "/en", "The connection seems to be back").await;
+    let page = browser.post("/en/day", &format!("phase=5{SIGNED}")).await;
+    assert!(page.contains("Connection restored: recorded."), "{page}");
+}
