@@ -1,44 +1,14 @@
 // @ts-check
-// Runs a paper audit on a simulated election: plans it with the commands, then counts units on the board's page.
-//
-//   node audit-board.mjs TAMGA FOLDER CHROMIUM OUT
-//
-// FOLDER is a round of `election-day --election president --manual-audit`, whose nodes are still running.
+// A paper audit that fails, under rules version 4. The organisations plan it with the commands, a board counts with their
+// record keys, and the commission orders the recounts in its console. audit-steps.mjs describes the arguments.
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { chromium } from "playwright-core";
-import { screenshot } from "./gallery.mjs";
+import {
+  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, follow, inspect, keyOf, openUnit, readAudit, serve, signCount,
+  signDraft, startConsole, tamga, totalOf, visit, waitUntilRecorded,
+} from "./audit-steps.mjs";
 
-/**
- * @typedef {object} Bag
- * @property {{ station: number }} unit
- * @property {Record<string, number[]>} counts
- * @property {number} signatures
- * @property {string} audit_code
- */
-
-const [program = "", folder = "", executablePath = "", out = ""] = process.argv.slice(2);
-mkdirSync(out, { recursive: true });
-/** @type {{ genesis: string, node: string, bags: Bag[] }} */
-const { genesis, node, bags } = JSON.parse(readFileSync(join(folder, "ballot-bags.json"), "utf8"));
-const axeSource = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
-const homes = { XDG_CONFIG_HOME: join(folder, "config"), XDG_CACHE_HOME: join(folder, "cache") };
-const env = { ...process.env, ...homes, BROWSER: "none" };
-const AXE_RULES = JSON.stringify(["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]);
-const QUORUM = ["cec", "university", "observers-1"];
-const keyOf = (/** @type {string} */ name) => `organisations/${name}/record.key`;
-
-/** Runs `tamga`, checks its exit code, and returns what it printed. @param {number} code @param {string[]} words */
-function tamga(code, ...words) {
-  const ran = spawnSync(program, ["--lang", "en", ...words], { cwd: folder, env, encoding: "utf8" });
-  assert.equal(ran.status, code, `tamga ${words.join(" ")}\n${ran.stdout}${ran.stderr}`);
-  return code === 2 && !words.includes("--json") ? ran.stdout + ran.stderr : ran.stdout;
-}
-
-const readAudit = () => JSON.parse(tamga(2, "paper-audit", "status", "demo", "--json")).paper_audit.constituencies[0];
+/** @typedef {import("./audit-steps.mjs").Bag} Bag */
 
 async function planAndRoll() {
   const by = QUORUM.flatMap((name) => ["--by", name]);
@@ -51,90 +21,13 @@ async function planAndRoll() {
 
   const rollMs = Date.now() + 15000;
   console.log(tamga(0, ...plan(rollMs), ...by, ...submit));
-  assert.equal(readAudit().decision, "awaiting-seed");
+  assert.equal(readAudit(2).decision, "awaiting-seed");
   await sleep(Math.max(0, rollMs - Date.now()));
   tamga(0, ...seed);
   for (const name of QUORUM) tamga(0, "record", "sign", "dice.cbor", "--key", keyOf(name));
   tamga(0, "record", "merge", "dice.cbor");
   tamga(0, "record", "submit", "dice.record", "demo", "--yes");
 }
-
-/** Returns the address that the board's program prints. @param {import("node:stream").Readable} stdout */
-async function readAddress(stdout) {
-  let text = "";
-  for await (const chunk of stdout.iterator({ destroyOnReturn: false })) {
-    text += chunk;
-    const address = text.match(/http:\/\/127\.0\.0\.1:\S+(?=\s)/)?.[0];
-    if (address) return address;
-  }
-  throw new Error(`the board's program ended: ${text}`);
-}
-
-tamga(0, "trust", "add", "demo", genesis, node);
-await planAndRoll();
-assert.match(tamga(2, "paper-audit", "board", "demo", "--key", keyOf("cec"), "--key", keyOf("cec")), /two different/);
-const keys = ["--key", keyOf("university"), "--key", keyOf("observers-1")];
-const command = ["--lang", "en", "paper-audit", "board", "demo", ...keys];
-const board = spawn(program, command, { cwd: folder, env, stdio: ["ignore", "pipe", "inherit"] });
-process.on("exit", () => board.kill());
-const address = await readAddress(board.stdout);
-const origin = new URL(address).origin;
-assert.equal((await fetch(`${origin}/en`)).status, 403, "the page must refuse a browser without the start token");
-
-const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
-const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-page.setDefaultTimeout(90000);
-/** @type {string[]} */
-const errors = [];
-page.on("console", (message) => { if (message.type() === "error") errors.push(message.text()); });
-page.on("pageerror", (error) => errors.push(String(error)));
-
-/** Checks the page's accessibility, and takes screenshots on a phone and a desktop. @param {string} name */
-async function inspect(name) {
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 900 });
-    const fits = await page.evaluate("document.documentElement.scrollWidth <= innerWidth");
-    assert.ok(fits, `${name} is too wide at ${width}`);
-    await screenshot(page, { path: join(out, `audit-board-${name}-${width}.png`), fullPage: true });
-  }
-  /** @type {{ violations: unknown[] }} */
-  const found = await page.evaluate(`${axeSource}; axe.run(document, { runOnly: ${AXE_RULES}, resultTypes: ["violations"] })`);
-  assert.deepEqual(found.violations, [], name);
-}
-
-/** Clicks a button or link, and waits for the next page. @param {string} selector */
-async function follow(selector) {
-  await Promise.all([page.waitForEvent("load"), page.click(selector)]);
-}
-
-/**
- * Opens a unit's form from the list, and checks that it gives no figure away.
- * @param {string} language @param {Bag} bag
- */
-async function openUnit(language, bag) {
-  await page.goto(`${origin}/${language}`);
-  await follow(`#open a[href$="/${bag.unit.station}/1"]`);
-  assert.equal(await page.locator("input[type=text][value]").count(), 0, "the form must start empty");
-}
-
-/** @param {number[]} counts @param {number} total */
-async function enterCounts(counts, total) {
-  for (const [index, count] of counts.entries()) {
-    const field = `#votes-1-${index + 1}`;
-    if (count > 0 || (await page.inputValue(field))) await page.fill(field, count ? String(count) : "");
-  }
-  await page.fill("#total-1", String(total));
-}
-
-/** Signs the reviewed count, and returns its finding. */
-async function sign() {
-  await page.check("#independent");
-  await follow("#sign");
-  return page.getAttribute("[data-finding]", "data-finding");
-}
-
-const countsOf = (/** @type {Bag} */ bag) => bag.counts["1"] ?? [];
-const totalOf = (/** @type {Bag} */ bag) => countsOf(bag).reduce((sum, count) => sum + count, 0);
 
 /** Returns the counts with one vote moved to the next position. @param {Bag} bag */
 function moveOneVote(bag) {
@@ -143,61 +36,84 @@ function moveOneVote(bag) {
   return countsOf(bag).map((count, index) => count - Number(index === from) + Number(index === to));
 }
 
-await page.goto(address);
+await planAndRoll();
+assert.match(tamga(2, "paper-audit", "board", "demo", "--key", keyOf("cec"), "--key", keyOf("cec")), /two different/);
+assert.match(tamga(2, "paper-audit", "board", "demo", "--folder", "board"), /give them with --key/);
+const page = await serve("paper-audit", "board", "demo", "--key", keyOf("university"), "--key", keyOf("observers-1"));
+assert.equal((await fetch(new URL("/en", page.url()))).status, 403, "the page must refuse a browser without the start token");
 assert.equal(await page.getAttribute("#decision", "data-decision"), "count-everything");
-await inspect("list-en");
+await inspect(page, "board-list-en");
 const [shown, broken] = bags.filter((bag) => totalOf(bag) >= 10);
 const hidden = bags.find((bag) => totalOf(bag) > 0 && totalOf(bag) < 10);
 assert.ok(shown && broken && hidden);
 
 // Published counts: a wrong total is caught, and a real difference appears only after signing.
-await openUnit("ru", shown);
-await page.check("#condition-1");
-await enterCounts(moveOneVote(shown), totalOf(shown) + 1);
-await page.fill("#line", String(shown.signatures));
-await follow("#review");
-assert.match(await page.innerText("#total-1-error"), new RegExp(String(totalOf(shown))));
-await inspect("form-ru");
+await openUnit(page, "ru", shown);
+await enterCounts(page, moveOneVote(shown), totalOf(shown) + 1, totalOf(shown));
+await follow(page, "#review");
+assert.doesNotMatch(await page.innerText("#total-1-error"), /\d/);
+await inspect(page, "board-form-ru");
 await page.fill("#total-1", String(totalOf(shown)));
-await follow("#review");
+await follow(page, "#review");
 assert.equal(await page.locator(".match, .mismatch").count(), 0);
-await follow("#sign");
+await follow(page, "#sign");
 assert.ok(await page.isVisible("#independent-error"));
-await inspect("review-ru");
-assert.equal(await sign(), "differs");
-await inspect("finding-ru");
+await inspect(page, "board-review-ru");
+assert.equal(await signCount(page), "differs");
+await inspect(page, "board-finding-ru");
 
 // Hidden counts: another unit's code is refused, and a miscount can be corrected before signing.
-await openUnit("ky", hidden);
-await page.check("#condition-1");
-await enterCounts(moveOneVote(hidden), totalOf(hidden));
-await page.fill("#line", String(hidden.signatures));
+await openUnit(page, "ky", hidden);
+await enterCounts(page, moveOneVote(hidden), totalOf(hidden), hidden.signatures);
 await page.fill("#code", shown.audit_code);
-await follow("#review");
+await follow(page, "#review");
 assert.ok(await page.isVisible("#code-error"));
-await inspect("form-ky");
+await inspect(page, "board-form-ky");
 await page.fill("#code", hidden.audit_code);
-await follow("#review");
+await follow(page, "#review");
 assert.ok(await page.isVisible(".mismatch"));
-await inspect("review-ky");
-await follow("#edit");
-await enterCounts(countsOf(hidden), totalOf(hidden));
-await follow("#review");
+await inspect(page, "board-review-ky");
+await follow(page, "#edit");
+await enterCounts(page, countsOf(hidden), totalOf(hidden), hidden.signatures);
+await follow(page, "#review");
 assert.ok(await page.isVisible(".match"));
-assert.equal(await sign(), "matches");
+assert.equal(await signCount(page), "matches");
 
-await openUnit("en", broken);
+await openUnit(page, "en", broken);
 await page.check("#condition-3");
-await follow("#review");
-await inspect("review-en");
-assert.equal(await sign(), "seals-broken");
-await follow("#next");
-await follow("#refresh");
+await follow(page, "#review");
+await inspect(page, "board-review-en");
+assert.equal(await signCount(page), "seals-broken");
+await follow(page, "#next");
+await follow(page, "#refresh");
 assert.equal(await page.locator(`#open a[href$="/${broken.unit.station}/1"]`).count(), 0);
-
-const audit = readAudit();
+const audit = readAudit(2);
 assert.equal(audit.units_counted, 3);
 assert.equal(await page.locator("#open a").count(), audit.units - 3);
-assert.deepEqual(errors, []);
-await browser.close();
-board.kill();
+
+// The remaining bags hold the votes in the opposite order, so the audit fails.
+await countRemainingUnits(page, (bag) => [...countsOf(bag)].reverse(), "");
+assert.equal(readAudit(1).decision, "not-confirmed");
+const seal = "record draft seal results demo --by cec --by university --yes --out seal.cbor".split(" ");
+assert.match(tamga(0, ...seal), /The paper audit has not confirmed the outcome/);
+const central = await startConsole("cec");
+await central.waitForSelector("#board #paper-audit[data-decision=not-confirmed]");
+assert.ok(await central.isVisible(`[data-station="${shown.unit.station}"][data-problem=audit-differs]`));
+await inspect(central, "console-stations", [1280]);
+await visit(central, "/en/next/seal/results");
+assert.match(await central.innerText("#warnings"), /The paper audit has not confirmed the outcome/);
+await visit(central, "/en/paper-audit");
+await inspect(central, "console-failed", [1280]);
+await follow(central, "#recounts");
+assert.ok(await central.isChecked(`input[name=place][value="${shown.unit.station}-1"]`));
+await central.fill("#number", "7");
+await central.fill("#text", "Recount the units whose ballots differ.");
+await inspect(central, "console-recounts", [1280]);
+await follow(central, "#review");
+await signDraft(central);
+await waitUntilRecorded(central);
+await visit(central, "/en");
+assert.ok(await central.isVisible(`[data-station="${shown.unit.station}"][data-problem=protocol-missing]`));
+const disputed = await central.locator("[data-problem=audit-differs]").evaluateAll((rows) => rows.map((row) => row.dataset.station));
+assert.deepEqual(disputed, [String(broken.unit.station)]);
+await finish();

@@ -1,5 +1,5 @@
-//! A paper audit on real nodes: the organisations use the commands, and a board counts in a browser
-//! (`tests/browser/audit-board.mjs`). With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
+//! Paper audits on real nodes, played in a browser by the stories in `tests/browser/`. With `TAMGA_GALLERY=1`,
+//! screenshots are saved in `target/browser/`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -15,6 +15,17 @@ use tamga_tests::program::tamga;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn a_board_counts_the_drawn_ballots_in_a_browser() {
+    play_story(4, "audit-board.mjs").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
+async fn boards_with_their_own_keys_put_a_slip_right_and_confirm_the_outcome() {
+    play_story(5, "audit-second-count.mjs").await;
+}
+
+/// Runs a small presidential election up to its paper audit, and then the script `story`.
+async fn play_story(rules: u32, story: &str) {
     let browser = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser");
     let chromium = tools::chromium();
     let tamga = tamga();
@@ -23,6 +34,7 @@ async fn a_board_counts_the_drawn_ballots_in_a_browser() {
     let mut options =
         Options::from(Arguments { scale: 0.0005, nodes: 3, seed: 2025, report: None, dir, serve: true, rate: None });
     options.election = ElectionKind::President;
+    options.rules = rules;
     options.manual_audit = true;
 
     let verdict = OnceLock::new();
@@ -30,8 +42,9 @@ async fn a_board_counts_the_drawn_ballots_in_a_browser() {
         while verdict.get().is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
+        assert_eq!(verdict.get(), Some(&true));
         let mut command = tokio::process::Command::new("node");
-        command.arg(browser.join("audit-board.mjs")).arg(tamga).arg(folder.path().join("round-1")).arg(chromium);
+        command.arg(browser.join(story)).arg(tamga).arg(folder.path().join("round-1")).arg(chromium);
         command.arg(browser.join("../../target/browser")).kill_on_drop(true).status().await.unwrap()
     };
     let console = Console::default();

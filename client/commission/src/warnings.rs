@@ -49,13 +49,14 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     warnings
 }
 
-/// Says why the paper audit has not confirmed the outcome. Returns `None` if it has, and before rules version 4, which
-/// introduced it.
-pub(crate) fn describe_unconfirmed_audit(state: &State, language: Language) -> Option<&'static str> {
-    match tamga_paper_audit::status(state).map(|status| status.decision) {
-        Some(Decision::Confirmed) => None,
-        Some(decision) => Some(words::explanation(language, decision)),
-        None => (state.rules() >= 4).then_some(language.say("no paper audit has been planned")),
+/// Says why the paper audit has not confirmed every constituency's outcome. Returns `None` if it has, and before rules
+/// version 4, which introduced it.
+pub(crate) fn describe_unconfirmed_audit(state: &State, language: Language) -> Option<String> {
+    match tamga_paper_audit::status(state) {
+        Some(status) if status.confirms_everything() => None,
+        Some(status) if status.decision == Decision::Confirmed => Some(words::coverage(language, &status)),
+        Some(status) => Some(words::summary(language, &status)),
+        None => (state.rules() >= 4).then(|| language.say("no paper audit has been planned").to_owned()),
     }
 }
 

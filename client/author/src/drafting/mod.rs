@@ -21,6 +21,8 @@ mod batch;
 mod error;
 mod keys;
 mod opening;
+#[doc(hidden)]
+pub mod paper_audit;
 mod preview;
 mod protocol;
 mod roll;

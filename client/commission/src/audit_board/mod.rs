@@ -1,35 +1,44 @@
 //! The pages on which an audit board enters and signs its count of a unit's paper ballots.
 //!
-//! The board counts blind: no page shows a unit's reported figures before its count is signed. Hidden counts and the
-//! unit's audit code stay in the browser's form, and are never stored or sent to a node.
+//! The board counts blind: no page shows a unit's reported figures, or another board's, before the count is signed.
+//! Hidden counts and the unit's audit code stay in the browser's form, and are never stored or sent to a node.
 //!
 //! | file | contents |
 //! |---|---|
-//! | `sheet` | the fields that one unit needs, and how they become an audit count |
+//! | `view` | the units and piles that this board may count |
+//! | `sheet` | the fields that one unit needs, their checks, and how they become an audit count |
 //! | `pages` | the list of units, the form, the review and the finding |
+//! | `keys`, `members` | the members' own keys, and the page that creates them |
 
+#[doc(hidden)]
+pub mod keys;
+mod members;
 mod pages;
 mod sheet;
+#[cfg(test)]
+pub(crate) mod tests;
+mod view;
 
 use axum::Router;
 use axum::extract::{Path, State as Shared};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
+use keys::{BoardKeyError, KeyFolder};
 use parking_lot::Mutex;
 use sheet::CountSheet;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Passphrases};
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::AuditCount;
+use tamga_ledger::kinds::{AuditCount, PileCount};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_paper_audit::{AuditStatus, remaining_units, status};
 use tamga_station::pages::kit::{FormData, PageLanguage, redirect, stylesheet};
 use tamga_words::Language;
+use view::{AuditView, BoardView, Task, spans_two_organisations};
 
-/// The board's access to the ledger. Both methods may block, and return errors as text in the given language.
+/// The board's access to the ledger. All methods may block, and return errors as text in the given language.
 pub trait BoardLedger: Send + Sync {
     /// Returns the audited state at the latest published checkpoint.
     ///
@@ -48,77 +57,85 @@ pub trait BoardLedger: Send + Sync {
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String>;
+
+    /// Like [`submit`](Self::submit), for a count under a plan that has a method (rules version 5).
+    ///
+    /// # Errors
+    /// Fails unless a node confirms that the count was accepted. The default implementation always fails.
+    fn submit_piles(
+        &self,
+        _unit: UnitId,
+        _count: &PileCount,
+        _keys: &[(PublicKey, Key)],
+        language: Language,
+    ) -> Result<(), String> {
+        Err(language.say("This program cannot submit counts under this plan.").to_owned())
+    }
 }
 
-/// An organisation on the audit board. Its key is unlocked only while it signs.
+/// A member of the audit board. Their key is unlocked only while it signs.
 pub struct BoardMember {
-    /// The organisation's name in the ledger.
+    /// The name of the member's organisation in the ledger.
     pub organisation: String,
-    /// The organisation's record key.
+    /// The key that the organisation has delegated to the member or, if the plan has no method, its record key.
     pub key: KeyFile,
 }
 
 /// Returns the routes for the audit board's pages. Mount them behind the access check of a
 /// [`tamga_station::pages::kit::LocalServer`]. `state` is the judging state most recently read from `ledger`.
 pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>) -> Router {
-    let board = Board { ledger, members, view: Mutex::new(Arc::new(AuditView::new(state))), signed: Mutex::default() };
+    router(Board::new(ledger, state, members, None))
+}
+
+/// Like [`board_pages`], for a board whose members create their own keys in `folder`.
+///
+/// # Errors
+/// Fails if the folder or one of its keys cannot be read.
+#[doc(hidden)]
+pub fn board_pages_with_folder(
+    ledger: Box<dyn BoardLedger>,
+    state: State,
+    folder: KeyFolder,
+) -> Result<Router, BoardKeyError> {
+    let members = folder.members()?;
+    Ok(router(Board::new(ledger, state, members, Some(folder))))
+}
+
+fn router(board: Board) -> Router {
     Router::new()
         .route("/board.css", get(async || stylesheet(include_str!("board.css"))))
         .route("/{language}", get(show_list).post(refresh_list))
+        .route("/{language}/members", get(show_members).post(post_member))
+        .route("/{language}/members/{key}", get(download_request))
         .route("/{language}/count/{plan}/{station}/{unit}", get(show_count).post(post_count))
+        .route("/{language}/count/{plan}/{station}/{unit}/finding", get(show_finding))
         .with_state(Arc::new(board))
-}
-
-/// A unit to be counted under an audit plan. The plan is identified by its entry number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Task {
-    unit: UnitId,
-    plan_leaf: u64,
-}
-
-impl Task {
-    fn path(self) -> String {
-        format!("/count/{}/{}/{}", self.plan_leaf, self.unit.station, self.unit.unit)
-    }
-}
-
-/// The state of the paper audit, as of the last checkpoint that the audit board read.
-struct AuditView {
-    state: State,
-    status: Option<AuditStatus>,
-    /// The units that still have to be counted for the paper audit.
-    open: BTreeSet<Task>,
-}
-
-impl AuditView {
-    fn new(state: State) -> Self {
-        let status = status(&state);
-        let mut open = BTreeSet::new();
-        for audit in status.iter().flat_map(|status| &status.constituencies) {
-            open.extend(
-                remaining_units(&state, audit).into_iter().map(|unit| Task { unit, plan_leaf: audit.plan_leaf }),
-            );
-        }
-        Self { state, status, open }
-    }
 }
 
 struct Board {
     ledger: Box<dyn BoardLedger>,
-    members: Vec<BoardMember>,
-    view: Mutex<Arc<AuditView>>,
-    /// This audit board's counts that a node has accepted. They might not have been published yet.
-    signed: Mutex<BTreeSet<Task>>,
+    folder: Option<KeyFolder>,
+    view: Mutex<BoardView>,
 }
 
 impl Board {
-    fn view(&self) -> Arc<AuditView> {
-        Arc::clone(&self.view.lock())
+    fn new(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>, folder: Option<KeyFolder>) -> Self {
+        let view = BoardView {
+            audit: Arc::new(AuditView::new(state)),
+            members: members.into_iter().map(Arc::new).collect(),
+            signed: BTreeSet::new(),
+            has_key_folder: folder.is_some(),
+        };
+        Self { ledger, folder, view: Mutex::new(view) }
+    }
+
+    fn view(&self) -> BoardView {
+        self.view.lock().clone()
     }
 
     fn refresh(&self, language: Language) -> Result<(), String> {
-        let view = AuditView::new(self.ledger.read(language)?);
-        *self.view.lock() = Arc::new(view);
+        let audit = AuditView::new(self.ledger.read(language)?);
+        self.view.lock().audit = Arc::new(audit);
         Ok(())
     }
 
@@ -126,53 +143,82 @@ impl Board {
     /// the form.
     fn handle_count(&self, task: Task, mut form: FormData, language: Language) -> Response {
         let view = self.view();
-        let Some(sheet) = CountSheet::new(&view.state, task) else { return redirect(language, "") };
-        if sheet.is_recorded() || self.signed.lock().contains(&task) {
-            return pages::render_finding(&view, task, language);
-        }
+        let Some(sheet) = CountSheet::new(&view, task) else { return redirect(language, &task.finding_path()) };
         let step = form.text("step").to_owned();
         let entry = if ["review", "sign"].contains(&step.as_str()) { sheet.read(&mut form, language) } else { None };
         let Some(entry) = entry else { return pages::render_form(&view, &sheet, &form, language) };
-        if step == "sign" && self.sign(task, &entry.count, &mut form, language) {
-            return redirect(language, &task.path());
-        }
-        pages::render_review(&view, &sheet, &entry, &self.members, &form, language)
-    }
-
-    /// Signs and submits a count, and returns whether it was accepted. If not, `form` says why.
-    fn sign(&self, task: Task, count: &AuditCount, form: &mut FormData, language: Language) -> bool {
-        if !form.has("independent") {
-            form.reject("independent", language.say("A member of this station's commission may not audit it."));
-        }
-        let mut keys = Vec::new();
-        for (index, member) in self.members.iter().enumerate() {
-            let field = format!("passphrase{index}");
-            match member.key.unlock(&Passphrases::fixed(form.get(&field).unwrap_or_default())) {
-                Ok(key) => keys.push((member.key.public_key(), key)),
-                Err(error) => form.reject(&field, language.translate_error(&error)),
+        if step == "sign"
+            && let Some(keys) = unlock_signers(&view, &sheet, &mut form, language)
+        {
+            match self.submit(&sheet, &entry.count, &keys, language) {
+                Ok(()) => return redirect(language, &task.finding_path()),
+                Err(error) => form.reject("", error),
             }
         }
-        if form.has_errors() {
-            return false;
-        }
-        let submitted = self.ledger.submit(task.unit, count, &keys, language);
-        match &submitted {
-            Ok(()) => drop(self.signed.lock().insert(task)),
-            Err(error) => form.reject("", error.as_str()),
+        pages::render_review(&view, &sheet, &entry, &form, language)
+    }
+
+    fn submit(
+        &self,
+        sheet: &CountSheet<'_>,
+        count: &AuditCount,
+        keys: &[(PublicKey, Key)],
+        language: Language,
+    ) -> Result<(), String> {
+        let task = sheet.assignment.task;
+        let piles = sheet.assignment.piles.iter().copied();
+        let submitted = if sheet.has_method() {
+            self.ledger.submit_piles(task.unit, &PileCount::new(count.clone(), piles.clone().collect()), keys, language)
+        } else {
+            self.ledger.submit(task.unit, count, keys, language)
+        };
+        if submitted.is_ok() {
+            self.view.lock().signed.extend(piles.map(|pile| (task, pile)));
         }
         // If this fails, the pages show the earlier checkpoint, and the list offers to try again.
         let _ = self.refresh(language);
-        submitted.is_ok()
+        submitted
     }
 }
 
+/// Unlocks the keys that sign a count. If that fails, or the signers are not a valid board, `form` says why.
+fn unlock_signers(
+    view: &BoardView,
+    sheet: &CountSheet<'_>,
+    form: &mut FormData,
+    language: Language,
+) -> Option<Vec<(PublicKey, Key)>> {
+    if !form.has("independent") {
+        form.reject("independent", language.say("A member of this station's commission may not audit it."));
+    }
+    let mut signers = view.signers(sheet.assignment.task);
+    // An absent member leaves their field empty. Record keys may be unencrypted, so they always sign.
+    signers.retain(|(field, member)| !sheet.has_method() || member.key.is_clear() || !form.text(field).is_empty());
+    if !spans_two_organisations(signers.iter().map(|(_, member)| *member)) {
+        form.reject("", language.say("Members of at least two organisations must sign."));
+    }
+    let mut keys = Vec::new();
+    for (field, member) in signers {
+        match member.key.unlock(&Passphrases::fixed(form.get(&field).unwrap_or_default())) {
+            Ok(key) => keys.push((member.key.public_key(), key)),
+            Err(error) => form.reject(&field, language.translate_error(&error)),
+        }
+    }
+    (!form.has_errors()).then_some(keys)
+}
+
+type SharedBoard = Shared<Arc<Board>>;
 type CountPath = Path<(String, u64, u32, u32)>;
 
-async fn show_list(Shared(board): Shared<Arc<Board>>, PageLanguage(language): PageLanguage) -> Response {
+fn parse_task(Path((_, plan_leaf, station, unit)): CountPath) -> Task {
+    Task { unit: UnitId { station, unit }, plan_leaf }
+}
+
+async fn show_list(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
     pages::render_list(&board.view(), None, language)
 }
 
-async fn refresh_list(Shared(board): Shared<Arc<Board>>, PageLanguage(language): PageLanguage) -> Response {
+async fn refresh_list(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
     run_blocking(move || match board.refresh(language) {
         Ok(()) => redirect(language, ""),
         Err(error) => pages::render_list(&board.view(), Some(&error), language),
@@ -180,17 +226,33 @@ async fn refresh_list(Shared(board): Shared<Arc<Board>>, PageLanguage(language):
     .await
 }
 
-async fn show_count(board: Shared<Arc<Board>>, language: PageLanguage, path: CountPath) -> Response {
+async fn show_members(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
+    members::render(&board.view(), &FormData::default(), language)
+}
+
+async fn post_member(Shared(board): SharedBoard, PageLanguage(language): PageLanguage, form: FormData) -> Response {
+    run_blocking(move || board.add_member(form, language)).await
+}
+
+async fn download_request(Shared(board): SharedBoard, Path((_, key)): Path<(String, String)>) -> Response {
+    run_blocking(move || board.download_request(&key).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())).await
+}
+
+async fn show_count(board: SharedBoard, language: PageLanguage, path: CountPath) -> Response {
     post_count(board, language, path, FormData::default()).await
 }
 
 async fn post_count(
-    Shared(board): Shared<Arc<Board>>,
+    Shared(board): SharedBoard,
     PageLanguage(language): PageLanguage,
-    Path((_, plan_leaf, station, unit)): CountPath,
+    path: CountPath,
     form: FormData,
 ) -> Response {
-    run_blocking(move || board.handle_count(Task { unit: UnitId { station, unit }, plan_leaf }, form, language)).await
+    run_blocking(move || board.handle_count(parse_task(path), form, language)).await
+}
+
+async fn show_finding(Shared(board): SharedBoard, PageLanguage(language): PageLanguage, path: CountPath) -> Response {
+    pages::render_finding(&board.view(), parse_task(path), language)
 }
 
 async fn run_blocking(work: impl FnOnce() -> Response + Send + 'static) -> Response {

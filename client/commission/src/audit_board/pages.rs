@@ -1,33 +1,45 @@
 //! Renders the audit board's pages.
 
-use super::sheet::{BoardEntry, CountSheet, Pile};
-use super::{AuditView, BoardMember, Task};
+use super::members::MEMBERS_PATH;
+use super::sheet::{BoardEntry, CountSheet, Pile, QUERIED_FIELD};
+use super::view::{Assignment, BoardView, Task};
+use crate::service::fingerprint;
 use axum::response::Response;
 use maud::{Markup, html};
 use tamga_ledger::kinds::BallotCondition;
-use tamga_paper_audit::{Decision, Finding, UnitCount, words};
-use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, url};
+use tamga_ledger::state::RecordedAuditCount;
+use tamga_paper_audit::{Decision, Finding, words};
+use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, redirect, url};
 use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
-fn render_page(view: &AuditView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
-    let election = view.state.election();
+pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
+    let election = view.state().election();
     let name = election.map(|election| language.select(&election.title.ky, &election.title.ru, &election.title.en));
-    Layout::new(language, path, title)
+    let mut layout = Layout::new(language, path, title)
         .place(html! { (name.unwrap_or_default()) })
         .link("", language.say("Paper audit"))
         .rehearsal(election.is_some_and(|election| election.real != 1))
-        .stylesheet("/board.css")
-        .render(&html! { h1 { (title) } (main) })
+        .stylesheet("/board.css");
+    if view.has_key_folder {
+        layout = layout.link(MEMBERS_PATH, language.say("Members of the board"));
+    }
+    layout.render(&html! { h1 { (title) } (main) })
 }
 
 /// Returns the station's name, followed by the unit's number.
-fn unit_title(view: &AuditView, task: Task) -> String {
-    let station = view.state.definition().station(task.unit.station);
+fn unit_title(view: &BoardView, task: Task) -> String {
+    let station = view.state().definition().station(task.unit.station);
     format!("{} ({})", station.map_or("", |station| station.title.as_str()), task.unit)
 }
 
-fn refresh_button(language: Language) -> Markup {
+pub(super) fn organisation_title<'a>(view: &'a BoardView, name: &'a str, language: Language) -> &'a str {
+    let mut organisations = view.state().election().into_iter().flat_map(|election| &election.organisations);
+    let known = organisations.find(|one| one.name == name);
+    known.map_or(name, |one| language.select(&one.title.ky, &one.title.ru, &one.title.en))
+}
+
+pub(super) fn refresh_button(language: Language) -> Markup {
     html! {
         form method="post" action=(url(language, "")) {
             button #refresh .quiet { (language.say("Read the ledger again")) }
@@ -35,32 +47,53 @@ fn refresh_button(language: Language) -> Markup {
     }
 }
 
-fn audit_state(view: &AuditView, language: Language) -> Markup {
-    let Some(status) = &view.status else { return notice(language.say("No paper audit has been planned yet.")) };
+fn audit_state(view: &BoardView, language: Language) -> Markup {
+    let Some(status) = &view.audit.status else { return notice(language.say("No paper audit has been planned yet.")) };
     html! {
         p #decision .notice.bad[status.decision >= Decision::DrawMore] data-decision=(status.decision.slug()) {
-            strong { (words::decision(language, status.decision)) ". " }
-            (words::explanation(language, status.decision)) " "
-            (say!(
-                language,
-                "Units counted: {counted}. Risk: {risk}.",
-                counted = status.units_counted().len(),
-                risk = words::risk(language, status.risk_ppm())
-            ))
+            strong { (words::headline(language, status)) ". " } (words::summary(language, status))
         }
     }
 }
 
-pub(super) fn render_list(view: &AuditView, error: Option<&str>, language: Language) -> Response {
+pub(super) fn render_list(view: &BoardView, error: Option<&str>, language: Language) -> Response {
+    let assignments = view.assignments();
+    let elsewhere = view.units_for_other_boards(&assignments);
+    let (optional, required): (Vec<_>, Vec<_>) = assignments.values().partition(|one| one.is_optional);
+    let render_units = |id: &str, units: &[&Assignment]| {
+        html! {
+            ul.units id=(id) { @for one in units {
+                li {
+                    a href=(url(language, &one.task.path())) { (unit_title(view, one.task)) }
+                    @if one.is_second { " · " strong.second { (language.say("second count")) } }
+                }
+            } }
+        }
+    };
     let main = html! {
         @if let Some(error) = error { (error_notice(error)) }
         (audit_state(view, language))
         (refresh_button(language))
-        @if !view.open.is_empty() {
-            h2 { (say!(language, "Units to count: {units}", units = view.open.len())) }
-            ul #open {
-                @for task in &view.open { li { a href=(url(language, &task.path())) { (unit_title(view, *task)) } } }
+        @if !required.is_empty() {
+            h2 { (say!(language, "Units to count: {units}", units = required.len())) }
+            (render_units("open", &required))
+        }
+        @if !optional.is_empty() {
+            h2 { (language.say("Count these only if the organisations ask for it")) }
+            (render_units("optional", &optional))
+        }
+        @if elsewhere > 0 {
+            p #elsewhere {
+                (say!(
+                    language,
+                    "Units that this board cannot count: {units}. Two organisations must assign a unit to members of \
+                     the board, and a second count needs another board.",
+                    units = elsewhere
+                ))
             }
+        }
+        @if view.has_key_folder && assignments.is_empty() {
+            p { a.button href=(url(language, MEMBERS_PATH)) { (language.say("Members of the board")) } }
         }
     };
     render_page(view, "", language.say("Paper audit"), language, &main)
@@ -83,12 +116,19 @@ fn pile_title(pile: &Pile<'_>, language: Language) -> String {
     }
 }
 
-pub(super) fn render_form(view: &AuditView, sheet: &CountSheet<'_>, form: &FormData, language: Language) -> Response {
+pub(super) fn render_form(view: &BoardView, sheet: &CountSheet<'_>, form: &FormData, language: Language) -> Response {
+    let task = sheet.assignment.task;
     let option =
         |condition: BallotCondition| ((condition as u8).to_string(), condition_label(condition, language).to_owned());
     let conditions = [BallotCondition::Intact, BallotCondition::BallotsMissing, BallotCondition::SealsBroken];
     let main = html! {
+        @if sheet.assignment.is_second {
+            p #second .notice { (language.say("This is a second count. Do not ask for the first board's figures.")) }
+        }
         p { (language.say("Count without looking at the protocol. Leave a field empty if it has no ballots.")) }
+        @if view.state().definition().constituencies().len() > 1 {
+            p { (language.say("Count only the ballots of the constituencies below.")) }
+        }
         form method="post" autocomplete="off" {
             (form.render_errors(language))
             @let label = language.say("Condition of the ballots");
@@ -105,6 +145,11 @@ pub(super) fn render_form(view: &AuditView, sheet: &CountSheet<'_>, form: &FormD
                 @let hint = language.say("Count this again from the station's papers.");
                 (FormField::number("line", &label).hint(hint).state(form))
             }
+            @if form.has(QUERIED_FIELD) {
+                input type="hidden" name=(QUERIED_FIELD) value=(form.text(QUERIED_FIELD));
+                @let label = language.say("We have counted both again, and they really differ");
+                (FormField::checkbox("recounted", label).state(form))
+            }
             @if sheet.has_hidden_cells() {
                 (FormField::text("code", language.say("Audit code"))
                     .hint(language.say("The sheet with this code is sealed with the ballots."))
@@ -114,7 +159,7 @@ pub(super) fn render_form(view: &AuditView, sheet: &CountSheet<'_>, form: &FormD
             button #review name="step" value="review" { (language.say("Review before signing")) }
         }
     };
-    render_page(view, &sheet.task.path(), &unit_title(view, sheet.task), language, &main)
+    render_page(view, &task.path(), &unit_title(view, task), language, &main)
 }
 
 fn review_pile(pile: &Pile<'_>, counts: &[u64], is_mismatch: bool, language: Language) -> Markup {
@@ -136,14 +181,19 @@ fn review_pile(pile: &Pile<'_>, counts: &[u64], is_mismatch: bool, language: Lan
 }
 
 pub(super) fn render_review(
-    view: &AuditView,
+    view: &BoardView,
     sheet: &CountSheet<'_>,
     entry: &BoardEntry,
-    members: &[BoardMember],
     form: &FormData,
     language: Language,
 ) -> Response {
+    let task = sheet.assignment.task;
     let condition = BallotCondition::from_number(entry.count.condition).unwrap_or(BallotCondition::Intact);
+    let consequence = if sheet.has_method() {
+        language.say("This counts as the largest possible error, so more units may have to be counted.")
+    } else {
+        language.say("This counts as the largest possible error, and usually leads to a full count.")
+    };
     let main = html! {
         (form.render_errors(language))
         p { strong { (condition_label(condition, language)) } }
@@ -153,9 +203,12 @@ pub(super) fn render_review(
         @if let Some(label) = sheet.line_label(language).filter(|_| condition == BallotCondition::Intact) {
             p { (label) ": " strong { (entry.count.line) } }
         }
-        @if condition != BallotCondition::Intact || !entry.count.mismatches.is_empty() {
-            p.waits { (language.say("This counts as the largest possible error, and usually leads to a full count.")) }
+        @if entry.is_unbalanced {
+            p #unbalanced .notice.bad {
+                (language.say("This figure does not fit the number of ballots. Sign only if both are right."))
+            }
         }
+        @if condition != BallotCondition::Intact || !entry.count.mismatches.is_empty() { p.waits { (consequence) } }
         h2 { (language.say("Signatures of the board")) }
         p { (language.say("A signed count is final. It does not replace the protocol.")) }
         form method="post" autocomplete="off" {
@@ -164,50 +217,58 @@ pub(super) fn render_review(
             }
             @let label = language.say("None of us is a member of this station's commission");
             (FormField::checkbox("independent", label).state(form))
-            @for (index, member) in members.iter().enumerate() {
-                @let label = say!(language, "Passphrase of {organisation}", organisation = member.organisation);
-                (FormField::password(&format!("passphrase{index}"), &label).state(form))
+            @for (field, member) in view.signers(task) {
+                @let organisation = organisation_title(view, &member.organisation, language);
+                @let label = say!(language, "Passphrase of {organisation}", organisation);
+                (FormField::password(&field, &label).hint(&fingerprint(&member.key.public_key())).state(form))
             }
             button #sign name="step" value="sign" { (language.say("Sign and submit the count")) }
             " "
             button #edit .quiet name="step" value="edit" { (language.say("Change the figures")) }
         }
     };
-    render_page(view, &sheet.task.path(), &unit_title(view, sheet.task), language, &main)
+    render_page(view, &task.path(), &unit_title(view, task), language, &main)
 }
 
-/// Renders the page for a unit whose audit count has been signed. Once the count is published, the page shows its
+/// Renders the page for a unit whose count this board has signed. Once the count is published, the page shows its
 /// findings.
-pub(super) fn render_finding(view: &AuditView, task: Task, language: Language) -> Response {
-    let audits = view.status.iter().flat_map(|status| &status.constituencies);
-    let counts: Vec<(u32, &UnitCount)> = audits
-        .filter(|audit| audit.plan_leaf == task.plan_leaf)
-        .filter_map(|audit| {
-            let sampled = audit.sample.iter().find(|sampled| sampled.unit == task.unit)?;
-            Some((audit.constituency, sampled.count.as_ref()?))
-        })
-        .collect();
-    let wording = TextOptions::for_election(view.state.definition(), language);
-    let main = html! {
-        @if let Some((_, first)) = counts.first() {
-            p #recorded {
-                @let board = first.board.join(", ");
-                (say!(language, "The count is recorded in entry {leaf}, signed by {board}.", leaf = first.leaf, board))
-            }
-            ul {
-                @for (constituency, count) in &counts {
-                    li data-finding=(count.finding.slug()) {
-                        @if !wording.omits(*constituency) { (language.say("Constituency")) " " (constituency) ": " }
-                        (words::finding(language, Some(count.finding)))
-                    }
-                }
-            }
-            (audit_state(view, language))
-        } @else {
+pub(super) fn render_finding(view: &BoardView, task: Task, language: Language) -> Response {
+    let content = if view.awaits_publication(task) {
+        html! {
             (notice(language.say("The count has been accepted, and is waiting to be published.")))
             (refresh_button(language))
         }
+    } else if let Some(count) = view.own_counts(task).pop() {
+        render_recorded(view, task, count, language)
+    } else {
+        return redirect(language, "");
+    };
+    let main = html! {
+        (content)
         p { a #next .button href=(url(language, "")) { (language.say("Back to the list of units")) } }
     };
-    render_page(view, &task.path(), &unit_title(view, task), language, &main)
+    render_page(view, &task.finding_path(), &unit_title(view, task), language, &main)
+}
+
+fn render_recorded(view: &BoardView, task: Task, count: &RecordedAuditCount, language: Language) -> Markup {
+    let audits = view.audit.status.iter().flat_map(|status| &status.constituencies);
+    let audits = audits.filter(|audit| audit.plan_leaf == task.plan_leaf && count.covers(audit.constituency));
+    let findings =
+        audits.filter_map(|audit| Some((audit.constituency, audit.sample.iter().find(|one| one.unit == task.unit)?)));
+    let board: Vec<&str> = count.board.iter().map(|name| organisation_title(view, name, language)).collect();
+    let board = board.join(", ");
+    let wording = TextOptions::for_election(view.state().definition(), language);
+    html! {
+        p #recorded {
+            (say!(language, "The count is recorded in entry {leaf}, signed by {board}.", leaf = count.leaf, board))
+        }
+        ul { @for (constituency, sampled) in findings {
+            @let finding = sampled.count.as_ref().map(|count| count.finding.slug());
+            li data-finding=[if sampled.needs_second_count { Some("impossible") } else { finding }] {
+                @if !wording.omits(constituency) { (language.say("Constituency")) " " (constituency) ": " }
+                (words::unit_finding(language, sampled))
+            }
+        } }
+        (audit_state(view, language))
+    }
 }

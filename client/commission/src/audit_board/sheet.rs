@@ -1,13 +1,20 @@
 //! The figures that a board has to enter for one unit, and how they become an [`AuditCount`].
+//!
+//! The checks compare the board's figures only with each other. No error states the expected figure, because a board
+//! would copy it instead of counting again.
 
-use super::Task;
+use super::view::{Assignment, BoardView, Task};
 use tamga_author::counting::AuditCode;
+use tamga_ledger::commitment;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{AuditCount, BallotCondition, Constituency};
 use tamga_ledger::state::{PaperAudit, State};
 use tamga_paper_audit::majority_line;
 use tamga_station::pages::kit::FormData;
-use tamga_words::{Language, say};
+use tamga_words::Language;
+
+/// The field that holds the ballots and the line about which the form has already asked.
+pub(super) const QUERIED_FIELD: &str = "queried";
 
 /// A unit's paper ballots for one constituency.
 pub(super) struct Pile<'a> {
@@ -41,9 +48,9 @@ impl Pile<'_> {
         let counts: Vec<Option<u32>> = self.fields(language).map(|(name, _)| read_field(&name)).collect();
         let total = form.number(&self.total_field(), language)?;
         let counts: Vec<u64> = counts.into_iter().map(|count| count.map(u64::from)).collect::<Option<_>>()?;
-        let sum: u64 = counts.iter().sum();
-        if sum != u64::from(total) {
-            form.reject(&self.total_field(), say!(language, "The figures above add up to {sum}. Count again.", sum));
+        if counts.iter().sum::<u64>() != u64::from(total) {
+            let error = language.say("The figures above do not add up to this total. Check each one, and count again.");
+            form.reject(&self.total_field(), error);
             return None;
         }
         Some(counts)
@@ -52,7 +59,7 @@ impl Pile<'_> {
 
 /// The piles of ballots and other figures that the board has to count in one unit.
 pub(super) struct CountSheet<'a> {
-    pub(super) task: Task,
+    pub(super) assignment: Assignment,
     /// The piles of ballots to count. The shown constituency's pile comes first, then the hidden cells' piles in
     /// ascending order.
     pub(super) piles: Vec<Pile<'a>>,
@@ -66,22 +73,28 @@ pub(super) struct BoardEntry {
     /// The vote counts for each pile of ballots, including piles whose counts are hidden. Empty unless the ballots are
     /// intact.
     pub(super) piles: Vec<Vec<u64>>,
+    /// Whether the ballots and the line disagree, and the board has said that both are right.
+    pub(super) is_unbalanced: bool,
 }
 
 impl<'a> CountSheet<'a> {
-    /// Creates the count sheet for a task. Returns `None` if the dice roll that seeds the paper audit's sample has not
-    /// been recorded yet, or if the audit plan does not cover the unit.
-    pub(super) fn new(state: &'a State, task: Task) -> Option<Self> {
-        let audit = state.paper_audits().iter().find(|audit| audit.leaf == task.plan_leaf && audit.seed.is_some())?;
+    /// Creates the count sheet for a task. Returns `None` unless the audit needs a count that this board may sign.
+    pub(super) fn new(view: &'a BoardView, task: Task) -> Option<Self> {
+        let assignment = view.assignments().remove(&task)?;
+        let state = view.state();
+        let audit = view.plan(task)?;
         let frozen = audit.frozen.units.get(&task.unit)?;
+        let hidden = frozen.cells.iter().map(|cell| (cell.constituency, Some(cell.commitment)));
+        let needed = [(frozen.shown, None)].into_iter().chain(hidden).filter(|one| assignment.piles.contains(&one.0));
         let pile =
-            |number, commitment| Some(Pile { constituency: state.definition().constituency(number)?, commitment });
-        let hidden = frozen.cells.iter().filter_map(|cell| pile(cell.constituency, Some(cell.commitment)));
-        Some(Self { task, piles: pile(frozen.shown, None).into_iter().chain(hidden).collect(), state, audit })
+            |(number, commitment)| Some(Pile { constituency: state.definition().constituency(number)?, commitment });
+        let piles = needed.filter_map(pile).collect();
+        Some(Self { assignment, piles, state, audit })
     }
 
-    pub(super) fn is_recorded(&self) -> bool {
-        self.audit.counts.contains_key(&self.task.unit)
+    /// Returns whether the plan has a method, so that delegated keys sign and only some piles may be needed.
+    pub(super) const fn has_method(&self) -> bool {
+        self.audit.method.is_some()
     }
 
     pub(super) fn has_hidden_cells(&self) -> bool {
@@ -100,7 +113,8 @@ impl<'a> CountSheet<'a> {
 
     /// Returns the names of all fields, so that the review page can carry their values along.
     pub(super) fn field_names(&self) -> Vec<String> {
-        let mut names = ["condition", "line", "code", "no-code"].map(str::to_owned).to_vec();
+        let mut names =
+            ["condition", "line", QUERIED_FIELD, "recounted", "code", "no-code"].map(str::to_owned).to_vec();
         for pile in &self.piles {
             names.extend(pile.fields(Language::En).map(|(name, _)| name));
             names.push(pile.total_field());
@@ -122,34 +136,48 @@ impl<'a> CountSheet<'a> {
             line: 0,
         };
         if condition != BallotCondition::Intact {
-            return Some(BoardEntry { count, piles: Vec::new() });
+            return Some(BoardEntry { count, piles: Vec::new(), is_unbalanced: false });
         }
         let piles: Vec<Option<Vec<u64>>> = self.piles.iter().map(|pile| pile.read(form, language)).collect();
-        if self.line_label(language).is_some() {
-            count.line = form.number("line", language).map_or(0, u64::from);
-        }
-        let code = self.read_code(form, language);
+        let line = self.line_label(language).and_then(|_| form.number("line", language)).map(u64::from);
+        // The commitment to an empty pile needs no code, and a unit without hidden ballots may never have printed one.
+        let needs_code = self.piles.iter().zip(&piles).any(|(pile, counts)| {
+            pile.commitment.is_some() && counts.as_ref().is_none_or(|counts| counts.iter().any(|count| *count > 0))
+        });
+        let code = if needs_code { self.read_code(form, language) } else { None };
         let piles: Vec<Vec<u64>> = piles.into_iter().collect::<Option<_>>()?;
         for (pile, counts) in self.piles.iter().zip(&piles) {
             let number = pile.constituency.number;
-            let Some(commitment) = pile.commitment else {
-                self.check_publishable(pile, counts, form, language);
-                count.counts.clone_from(counts);
-                continue;
-            };
-            let found = code.as_ref().and_then(|code| code.commit(number, counts).ok());
-            if found.is_none_or(|found| found.to_bytes() != commitment.0) {
-                count.mismatches.push(number);
+            match pile.commitment {
+                Some(stated) if commit(code.as_ref(), number, counts) == Some(stated) => {}
+                Some(_) => count.mismatches.push(number),
+                None => {
+                    self.check_publishable(pile, counts, form, language);
+                    count.counts.clone_from(counts);
+                }
             }
         }
-        (!form.has_errors()).then_some(BoardEntry { count, piles })
+        count.line = line.unwrap_or(0);
+        let ballots = piles.iter().flatten().sum();
+        let is_unbalanced = line.is_some_and(|line| self.is_unbalanced(ballots, line));
+        if is_unbalanced {
+            query_line(ballots, count.line, form, language);
+        }
+        (!form.has_errors()).then_some(BoardEntry { count, piles, is_unbalanced })
+    }
+
+    /// Returns whether the line, which counts voters, differs from the ballots by more than those that voters usually
+    /// take away. If the election has several constituencies, the line may also cover piles that were not counted.
+    fn is_unbalanced(&self, ballots: u64, line: u64) -> bool {
+        let has_every_pile = self.state.definition().constituencies().len() == 1;
+        ballots > line || (has_every_pile && line - ballots > 2 + ballots / 50)
     }
 
     fn read_code(&self, form: &mut FormData, language: Language) -> Option<AuditCode> {
-        if !self.has_hidden_cells() || (form.has("no-code") && form.text("code").is_empty()) {
+        if form.has("no-code") && form.text("code").is_empty() {
             return None;
         }
-        let code = AuditCode::from_text(form.text("code"), &self.state.election_id(), self.task.unit);
+        let code = AuditCode::from_text(form.text("code"), &self.state.election_id(), self.assignment.task.unit);
         if code.is_none() {
             form.reject("code", language.say("This is not the audit code of this unit. Check each group of digits."));
         }
@@ -163,5 +191,24 @@ impl<'a> CountSheet<'a> {
             let error = language.say("These are too few ballots to publish. Report that ballots are missing.");
             form.reject(&pile.total_field(), error);
         }
+    }
+}
+
+/// Computes the commitment to a hidden pile's counts. Returns `None` if that needs the audit code, and there is none.
+fn commit(code: Option<&AuditCode>, constituency: u32, counts: &[u64]) -> Option<Digest> {
+    let is_empty = counts.iter().all(|count| *count == 0);
+    let found = if is_empty { commitment::sum(&[]) } else { code?.commit(constituency, counts).ok()? };
+    Some(Digest(found.to_bytes()))
+}
+
+/// Rejects the form until the board has confirmed exactly these figures. A stuffed or emptied bag must stay reportable.
+fn query_line(ballots: u64, line: u64, form: &mut FormData, language: Language) {
+    let figures = format!("{ballots}-{line}");
+    if !form.has("recounted") || form.text(QUERIED_FIELD) != figures {
+        form.reject(
+            "line",
+            language.say("This figure does not fit the number of ballots. Check both, and count again."),
+        );
+        form.set(QUERIED_FIELD, figures);
     }
 }

@@ -9,6 +9,7 @@ use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, State, UnitStatus};
 use tamga_ledger::verdict::Verdict;
+use tamga_paper_audit::{AuditStatus, recounts_called_for};
 use tamga_words::Language;
 
 /// A station is considered out of contact after this long without a heartbeat. Stations send a heartbeat every 30
@@ -27,6 +28,7 @@ pub(super) enum StationProblem {
     NoMajority,
     ProtocolBlocked,
     ProtocolMissing,
+    AuditDiffers,
     ProtocolFlagged,
     SurplusKeys,
     NoVoterList,
@@ -44,6 +46,7 @@ impl StationProblem {
             Self::NotClosed => "not-closed",
             Self::ProtocolBlocked => "protocol-blocked",
             Self::ProtocolMissing => "protocol-missing",
+            Self::AuditDiffers => "audit-differs",
             Self::ProtocolFlagged => "protocol-flagged",
             Self::NoMajority => "no-majority",
             Self::SurplusKeys => "surplus-keys",
@@ -61,6 +64,7 @@ impl StationProblem {
             Self::NotClosed => language.say_as("board", "Not closed"),
             Self::ProtocolBlocked => language.say_as("board", "Protocol blocked"),
             Self::ProtocolMissing => language.say_as("board", "Protocol missing"),
+            Self::AuditDiffers => language.say_as("board", "Paper audit calls for a recount"),
             Self::ProtocolFlagged => language.say_as("board", "Protocol flagged"),
             Self::NoMajority => language.say_as("board", "Too few members to sign"),
             Self::SurplusKeys => language.say_as("board", "Surplus keys"),
@@ -123,17 +127,20 @@ fn has_surplus_keys(state: &State, station: u32) -> bool {
 pub(super) fn rank_stations<'a>(
     state: &'a State,
     irregular: &BTreeMap<u64, Verdict>,
+    paper_audit: Option<&AuditStatus>,
     live: Option<&'a Board>,
     now_ms: u64,
 ) -> Vec<BoardRow<'a>> {
     let statuses = live.iter().flat_map(|board| &board.stations);
     let statuses: BTreeMap<u32, &StationStatus> = statuses.map(|status| (status.station, status)).collect();
+    let recounts = paper_audit.map(|status| recounts_called_for(state, status)).unwrap_or_default();
     let survey = Survey {
         state,
         irregular,
         legal: state.legal_at(now_ms),
         enrolled: enrolled_stations(state),
         noticed: state.protocol_notices().map(|(unit, ..)| unit).collect(),
+        disputed: recounts.iter().map(|recount| recount.unit).collect(),
         now_ms,
         service_ms: live.map_or(now_ms, |board| board.now_ms),
     };
@@ -151,6 +158,8 @@ struct Survey<'a> {
     enrolled: BTreeSet<u32>,
     /// The units that have signed a protocol during their embargo.
     noticed: BTreeSet<UnitId>,
+    /// The units whose recount the paper audit calls for.
+    disputed: BTreeSet<UnitId>,
     now_ms: u64,
     /// The current time on the enrolment service's clock, which also timestamps the heartbeats.
     service_ms: u64,
@@ -216,6 +225,7 @@ impl Survey<'_> {
             (StationProblem::NotClosed, is_over && !is_finished),
             (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
             (StationProblem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
+            (StationProblem::AuditDiffers, self.disputed.contains(&id)),
             (
                 StationProblem::ProtocolFlagged,
                 protocol.is_some_and(|one| !one.blocked && self.irregular.contains_key(&one.leaf)),

@@ -4,7 +4,7 @@
 use super::Console;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tamga_ledger::audit::{Auditor, Chunk, Finding};
 use tamga_ledger::entry::Entry;
@@ -12,6 +12,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::tree::TILE_WIDTH;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
+use tamga_paper_audit::AuditStatus;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_verify::source::SourceError;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
@@ -36,6 +37,15 @@ pub(super) struct LedgerView {
     pub(super) checked_ms: u64,
     /// The reason why the audited state is behind the ledger, or `None` if it is up to date.
     pub(super) delay: Option<Delay>,
+    /// The paper audit's status in `state`. It is slow to compute, so all pages share it.
+    pub(super) audit_status: Arc<OnceLock<Option<AuditStatus>>>,
+}
+
+impl LedgerView {
+    /// Returns the paper audit's status, or `None` if no audit has been planned.
+    pub(super) fn paper_audit(&self) -> Option<&AuditStatus> {
+        self.audit_status.get_or_init(|| tamga_paper_audit::status(&self.state)).as_ref()
+    }
 }
 
 /// The reason why the console's audited state lags behind the ledger.
@@ -110,6 +120,7 @@ impl LedgerFollower {
         let mut view = LedgerView { checked_ms: console.plan.clock.now_ms(), delay: None, ..(*shown).clone() };
         if auditor.state().size() > shown.state.size() {
             view.state = Arc::new(auditor.state().clone());
+            view.audit_status = Arc::default();
             view.irregular = Arc::new(self.irregular.clone());
             view.trust = Some(opened.trust);
         }

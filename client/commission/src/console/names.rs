@@ -7,7 +7,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, Title};
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::{RecordedAct, State};
+use tamga_ledger::state::{KeyEntry, RecordedAct, State};
 use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_verify::report::effect_word;
 use tamga_verify::words::class_word;
@@ -116,7 +116,25 @@ pub(super) fn party(state: &State, party: &Party, language: Language) -> String 
     known.map(|one| title(&one.title, language).to_owned()).unwrap_or_default()
 }
 
+pub(super) fn organisation(state: &State, name: &str, language: Language) -> String {
+    let title = party(state, &Party::Organisation(name.to_owned()), language);
+    if title.is_empty() { name.to_owned() } else { title }
+}
+
+/// Says whether a board member's key can sign counts. `registered` is its entry in the ledger, if it has one.
+pub(crate) fn describe_board_key(registered: Option<&KeyEntry>, language: Language) -> String {
+    match registered.and_then(|key| Some((key.revoked.is_some(), key.delegation()?))) {
+        Some((true, _)) => language.say("revoked").to_owned(),
+        Some((false, rights)) => say!(language, "Units assigned: {units}", units = rights.units.len()),
+        None => language.say("No units have been assigned yet").to_owned(),
+    }
+}
+
 pub(super) fn signer(state: &State, key: &KeyId, language: Language) -> String {
+    if let Some((known, rights)) = state.key(key).and_then(|known| Some((known, known.delegation()?))) {
+        let organisation = organisation(state, &rights.organisation, language);
+        return format!("{organisation}, {}, {}", language.say("member of an audit board"), fingerprint(&known.key));
+    }
     match (party_of_key(state, key), state.key(key)) {
         (Some(known), _) => party(state, &known, language),
         (None, Some(known)) => {

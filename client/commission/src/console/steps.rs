@@ -163,9 +163,9 @@ impl Planner<'_> {
         }
         // The paper audit and the appeals may lead to recounts, which the Results seal should cover.
         if state.rules() >= 4 {
-            let audit = describe_unconfirmed_audit(state, language).map(str::to_owned);
+            let audit = describe_unconfirmed_audit(state, language);
             let title = language.say("Check a sample of the paper ballots");
-            steps.push(Step::new("paper-audit", title, audit).with_command("tamga paper-audit"));
+            steps.push(Step::new("paper-audit", title, audit).with_page("/paper-audit"));
         }
         steps.push(self.appeals());
         steps.push(self.seal("seal-results", Stage::Results));

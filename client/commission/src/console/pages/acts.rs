@@ -3,7 +3,7 @@
 use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
-use super::{Routes, documents};
+use super::{Routes, documents, paper_audit};
 use crate::warnings::confirmation_notice;
 use axum::extract::{Path, Query};
 use axum::response::Response;
@@ -27,6 +27,8 @@ const LOT_CANDIDATES_MAX: usize = 12;
 enum ActKind {
     Annul,
     Recount,
+    /// One order that covers several of the units whose recount the paper audit calls for.
+    AuditRecounts,
     Extend,
     RaiseCapacity,
     Confirm,
@@ -40,10 +42,11 @@ enum ActKind {
 }
 
 /// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
-const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 12] {
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 13] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
         (ActKind::Recount, "recount", language.say("Order a recount")),
+        (ActKind::AuditRecounts, "audit-recounts", language.say("Order the audit's recounts")),
         (ActKind::Extend, "extend", language.say("Extend the voting")),
         (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
         (ActKind::Confirm, "confirm", language.say("Confirm a protocol")),
@@ -81,9 +84,13 @@ impl ActKind {
         }
     }
 
-    /// Returns whether the election's rules version has this kind of act.
+    /// Returns whether the election's rules version has this kind of act, and whether there is any occasion for it.
     fn is_offered(self, page: &Page) -> bool {
-        self != Self::Confirm || page.state().rules() >= 5
+        match self {
+            Self::Confirm => page.state().rules() >= 5,
+            Self::AuditRecounts => !paper_audit::list_recounts(page).is_empty(),
+            _ => true,
+        }
     }
 
     /// Returns the label of each field that names a candidate, and how many of those fields must be filled in.
@@ -232,6 +239,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
                 (FormField::select("constituency", language.say("Constituency"), constituencies.collect()).state(form))
                 (FormField::number("ballots", language.say("New limit on ballots")).state(form))
             }
+            ActKind::AuditRecounts => { (paper_audit::render_recount_choices(page, form)) }
             ActKind::Confirm => { p.hint { (confirmation_notice(language)) } }
             _ => {}
         }
@@ -310,9 +318,17 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         }
         ActKind::Annul => ActEffect::Annul,
         ActKind::Recount => ActEffect::Recount,
-        ActKind::Cancel | ActKind::Suspend => return None,
+        ActKind::Cancel | ActKind::Suspend | ActKind::AuditRecounts => return None,
     };
     Some((scope, effect))
+}
+
+/// Returns the act's effect on each place that it covers. The ledger needs one record for each place.
+fn read_effects(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<(Scope, ActEffect)>> {
+    if kind != ActKind::AuditRecounts {
+        return read_effect(page, kind, form).map(|effect| vec![effect]);
+    }
+    Some(paper_audit::read_recount_choices(page, form)?.into_iter().map(|scope| (scope, ActEffect::Recount)).collect())
 }
 
 fn read_effective_ms(page: &Page, form: &mut FormData) -> Option<u64> {
@@ -327,7 +343,7 @@ fn read_effective_ms(page: &Page, form: &mut FormData) -> Option<u64> {
 fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
     let language = page.language;
     // Read every field before giving up, so that all errors are shown at once.
-    let effect = read_effect(page, kind, form);
+    let effects = read_effects(page, kind, form);
     let number =
         parse_act_number(form.text("number")).map_err(|error| form.reject("number", language.translate_error(&error)));
     let date = iso_date(form.text("date")).map_err(|error| form.reject("date", language.translate_error(&error)));
@@ -337,23 +353,30 @@ fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
     let effective_ms = read_effective_ms(page, form);
     let signers = fields::read_signers(page, form, kind.cosigners());
     let document = documents::store(page, form)?;
-    let (scope, effect) = effect?;
-    let act = LegalAct {
-        number: number.ok()?,
-        date: date.ok()?,
-        issuer: issuer?,
-        issuer_number: issuer_number?,
-        effect,
-        effective_ms: effective_ms?,
-        final_act: u8::from(form.has("final")),
-        document,
-    };
-    let Ok(acts) = acts_to_record(page.state().acts(), scope, act) else {
-        form.reject("number", language.say("This act is already in the ledger."));
-        return None;
-    };
+    let number = number.ok()?;
+    let date = date.ok()?;
     let signers = signers?;
-    acts.iter().map(|act| page.draft(form, scope, &signers, act)).collect()
+    let mut drafts = Vec::new();
+    for (scope, effect) in effects? {
+        let act = LegalAct {
+            number: number.clone(),
+            date: date.clone(),
+            issuer: issuer?,
+            issuer_number: issuer_number?,
+            effect,
+            effective_ms: effective_ms?,
+            final_act: u8::from(form.has("final")),
+            document,
+        };
+        let Ok(acts) = acts_to_record(page.state().acts(), scope, act) else {
+            form.reject("number", language.say("This act is already in the ledger."));
+            return None;
+        };
+        for act in &acts {
+            drafts.push(page.draft(form, scope, &signers, act)?);
+        }
+    }
+    Some(drafts)
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 
 use super::super::board::{BoardRow, StationProblem, rank_stations};
 use super::super::names;
-use super::Routes;
 use super::page::Page;
+use super::{Routes, paper_audit};
 use crate::service::{Appointee, Board};
 use axum::extract::{Query, RawQuery};
 use axum::response::Response;
@@ -28,7 +28,7 @@ pub(super) fn routes() -> Routes {
 /// Renders the central commission's status board with all its rows. This is used to measure the rendering time.
 #[must_use]
 pub fn render_board(state: &State, board: &Board, language: Language) -> String {
-    let rows = rank_stations(state, &BTreeMap::new(), Some(board), board.now_ms);
+    let rows = rank_stations(state, &BTreeMap::new(), None, Some(board), board.now_ms);
     let all: Vec<&BoardRow<'_>> = rows.iter().collect();
     html! { (render_summary(&all, "", "", language)) (render_rows(state, &all, board.now_ms, language)) }.into_string()
 }
@@ -58,7 +58,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
     let language = page.language;
     let definition = page.definition();
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let ranked = rank_stations(page.state(), &page.view.irregular, board, page.now_ms);
+    let ranked = rank_stations(page.state(), &page.view.irregular, page.view.paper_audit(), board, page.now_ms);
     let territory = filter.text("territory").parse::<u32>().ok();
     let is_in_area = |row: &&BoardRow<'_>| {
         let number = row.station.number;
@@ -94,6 +94,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
         }
         div id="board" data-live {
             @if let Err(warning) = live { p.notice.bad { (warning) } }
+            (paper_audit::render_failure(page))
             (summary)
             (render_rows(page.state(), &rows, board.map_or(page.now_ms, |board| board.now_ms), language))
             @if rows.len() < total {

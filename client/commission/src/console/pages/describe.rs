@@ -4,7 +4,7 @@
 use super::super::names::{self, abbreviate};
 use super::super::steps::seal_title;
 use super::page::Page;
-use super::{cases, documents};
+use super::{cases, documents, paper_audit};
 use crate::service::fingerprint;
 use crate::warnings::{confirmation_notice, late_recount_warning, registration_warnings};
 use maud::{Markup, html};
@@ -22,7 +22,7 @@ use tamga_verify::words::{TextOptions, case_category_word, case_state_word, clas
 use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
-fn body<B: Body>(record: &Record) -> Option<B> {
+pub(super) fn body<B: Body>(record: &Record) -> Option<B> {
     (record.kind == B::KIND as u16 && record.kind_version == B::VERSION).then(|| B::from_bytes(&record.body).ok())?
 }
 
@@ -39,6 +39,8 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
     let place = names::place(definition, record.scope, language);
     if let Some(stage) = seal_stage(record) {
         seal_title(stage, language).to_owned()
+    } else if let Some(title) = paper_audit::describe::title(record, language) {
+        title.to_owned()
     } else if let Some(act) = body::<LegalAct>(record) {
         format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
     } else if let Some(case) = body::<Case>(record) {
@@ -96,6 +98,9 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup>
     }
     if let Some(table) = body::<TerritorialTable>(record) {
         return Some(render_table(page, &table));
+    }
+    if let Some(description) = paper_audit::describe::render(page, record) {
+        return Some(description);
     }
     if let Some(replacement) = body::<KeyReplacement>(record) {
         return Some(render_replacement(page, record.scope, &replacement));

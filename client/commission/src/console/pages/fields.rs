@@ -19,11 +19,13 @@ pub(super) enum Cosigners {
     OnlyForQuorum,
     /// Under rules version 4, a second organisation must sign.
     Required,
+    /// The signers must form a quorum of organisations.
+    Quorum,
 }
 
 impl Cosigners {
     fn are_needed(self, page: &Page) -> bool {
-        !page.is_commission() || (self == Self::Required && page.state().rules() >= 4)
+        !page.is_commission() || self == Self::Quorum || (self == Self::Required && page.state().rules() >= 4)
     }
 }
 
@@ -76,11 +78,26 @@ pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigner
     }
     let chosen = other_organisations(page).into_iter().filter(|(name, ..)| form.all("with").contains(&name.as_str()));
     signers.extend(chosen.map(|(.., key)| key));
+    if cosigners == Cosigners::Quorum && lacks_quorum(page, &signers) {
+        form.reject("with", page.language.say("Choose enough organisations to form a quorum."));
+        return None;
+    }
     if signers.len() < 2 {
         form.reject("with", page.language.say("Choose another organisation to sign with you."));
         return None;
     }
     Some(signers)
+}
+
+fn lacks_quorum(page: &Page, signers: &[PublicKey]) -> bool {
+    let names = signers.iter().filter_map(|key| page.state().organisation_of(&key.id()));
+    page.view.trust.as_ref().is_some_and(|trust| !trust.policy().satisfied_by_organisations(names))
+}
+
+/// Renders one of several checkboxes that share a `name`. `is_default` applies until the form has been submitted.
+pub(super) fn render_choice(form: &FormData, name: &str, value: &str, title: &str, is_default: bool) -> Markup {
+    let is_ticked = if form.is_empty() { is_default } else { form.all(name).contains(&value) };
+    html! { label.choice { input type="checkbox" name=(name) value=(value) checked[is_ticked]; " " (title) } }
 }
 
 /// Adds a blank option at the top of a drop-down list, so that nothing is selected by accident.

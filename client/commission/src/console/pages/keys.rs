@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use tamga_author::author::{Draft, rotation_word, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_ledger::codec;
-use tamga_ledger::ids::KeyId;
+use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
@@ -74,6 +74,12 @@ fn read_registration(page: &Page, form: &mut FormData) -> Option<Vec<Draft>> {
 
 /// Drafts a revocation of the keys that the user ticked. [`render_list`] renders the form.
 pub(super) fn read_revocation(page: &Page, form: &mut FormData) -> Option<Draft> {
+    let signers = read_signers(page, form, Cosigners::OnlyForQuorum)?;
+    draft_revocation(page, form, &signers)
+}
+
+/// Like [`read_revocation`], for a form on which the user does not choose the signers.
+pub(super) fn draft_revocation(page: &Page, form: &mut FormData, signers: &[PublicKey]) -> Option<Draft> {
     let language = page.language;
     let keys: Vec<KeyId> = form.all("key").into_iter().filter_map(|id| id.parse().ok()).collect();
     if keys.is_empty() {
@@ -81,9 +87,8 @@ pub(super) fn read_revocation(page: &Page, form: &mut FormData) -> Option<Draft>
     }
     let reasons = RotationReason::ALL.map(|reason| ((reason as u8).to_string(), reason));
     let reason = read_choice(form, "reason", reasons, language)?;
-    let signers = read_signers(page, form, Cosigners::OnlyForQuorum)?;
     page.builder()
-        .revoke_keys(&signers, &keys, reason)
+        .revoke_keys(signers, &keys, reason)
         .map_err(|error| form.reject("", language.translate_error(&error)))
         .ok()
 }
@@ -157,7 +162,7 @@ pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl
     }
 }
 
-fn revocation_reasons(language: Language) -> Vec<(String, String)> {
+pub(super) fn revocation_reasons(language: Language) -> Vec<(String, String)> {
     let option = |reason: RotationReason| {
         ((reason as u8).to_string(), language.localize(rotation_word(Some(reason), Language::En)).to_owned())
     };

@@ -7,6 +7,7 @@
 //! | `enrolment` | the members' table, the sheets, and the stations' requests |
 //! | `acts`, `cases`, `tables`, `keys` | lists of those records, and the forms that draft them |
 //! | `next` | the election's steps, and the forms for stage seals |
+//! | `paper_audit` | the paper audit's status, plan, dice roll and boards |
 //! | `queue` | the records that wait for signatures, and signing them |
 //! | `describe`, `result` | what a record says, and what it does to the result |
 //! | `fields`, `documents` | form fields that several pages share |
@@ -23,6 +24,7 @@ mod fields;
 mod keys;
 mod next;
 mod page;
+mod paper_audit;
 mod queue;
 mod result;
 mod station;
@@ -60,6 +62,7 @@ pub(super) fn router(console: Arc<Console>) -> Router {
         tables::routes(),
         keys::routes(),
         next::routes(),
+        paper_audit::routes(),
         queue::routes(),
         documents::routes(),
     ];

@@ -1,11 +1,10 @@
 //! "What is next": the election's steps, the status of the paper audit, and the forms for stage seals.
 
-use super::super::names::abbreviate;
 use super::super::proposal::ask_node;
 use super::super::steps::{list_steps, seal_blockers, seal_losses, seal_path, seal_title};
 use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
-use super::{Routes, queue, result};
+use super::{Routes, paper_audit, queue, result};
 use crate::warnings::seal_warnings;
 use axum::extract::Path;
 use axum::response::Response;
@@ -15,7 +14,6 @@ use tamga_author::author::{Draft, sealed_in_words};
 use tamga_author::drafting::draft_stage_seal;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::verdict::Refusal;
-use tamga_paper_audit::{format_risk, words};
 use tamga_station::pages::kit::{FormData, FormField, notice};
 use tamga_verify::report::surviving_copies;
 use tamga_words::{Language, say};
@@ -36,7 +34,7 @@ fn render(page: &Page) -> Response {
     let current = steps.iter().position(|step| !step.is_done);
     // Stage seals are not a territorial commission's business, and the other forms are only for commissions.
     let may_open = |path: &&str| match *path {
-        "" | "/cases" => true,
+        "" | "/cases" | "/paper-audit" => true,
         path if path.starts_with("/next") => page.territory().is_none(),
         _ => page.is_commission(),
     };
@@ -54,35 +52,10 @@ fn render(page: &Page) -> Response {
                     @for blocker in &step.blockers { p.hint { (blocker) } }
                 }
             } }
-            div { (result::render_current(page)) (render_paper_audit(page)) }
+            div { (result::render_current(page)) (paper_audit::render_summary(page)) }
         }
     };
     page.render("/next", language.say("What is next"), &main)
-}
-
-fn render_paper_audit(page: &Page) -> Markup {
-    let language = page.language;
-    let Some(status) = tamga_paper_audit::status(page.state()) else { return html! {} };
-    let waiting = status.units_to_count();
-    let differing = status.constituencies.iter().flat_map(|audit| audit.discrepancies()).map(|sampled| sampled.unit);
-    let differing: Vec<_> = differing.collect();
-    html! {
-        section id="paper-audit" {
-            h2 { (language.say("Paper audit")) }
-            p {
-                strong { (words::decision(language, status.decision)) }
-                ". " (words::explanation(language, status.decision))
-            }
-            dl {
-                dt { (language.say("Measured risk")) } dd { (format_risk(status.risk_ppm())) " %" }
-                dt { (language.say("Units counted")) } dd { (status.units_counted().len()) }
-                @if !waiting.is_empty() { dt { (language.say("Still to count")) } dd { (abbreviate(&waiting)) } }
-                @if !differing.is_empty() {
-                    dt { (language.say("Discrepancies")) } dd.waits { (abbreviate(&differing)) }
-                }
-            }
-        }
-    }
 }
 
 fn parse_stage(slug: &str) -> Option<Stage> {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tamga_author::author::{Draft, RecordBuilder};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::Body;
+use tamga_ledger::kinds::{Body, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_platform::blocking::BlockingExt as _;
@@ -93,6 +93,12 @@ impl Page {
         let party = self.party.as_ref()?;
         let local = self.console.plan.keys.first().map(tamga_keys::KeyFile::public_key);
         local.or_else(|| names::key_of_party(self.state(), party))
+    }
+
+    /// Returns the name of the organisation that this console belongs to. The central commission is an organisation,
+    /// but a territorial one is not.
+    pub(super) fn organisation(&self) -> Option<&str> {
+        self.state().organisation_of(&self.author()?.id())
     }
 
     pub(super) fn builder(&self) -> RecordBuilder {
@@ -179,6 +185,7 @@ impl Page {
         let language = self.language;
         let waiting = self.console.queue.lock().items().iter().filter(|item| item.is_open(self.state())).count();
         let is_territorial = self.territory().is_some();
+        let is_counting = self.state().rules() >= 4 && self.state().seal(Stage::Voting).is_some();
         let links = [
             ("", language.say("Stations"), true),
             ("/next", language.say("What is next"), true),
@@ -186,6 +193,7 @@ impl Page {
             ("/cases", language.say("Complaints"), true),
             ("/acts", language.say("Legal acts"), !is_territorial),
             ("/tables", language.say("Summary tables"), self.is_commission()),
+            ("/paper-audit", language.say("Paper audit"), is_counting),
             ("/keys", language.say("Keys"), self.is_commission()),
         ];
         let shown =

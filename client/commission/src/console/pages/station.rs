@@ -72,7 +72,7 @@ fn render(
 ) -> Response {
     let language = page.language;
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let rows = rank_stations(page.state(), &page.view.irregular, board, page.now_ms);
+    let rows = rank_stations(page.state(), &page.view.irregular, page.view.paper_audit(), board, page.now_ms);
     let Some(row) = rows.iter().find(|row| row.station.number == station) else { return page.not_found() };
     let path = format!("/stations/{station}");
     let link = |path: &str, title: &str| {

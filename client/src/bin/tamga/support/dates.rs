@@ -3,18 +3,16 @@
 use super::error::{CliResult, usage_error};
 use super::output::Output;
 use tamga_client::author::time_in_words;
+use tamga_client::drafting::paper_audit::{DICE_DAYS_MAX, is_dice_roll_distant};
 use tamga_words::say;
 
 const DAY_MS: u64 = 86_400_000;
-/// How far ahead the dice may be rolled. Audits are planned after the count, and end before the results are declared.
-const DICE_DAYS_MAX: u64 = 60;
 /// How far ahead a legal date may be without a warning.
 const LEGAL_DAYS_MAX: u64 = 300;
 
 /// Fails if the dice of a paper audit would be rolled months from now, which would hold up the audit until then.
 pub(crate) fn check_dice_roll(roll_ms: u64, now_ms: u64) -> CliResult {
-    let days = roll_ms.saturating_sub(now_ms) / DAY_MS;
-    if days <= DICE_DAYS_MAX {
+    if !is_dice_roll_distant(roll_ms, now_ms) {
         return Ok(());
     }
     Err(usage_error!(

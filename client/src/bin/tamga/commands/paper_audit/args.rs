@@ -1,7 +1,9 @@
 //! Arguments of `tamga paper-audit`.
 
+use super::forecast_args::ForecastArgs;
+use super::method_args::MethodArgs;
 use crate::commands::record::signing_args::NumberingArgs;
-use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs};
+use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_client::author::TypedTime;
@@ -16,7 +18,7 @@ pub(crate) struct PaperAuditArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PaperAuditCommand {
-    /// Estimate the size of the sample for an expected margin, before the election. Works offline.
+    /// Estimate the size of the sample for an expected outcome, before the election. Works offline.
     Forecast(ForecastArgs),
     /// Estimate the size of the sample for the result in a ledger.
     Size(SizeArgs),
@@ -27,6 +29,8 @@ pub(crate) enum PaperAuditCommand {
     /// Show the sample, the discrepancies and the risk. Exits with 0 if the outcome is confirmed, 1 if a full count
     /// does not confirm it, and 2 otherwise.
     Status(StatusArgs),
+    /// Draft the record in which an organisation assigns units to its member of an audit board. It signs alone.
+    Assign(AssignArgs),
     /// Serve the page on which an audit board enters and signs its counts.
     Board(BoardArgs),
     /// Print the audit code that is sealed with a unit's ballots, from the unit's seed file. Works offline.
@@ -41,18 +45,6 @@ pub(crate) struct RiskLimitArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ForecastArgs {
-    /// The smallest lead that decides the outcome, in per cent of all ballots. For a majority of 54 %, it is 8.
-    #[arg(long, value_name = "PERCENT", value_parser = parse_margin)]
-    pub(crate) margin: u32,
-    /// The number of stations in the constituency.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub(crate) stations: u32,
-    #[command(flatten)]
-    pub(crate) risk_limit: RiskLimitArgs,
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct SizeArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
@@ -61,6 +53,8 @@ pub(crate) struct SizeArgs {
     pub(crate) constituencies: Vec<u32>,
     #[command(flatten)]
     pub(crate) risk_limit: RiskLimitArgs,
+    #[command(flatten)]
+    pub(crate) method: MethodArgs,
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
 }
@@ -109,6 +103,27 @@ pub(crate) struct StatusArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
     #[command(flatten)]
+    pub(crate) sheet: SpreadsheetArgs,
+    #[command(flatten)]
+    pub(crate) cache: AuditCacheArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AssignArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The request file that the member downloaded from the board's page.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) request: PathBuf,
+    /// A station whose waiting units the member may count. May be repeated. Earlier assignments are kept.
+    #[arg(long = "station", value_name = "N", required = true)]
+    pub(crate) stations: Vec<u32>,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+    #[command(flatten)]
+    pub(crate) numbering: NumberingArgs,
+    #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
 }
 
@@ -116,8 +131,11 @@ pub(crate) struct StatusArgs {
 pub(crate) struct BoardArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// The record.key of an organisation on the board. Give at least two. The page asks for their passphrases.
-    #[arg(long = "key", value_name = "FILE", required = true)]
+    /// The folder for the members' own keys, which they create on the page. Created if missing.
+    #[arg(long, value_name = "DIR", required_unless_present = "keys", conflicts_with = "keys")]
+    pub(crate) folder: Option<PathBuf>,
+    /// Under rules version 4: the record.key of an organisation on the board. Give at least two.
+    #[arg(long = "key", value_name = "FILE")]
     pub(crate) keys: Vec<PathBuf>,
     /// The port on this machine. Default: any free port.
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
@@ -146,23 +164,21 @@ pub(crate) struct CodeArgs {
 
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("paper_audit_argument")]
-enum ArgumentError {
+pub(super) enum ArgumentError {
     #[error("write a percentage above 0 and up to {0}, with at most four decimal places")]
     Percentage(u32),
     #[error("write one digit for each die, from 20 to 100 digits in all")]
     Dice,
+    #[error("write a percentage from 50 to 100")]
+    Stake,
 }
 
 fn parse_risk_limit(text: &str) -> Result<u32, ArgumentError> {
     parse_percentage(text, RISK_LIMIT_PPM_MAX)
 }
 
-fn parse_margin(text: &str) -> Result<u32, ArgumentError> {
-    parse_percentage(text, 1_000_000)
-}
-
 /// Converts a percentage such as `5`, `0.5` or `2,5%` to parts per million.
-fn parse_percentage(text: &str, max_ppm: u32) -> Result<u32, ArgumentError> {
+pub(super) fn parse_percentage(text: &str, max_ppm: u32) -> Result<u32, ArgumentError> {
     let text = text.trim().trim_end_matches('%').trim_end();
     let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
     let ppm = format!("{whole}{fraction:0<4}").parse().ok().filter(|_| fraction.len() <= 4);

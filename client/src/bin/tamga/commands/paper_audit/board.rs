@@ -4,7 +4,7 @@ use super::NAME;
 use super::args::BoardArgs;
 use crate::support::args::{AuditCacheArgs, NodeArgs};
 use crate::support::audit_cache::audit_quietly;
-use crate::support::error::{CliResult, Failure, describe_failure, library_error, usage_error};
+use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::labels::translate_verdict;
 use crate::support::ledger::{record_builder, require_rules_4};
 use crate::support::output::Output;
@@ -17,11 +17,12 @@ use std::sync::Arc;
 use tamga_client::source::Source;
 use tamga_client::station::pages::kit::LocalServer;
 use tamga_client::verify::VerifiedSource;
-use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages};
+use tamga_commission::audit_board::keys::KeyFolder;
+use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
 use tamga_keys::{Key, KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::{ElectionId, PublicKey};
-use tamga_ledger::kinds::AuditCount;
-use tamga_ledger::record::UnitId;
+use tamga_ledger::kinds::{AuditCount, Body, PileCount};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
@@ -52,10 +53,10 @@ impl NodeLedger {
     }
 
     /// Signs and submits a count, and waits for its publication. Returns the verdict if the count is rejected.
-    fn record(&self, unit: UnitId, count: &AuditCount, keys: &[(PublicKey, Key)]) -> Result<Option<String>, Failure> {
+    fn record(&self, unit: UnitId, count: &impl Body, keys: &[(PublicKey, Key)]) -> Result<Option<String>, Failure> {
         let opened = self.open()?;
         let board: Vec<PublicKey> = keys.iter().map(|(public, _)| *public).collect();
-        let draft = record_builder(&opened).audit_count(&board, unit, count).map_err(library_error)?;
+        let draft = record_builder(&opened).draft(Scope::Unit(unit), &board, count).map_err(library_error)?;
         let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.output)?;
         if outlook.is_refused() {
             return Ok(outlook.expected().map(str::to_owned));
@@ -85,9 +86,23 @@ impl BoardLedger for NodeLedger {
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
-        let rejection = self.record(unit, count, keys).map_err(|failure| describe_failure(&failure, language))?;
-        rejection.map_or(Ok(()), |verdict| Err(translate_verdict(&verdict, language)))
+        describe_outcome(self.record(unit, count, keys), language)
     }
+
+    fn submit_piles(
+        &self,
+        unit: UnitId,
+        count: &PileCount,
+        keys: &[(PublicKey, Key)],
+        language: Language,
+    ) -> Result<(), String> {
+        describe_outcome(self.record(unit, count, keys), language)
+    }
+}
+
+fn describe_outcome(recorded: Result<Option<String>, Failure>, language: Language) -> Result<(), String> {
+    let rejection = recorded.map_err(|failure| describe_failure(&failure, language))?;
+    rejection.map_or(Ok(()), |verdict| Err(translate_verdict(&verdict, language)))
 }
 
 pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -106,12 +121,22 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
     };
     require_rules_4(&ledger.open()?)?;
     let state = ledger.audit()?;
-    let members = read_members(&arguments.keys, &state, disk)?;
+    check_kind_of_keys(arguments, &state)?;
+    let pages = match &arguments.folder {
+        Some(path) => {
+            let folder = KeyFolder::new(Arc::clone(disk), path.clone(), ledger.election, Arc::new(OsEntropy));
+            board_pages_with_folder(Box::new(ledger), state, folder).map_err(|error| invalid_file(path, error))?
+        }
+        None => {
+            let members = read_members(&arguments.keys, &state, disk)?;
+            board_pages(Box::new(ledger), state, members)
+        }
+    };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
         let token = hex::encode(random_bytes::<32>(&OsEntropy));
         let server = LocalServer::bind(arguments.port, token, output.language()).await.map_err(library_error)?;
-        server.handle().mount(board_pages(Box::new(ledger), state, members));
+        server.handle().mount(pages);
         let content = BoardOutput { address: server.handle().address() };
         output.print(NAME, "serving", &content, || {
             say!(
@@ -124,6 +149,25 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
         let _ = open_browser(&content.address);
         server.serve().await.map_err(library_error)
     })
+}
+
+/// Fails if the kind of keys that the user chose cannot sign any count in this ledger.
+fn check_kind_of_keys(arguments: &BoardArgs, state: &State) -> CliResult {
+    let has_delegated_keys = state.rules() >= 5;
+    if arguments.folder.is_some() && !has_delegated_keys {
+        return Err(usage_error!(
+            "cli.board_needs_record_keys",
+            "under rules version 4, a board signs with its organisations' record keys: give them with --key"
+        ));
+    }
+    let takes_record_keys = !has_delegated_keys || state.paper_audits().iter().any(|audit| audit.method.is_none());
+    if arguments.folder.is_none() && !takes_record_keys {
+        return Err(usage_error!(
+            "cli.board_needs_own_keys",
+            "in this election, a board's members sign with keys of their own: give a folder for them with --folder"
+        ));
+    }
+    Ok(())
 }
 
 /// Reads the board's key files, which must be the current record keys of at least two organisations.

@@ -1,7 +1,7 @@
 //! `tamga paper-audit plan` and `seed`. Their drafts are signed and submitted with `tamga record`.
 
 use super::args::{DiceArgs, PlanArgs, QuorumDraftArgs};
-use super::size::{estimate_selected, format_estimates};
+use super::size::{estimate_selected, format_workload};
 use super::with_audited_ledger;
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::propose::write_draft;
@@ -33,12 +33,12 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
             ));
         }
         check_dice_roll(roll_ms, now_ms)?;
-        let estimates = estimate_selected(size, state)?;
+        let (workload, method) = estimate_selected(size, state)?;
         let wording = TextOptions::for_election(state.definition(), output.language());
-        output.print_early(&format_estimates(&estimates, size.risk_limit.ppm, wording));
-        let constituencies = estimates.iter().map(|estimate| estimate.constituency).collect();
+        output.print_early(&format_workload(&workload, size.risk_limit.ppm, method, wording));
+        let constituencies = workload.constituencies.iter().map(|estimate| estimate.constituency).collect();
         let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };
-        let draft = record_builder(opened).audit_plan(&signers, &plan).map_err(library_error)?;
+        let draft = record_builder(opened).audit_plan_with(&signers, &plan, method).map_err(library_error)?;
         write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
     })
 }

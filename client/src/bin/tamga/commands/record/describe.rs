@@ -303,7 +303,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
         Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
         Kind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
         Kind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
-        Kind::AuditCount => Some(language.say("an audit count cannot be corrected")),
+        Kind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
         Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
                 Some(language.localize("the node leaves for good, and its id and keys are never used again"))

@@ -1,0 +1,54 @@
+//! `tamga paper-audit assign`: an organisation assigns units to the key of its member on an audit board.
+
+use super::args::AssignArgs;
+use super::with_audited_ledger;
+use crate::commands::record::family::CommandFamily;
+use crate::commands::record::propose::write_draft;
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::files::read_file;
+use crate::support::ledger::record_builder;
+use crate::support::output::Output;
+use crate::support::signers::organisation_record_keys;
+use std::sync::Arc;
+use tamga_commission::audit_board::keys::{KeyRequest, REQUEST_BYTES_MAX};
+use tamga_commission::service::fingerprint;
+use tamga_ledger::kinds::Delegation;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_paper_audit::{pending_counts, status};
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+pub(super) fn draft_assignment(arguments: &AssignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let path = &arguments.request;
+    let request = KeyRequest::from_bytes(&read_file(disk, path, REQUEST_BYTES_MAX)?, &arguments.place.pinned.genesis);
+    let request = request.map_err(|error| invalid_file(path, error))?;
+    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |opened, _, state| {
+        let grant = request.grant(state, &select_units(state, &arguments.stations)?).map_err(library_error)?;
+        let signers = organisation_record_keys(opened, std::slice::from_ref(&request.organisation))?;
+        output.print_early(&say!(
+            output.language(),
+            "Before you sign, have the member read their fingerprint to you: {fingerprint}",
+            fingerprint = fingerprint(&request.key)
+        ));
+        let delegation = Delegation::new(request.organisation.clone(), vec![grant]);
+        let draft = record_builder(opened).draft(Scope::Election, &signers, &delegation).map_err(library_error)?;
+        write_draft(CommandFamily::Record, opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    })
+}
+
+/// Returns the units of `stations` that are waiting for a board. Fails if a station has none.
+fn select_units(state: &State, stations: &[u32]) -> Result<Vec<UnitId>, Failure> {
+    let mut pending = status(state).map(|status| pending_counts(state, &status)).unwrap_or_default();
+    pending.retain(|count| state.paper_audit(&count.plan).is_some_and(|audit| audit.method.is_some()));
+    let units: Vec<UnitId> =
+        pending.iter().map(|count| count.unit).filter(|unit| stations.contains(&unit.station)).collect();
+    match stations.iter().find(|station| units.iter().all(|unit| unit.station != **station)) {
+        Some(station) => Err(usage_error!(
+            "cli.station_needs_no_board",
+            "station {station} is not waiting for a board to be assigned: see tamga paper-audit status",
+            station
+        )),
+        None => Ok(units),
+    }
+}

@@ -1,0 +1,189 @@
+// @ts-check
+// A paper audit under rules version 5, from the console's plan to the public site. Two boards create their own keys, the first
+// insists on a typing error, and the second puts it right. audit-steps.mjs describes the arguments.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, folder, follow, inspect, keyOf, node, openPage, openUnit, readAudit,
+  serve, signCount, signDraft, startConsole, sumOf, tamga, totalOf, visit, waitUntilRecorded,
+} from "./audit-steps.mjs";
+import { until } from "./founding.mjs";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const PASSPHRASE = "тоо суу талаа асман";
+const DESKTOP = [1280];
+
+/** Formats an instant as people in Bishkek type it. @param {number} ms */
+const localTime = (ms) => new Date(ms + 6 * 3600000).toISOString().slice(0, 19).replace("T", " ");
+
+/** Follows a link to a file, and returns where it was saved. @param {Page} page @param {string} selector @param {string} name */
+async function download(page, selector, name) {
+  const [file] = await Promise.all([page.waitForEvent("download"), page.click(selector)]);
+  await file.saveAs(join(folder, name));
+  return join(folder, name);
+}
+
+// The central console holds a quorum's keys only to keep this story short. country.mjs passes drafts between consoles.
+const central = await startConsole(...QUORUM);
+const university = await startConsole("university");
+
+/** Submits the central console's form with these other signers. @param {string[]} signers */
+async function review(signers) {
+  for (const name of signers) await central.check(`input[name=with][value=${name}]`);
+  await follow(central, "#review");
+}
+
+/** @param {string} time @param {string[]} signers */
+async function draftPlan(time, signers) {
+  await visit(central, "/en/paper-audit/plan");
+  await central.fill("#roll", time);
+  await review(signers);
+}
+
+/** Records a plan whose dice are rolled soon, and returns that time. A slow machine may need several attempts. */
+async function recordPlan() {
+  for (let delayMs = 12000; delayMs < 200000; delayMs *= 2) {
+    const rollMs = Date.now() + delayMs;
+    await draftPlan(localTime(rollMs), QUORUM.slice(1));
+    if (!central.url().includes("/queue/")) continue;
+    await signDraft(central);
+    await central.waitForSelector("[data-progress=recorded], [data-progress=rejected], #objection");
+    if (await central.isVisible("[data-progress=recorded]")) return rollMs;
+  }
+  throw new Error(`the plan was not recorded: ${await central.innerText("main")}`);
+}
+
+/** Starts a board, creates a key for each organisation, and saves the request files. @param {string} name @param {string[]} organisations */
+async function startBoard(name, organisations) {
+  const page = await serve("paper-audit", "board", "demo", "--folder", name);
+  await follow(page, "main a.button");
+  for (const organisation of organisations) {
+    await page.selectOption("#organisation", organisation);
+    await page.fill("#passphrase", PASSPHRASE);
+    await page.fill("#passphrase-again", PASSPHRASE);
+    await follow(page, "#create");
+    await download(page, `[data-organisation=${organisation}] a`, `${name}-${organisation}.request`);
+  }
+  return page;
+}
+
+/**
+ * Adds a member's request file to their organisation's console, and drafts an assignment of the ticked units.
+ * @param {Page} page @param {Page} board @param {string} name @param {string} organisation @param {string} units a selector
+ */
+async function draftAssignment(page, board, name, organisation, units) {
+  await until("the console to list the units", async () => {
+    await visit(page, "/en/paper-audit/boards");
+    await page.setInputFiles("#requests", join(folder, `${name}-${organisation}.request`));
+    await follow(page, "#add");
+    return (await page.locator(units).count()) > 0;
+  });
+  const fingerprint = await board.innerText(`[data-organisation=${organisation}] code`);
+  await page.locator("#members label", { hasText: fingerprint }).locator("input").check();
+  for (const box of await page.locator(units).all()) await box.check();
+  await inspect(page, `console-assign-${name}`, DESKTOP);
+  await follow(page, "#review");
+  assert.ok((await page.innerText("#record")).includes(fingerprint));
+}
+
+// The plan: a mistyped year and a missing quorum are questioned, and another organisation sees the local time.
+await visit(central, "/en/next");
+await follow(central, "#step-paper-audit a");
+await follow(central, "#plan");
+await inspect(central, "console-plan", DESKTOP);
+await draftPlan("2072-01-26 14:00", ["university"]);
+assert.match(await central.innerText("#roll-error"), /2072-01-26 14:00 \(UTC\+6\)/);
+assert.match(await central.innerText("main"), /form a quorum/);
+const tomorrow = `${localTime(Date.now() + 86400000).slice(0, 10)} 14:00`;
+await draftPlan(tomorrow, QUORUM.slice(1));
+await visit(university, "/en/queue");
+await university.setInputFiles("#file", await download(central, "#draft", "plan.cbor"));
+await follow(university, "#add");
+assert.ok((await university.innerText("#record")).includes(`${tomorrow} (UTC+6)`));
+await inspect(university, "console-plan-signer", DESKTOP);
+await follow(central, "#discard");
+const fixed = ["--roll-at", tomorrow, "--sample-size", "3", "--out", "fixed.cbor", ...QUORUM.flatMap((name) => ["--by", name])];
+assert.match(tamga(0, "paper-audit", "plan", "demo", ...fixed), /Risk reached[^]*fixed number of draws: 3/);
+await sleep(Math.max(0, (await recordPlan()) - Date.now()));
+
+await visit(central, "/en/paper-audit");
+await follow(central, "#dice");
+await central.fill("input#dice", "3141592653 5897932384");
+await inspect(central, "console-dice", DESKTOP);
+await review(QUORUM.slice(1));
+assert.match(await central.innerText("#digits"), /31415 92653 58979 32384/);
+await inspect(central, "console-dice-signer", DESKTOP);
+await signDraft(central);
+await waitUntilRecorded(central);
+
+// The first board: one organisation assigns its member in its console, and the other with the command.
+assert.match(tamga(2, "paper-audit", "board", "demo", "--key", keyOf("cec"), "--key", keyOf("university")), /--folder/);
+const first = await startBoard("first", ["university", "observers-1"]);
+await inspect(first, "board-members");
+await draftAssignment(university, first, "first", "university", "input[name=unit]");
+await inspect(university, "console-assign-signer", DESKTOP);
+await signDraft(university);
+await waitUntilRecorded(university);
+await follow(first, "#refresh");
+assert.equal(await first.locator("#open a").count(), 0, "one organisation alone is not a board");
+await visit(university, "/en/paper-audit");
+const units = await university.locator("#open [data-unit]").evaluateAll((rows) => rows.map((row) => row.dataset.unit ?? ""));
+const assign = "paper-audit assign demo --request first-observers-1.request --out assign.cbor".split(" ");
+assert.match(tamga(2, ...assign, "--station", "999999"), /not waiting for a board/);
+tamga(0, ...assign, ...units.flatMap((unit) => ["--station", unit.split("-")[0] ?? ""]), "--yes", "--submit-with", keyOf("observers-1"));
+await follow(first, "#refresh");
+
+// The slip: the page questions it twice without giving a figure away, and the board insists.
+const bag = bags.find((one) => totalOf(one) >= 10 && units.includes(`${one.unit.station}-1`));
+assert.ok(bag);
+const mistyped = countsOf(bag).map((count, index) => (index === 2 ? count + 1000 : count));
+await openUnit(first, "en", bag);
+await enterCounts(first, mistyped, totalOf(bag), bag.signatures);
+await follow(first, "#review");
+assert.ok((await first.isVisible("#total-1-error")) && !(await first.innerText("main")).includes(String(sumOf(mistyped))));
+await first.fill("#total-1", String(sumOf(mistyped)));
+await follow(first, "#review");
+assert.ok(await first.isVisible("#line-error"));
+await inspect(first, "board-slip");
+await first.check("#recounted");
+await follow(first, "#review");
+assert.ok(await first.isVisible("#unbalanced"));
+await inspect(first, "board-slip-review");
+assert.equal(await signCount(first, PASSPHRASE), "impossible");
+await countRemainingUnits(first, countsOf, PASSPHRASE);
+await visit(first, "/en");
+assert.ok(await first.isVisible("#elsewhere"));
+assert.notEqual(readAudit(2).decision, "confirmed");
+
+// Another board counts that unit again, without seeing the first figures.
+const second = await startBoard("second", ["cec", "university"]);
+await visit(central, "/en/paper-audit");
+await central.waitForSelector("#open .waits");
+await inspect(central, "console-second-count", DESKTOP);
+for (const [page, organisation] of /** @type {const} */ ([[central, "cec"], [university, "university"]])) {
+  await draftAssignment(page, second, "second", organisation, `input[name=unit][value="${bag.unit.station}-1"]`);
+  await signDraft(page);
+  await waitUntilRecorded(page);
+}
+await follow(second, "#refresh");
+await inspect(second, "board-second-list");
+await openUnit(second, "en", bag);
+assert.ok((await second.isVisible("#second")) && !(await second.innerText("main")).includes(String(mistyped[2])));
+await enterCounts(second, countsOf(bag), totalOf(bag), bag.signatures);
+await follow(second, "#review");
+assert.equal(await signCount(second, PASSPHRASE), "matches");
+
+const audit = readAudit(0);
+const sampled = audit.sample.find((/** @type {{ unit: { station: number } }} */ one) => one.unit.station === bag.unit.station);
+assert.deepEqual([sampled.count.finding, sampled.other_count.finding], ["matches", "differs"]);
+await visit(central, "/en/next");
+await central.waitForSelector("#step-paper-audit.done");
+await inspect(central, "console-next", DESKTOP);
+const site = await openPage(`${node}/en`);
+await until("the site's banner", async () => {
+  await site.reload();
+  return site.isVisible(".note.good a[href$=paper-audit]");
+});
+await finish();
