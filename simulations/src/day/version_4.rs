@@ -28,7 +28,7 @@ pub(crate) struct ProvenDay {
 impl Day {
     /// Runs all phases of an election with holders, who keep their files under `folder`. `addresses` lists
     /// the nodes' public addresses, and each holder reads the ledger from a different node. The day ends with the paper
-    /// audit if `audits_paper` is set.
+    /// audit and then the Results seal. Both are left to the user unless `audits_paper` is set.
     pub(crate) async fn run_version_4(
         &self,
         parts: &[DefinitionPart],
@@ -60,11 +60,12 @@ impl Day {
         let second = first_office(&mut offices)?;
         self.sign_territorial_tables(second, console).await?;
         let state = self.audit(second, "audit before the Results seal", console, |_| true)?;
-        let sealed = self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
         if audits_paper {
             self.audit_paper(&state, second, console).await?;
+            let state = block_in_place(|| second.audit_until(self.last_leaf(), None, |_| true))?;
+            self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
         }
-        let last = LeafIndex::new(self.last_leaf()).unwrap_or(sealed);
+        let last = LeafIndex::new(self.last_leaf()).map_err(|_| WorldError::Order("too many records"))?;
         self.collect_receipts().await?;
         Ok(ProvenDay { last, proofs, holders })
     }
