@@ -24,9 +24,9 @@ fn prove_leaves<H: TreeHash>(world: &World, leaves: &[LeafIndex]) -> MultiProof<
     MultiProof::prove(&mut subtree_root, leaves, world.state.size()).unwrap()
 }
 
-/// Returns a bundle about all proofs and complaints, with the keys that signed them and no confidential bodies.
-fn bundle(world: &World) -> CourtBundle {
-    let is_asked = |leaf: &NewLeaf| matches!(leaf.kind, Kind::CellProof | Kind::ShareComplaint);
+/// Returns a bundle about all records of these kinds, with the keys that signed them and no confidential bodies.
+pub(crate) fn bundle(world: &World, kinds: &[Kind]) -> CourtBundle {
+    let is_asked = |leaf: &NewLeaf| kinds.contains(&leaf.kind);
     let is_included =
         |leaf: &&NewLeaf| is_asked(leaf) || matches!(leaf.kind, Kind::Election | Kind::Key | Kind::Holders);
     let item = |leaf: &NewLeaf| CourtItem {
@@ -67,7 +67,7 @@ fn not_even_a_court_order_lets_a_bundle_carry_shares() {
     assert!(world.record(Scope::Unit(unit(4)), &[&holder_key(3)], &complaint).is_accepted());
 
     let election = world.state.election_id();
-    let mut bundle = bundle(&world);
+    let mut bundle = bundle(&world, &[Kind::CellProof, Kind::ShareComplaint]);
     assert_eq!(bundle.verify(&election).unwrap().items.iter().filter(|item| item.asked).count(), 2);
     bundle.items.iter_mut().find(|item| item.leaf == proof_leaf).unwrap().body = proven.ciphertexts;
     assert_eq!(bundle.verify(&election).err(), Some(CourtError::NoPlace(proof_leaf.get())));

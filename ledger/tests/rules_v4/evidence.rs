@@ -12,7 +12,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
 
 /// Accuses `key` of signing in `domain`, with the receipts of all records of one kind. Returns the convicted key.
-fn accuse(world: &World, key: &SigningKey, domain: Domain, kind: Kind) -> Result<KeyHolder, EvidenceError> {
+pub(crate) fn accuse(world: &World, key: &SigningKey, domain: Domain, kind: Kind) -> Result<KeyHolder, EvidenceError> {
     let message = [domain.line(), b"text"].concat();
     let claim = Claim::Misuse { key: public(key), message, signature: sign::sign(key, domain, b"text") };
     let election = world.state.election_id();

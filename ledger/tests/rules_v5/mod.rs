@@ -3,10 +3,13 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod definitions;
+mod delegation;
 mod hidden_counts;
 mod keys;
 mod lists;
 mod paper_audit;
+mod pile_counts;
+mod recovery;
 mod seals;
 mod secrecy;
 mod sizes;

@@ -14,7 +14,7 @@ DECISIONS = {
     18: "new-cluster-epoch", 19: "release", 20: "clock-correction",
 }
 
-# The vectors have no version 5 ledger. These two shapes come from a ledger of the election simulator.
+# The vectors of version 5 lack these two shapes, which come from a ledger of the election simulator.
 VERSION_5_SAMPLES = [
     ("part-10", hex_("84840103010d840203010d840303010d840403010d")),
     ("act-effect", hex_("820c815820f3385492a8d84d963f59262017963d7d0500c83d3a22e4b33dcc45c3fc3a5147")),
@@ -54,6 +54,10 @@ def run_all(cddl, folder):
         if header[2] == 20:
             decision = cbor.decode(header[11])
             run.same(f"{what}: decision", fits(DECISIONS[decision[0]], header[11]), True)
+        if header[2:4] == [3, 2]:
+            organisation, grants = cbor.decode(header[11])
+            for message in [cbor.encode([header[1], grant[0], organisation]) for grant in grants]:
+                run.same(f"{what}: possession", fits("delegated-possession-message", message), True)
         # The body of a CellProof is bare ciphertexts, not CBOR.
         if confidential and header[2] != 26:
             run.same(f"{what}: confidential", fits(f"confidential-{header[2]}", confidential), True)

@@ -14,6 +14,7 @@
 //! | `second` | a ledger with five organisations, for cases that this one cannot show |
 //! | `version2/` | ledgers of versions 2 and 3 of the rules |
 //! | `version4/` | a ledger of version 4 |
+//! | `version5` | the paper audit and the delegated keys of version 5 |
 //!
 //! Each step names the case that it covers. The order matters, because every verdict depends on the earlier entries.
 
@@ -27,6 +28,7 @@ mod refusing;
 mod second;
 pub mod version2;
 mod version4;
+mod version5;
 mod voting;
 
 use crate::kit::{self, Outcome, World};

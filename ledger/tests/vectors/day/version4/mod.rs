@@ -49,7 +49,7 @@ impl Day {
     }
 
     /// Runs routine steps of the test world, and adds their leaves. They must share one batch time and not be stubs.
-    fn routine(&mut self, what: &str, steps: impl FnOnce(&mut World)) {
+    pub(super) fn routine(&mut self, what: &str, steps: impl FnOnce(&mut World)) {
         steps(&mut self.world);
         let mut frontier = TwinFrontier::new();
         for (index, leaf) in self.world.leaves.iter().enumerate() {
@@ -63,7 +63,14 @@ impl Day {
         }
     }
 
-    fn organisations<B: Body>(&mut self, what: &str, numbers: &[u32], scope: Scope, body: &B, due: &Due) -> u64 {
+    pub(super) fn organisations<B: Body>(
+        &mut self,
+        what: &str,
+        numbers: &[u32],
+        scope: Scope,
+        body: &B,
+        due: &Due,
+    ) -> u64 {
         let keys: Vec<SigningKey> = numbers.iter().copied().map(record_key).collect();
         self.record(what, scope, &keys.iter().collect::<Vec<_>>(), body, due)
     }
