@@ -3,6 +3,7 @@
 //! Nothing here aims at a known fault. The only bias is that a story's extra moves mostly concern one unit, and that
 //! some are followed up, as a recount order is by a protocol.
 
+use crate::boards::add_boards;
 use crate::random::Random;
 use crate::scenario::{Party, ROLL, Scenario};
 use crate::story::{Counts, Decision, Edit, Misuse, Move, Route, Visit};
@@ -34,7 +35,10 @@ pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
     if scenario.party == Party::Commission && generator.random.chance(25) {
         generator.add_campaign();
     }
-    let moves = generator.moves;
+    if generator.mishap(5) {
+        generator.add_recovery();
+    }
+    let moves = add_boards(seed, &scenario, generator.moves);
     (scenario, moves)
 }
 
@@ -216,6 +220,19 @@ impl Generator<'_> {
             }
         }
         self.scatter(records);
+    }
+
+    /// Has a cluster recovery follow one of the online visits.
+    fn add_recovery(&mut self) {
+        let online = |(place, step): (usize, &Move)| match step {
+            Move::Vote(visit) if visit.route == Route::Online => Some((place, *visit)),
+            _ => None,
+        };
+        let visits: Vec<_> = self.moves.iter().enumerate().filter_map(online).collect();
+        if !visits.is_empty() {
+            let (place, visit) = self.random.pick(&visits);
+            self.moves[place] = Move::Recover(visit);
+        }
     }
 
     /// Has the commission use one or two of its powers against every station but one.

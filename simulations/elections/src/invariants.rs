@@ -47,6 +47,8 @@ pub enum Symptom {
     PlanRejected,
     /// A complaint against an honest station is upheld.
     HonestStationAccused,
+    /// An admission that a recovery lost can only be reported as an irregularity.
+    AdmissionNotRestored,
     /// A surplus key or a replacement is not reported.
     KeyUnreported,
 }
@@ -66,6 +68,7 @@ impl Symptom {
             | Self::ActLost
             | Self::CopyRejected
             | Self::PlanRejected
+            | Self::AdmissionNotRestored
             | Self::HonestStationAccused => 6,
             Self::KeyUnreported => 7,
         }
@@ -213,19 +216,22 @@ fn check_keys(world: &World<'_>) -> Option<(Symptom, String)> {
 /// which the paper audit's own tests measure.
 fn check_audits(world: &World<'_>, results: &[CertainResult]) -> Option<(Symptom, String)> {
     let is_fully_counted = |plan: &&Plan| {
-        world.state().paper_audit(&plan.id).is_some_and(|audit| audit.counts.len() == audit.frozen.units.len())
+        world.state().paper_audit(&plan.id).is_some_and(|audit| {
+            audit.frozen.units.keys().all(|unit| audit.counts_of(*unit, plan.constituency).next().is_some())
+        })
     };
     world.plans.iter().find(is_fully_counted)?;
     let status = status_from_certain(world.state(), results)?;
     status.constituencies.iter().filter(|audit| audit.decision == Decision::Confirmed).find_map(|audit| {
-        let plan = world.plans.iter().filter(is_fully_counted).find(|plan| plan.id == audit.plan)?;
+        let is_audited = |plan: &&Plan| plan.id == audit.plan && plan.constituency == audit.constituency;
+        let plan = world.plans.iter().filter(is_fully_counted).find(is_audited)?;
         let result = &results[plan.constituency as usize - 1];
         let law = world.law();
         let mut papers = true_papers(world, result);
         let lawful = find_contradiction(world, result, &papers).filter(|_| !plan.has_omission && !plan.was_doubtful)?;
         papers.extend(plan.annulled.iter().filter(|(unit, _)| law.annuls(**unit)));
         find_contradiction(world, result, &papers)?;
-        papers.extend(plan.misstated);
+        papers.extend(world.standing_misstatements(plan));
         find_contradiction(world, result, &papers)?;
         let detail = format!("the audit confirms {}, and the paper says {lawful:?}", describe(result));
         Some((Symptom::WrongOutcomeConfirmed, detail))

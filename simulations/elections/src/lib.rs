@@ -5,7 +5,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `scenario` | the election, and its one dishonest party |
-//! | `story`, `generate` | the moves, and the random stories that are made of them |
+//! | `story`, `generate`, `boards` | the moves, and the random stories that are made of them |
 //! | `world` | turns moves into signed records, and keeps the paper |
 //! | `oracle` | the lawful outcome; shares no code with the tally |
 //! | `invariants`, `secrecy`, `remedy` | the checks |
@@ -16,6 +16,7 @@
 #![doc(hidden)]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
 
+mod boards;
 mod export;
 mod findings;
 mod generate;

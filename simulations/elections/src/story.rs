@@ -4,7 +4,7 @@
 
 use itertools::Itertools as _;
 use std::fmt;
-use tamga_ledger::kinds::{HolderClass, Phase, Setup, Stage};
+use tamga_ledger::kinds::{AuditMethod, HolderClass, Phase, Setup, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 
 /// Ballots by position: three candidates, "against all" and invalid.
@@ -79,6 +79,8 @@ pub(crate) enum Move {
     Open(UnitId),
     DeclareUnused(UnitId),
     Vote(Visit),
+    /// The voters are served, but a slow cluster recovery loses their admissions.
+    Recover(Visit),
     ScannerFails(UnitId),
     /// Sends the last batch and the closing report, perhaps with a mistyped number of signatures.
     Close {
@@ -114,7 +116,17 @@ pub(crate) enum Move {
         is_forced: bool,
     },
     PlanAudit(u32),
+    /// A plan with a method, which becomes a plain one under version 4. With `covers_all`, it includes the other
+    /// constituency if it can.
+    PlanBettingAudit {
+        constituency: u32,
+        method: AuditMethod,
+        covers_all: bool,
+    },
+    /// An honest board counts a unit for the latest plan, and makes a typing error.
+    Miscount(UnitId, Edit),
     CountAudit,
+    CountAgain(UnitId),
     Seal(Stage),
     Misuse {
         record: Misuse,
@@ -167,6 +179,8 @@ pub(crate) enum Misuse {
     },
     Complain(UnitId),
     AuditCount(Vec<Edit>),
+    /// Signs audit counts that copy the protocols, for units that the party's board was not sent to.
+    CountOthers,
 }
 
 impl fmt::Display for Edit {
@@ -240,6 +254,7 @@ impl fmt::Display for Move {
             Self::Open(unit) => write!(f, "Unit {unit} opens"),
             Self::DeclareUnused(unit) => write!(f, "Unit {unit} is declared unused"),
             Self::Vote(visit) => visit.fmt(f),
+            Self::Recover(visit) => write!(f, "{visit}; a slow cluster recovery loses their admissions"),
             Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit} fails"),
             Self::Close { unit, signatures: None } => write!(f, "Unit {unit} closes"),
             Self::Close { unit, signatures: Some(typed) } => write!(f, "Unit {unit} closes, typing {typed} signatures"),
@@ -270,7 +285,13 @@ impl fmt::Display for Move {
             Self::PlanAudit(number) => {
                 write!(f, "A paper audit of constituency {number} is planned, and dice are rolled")
             }
+            Self::PlanBettingAudit { constituency, method, covers_all } => {
+                let others = if *covers_all { " and any other" } else { "" };
+                write!(f, "A paper audit of constituency {constituency}{others} is planned with {method:?}, and rolled")
+            }
+            Self::Miscount(unit, slip) => write!(f, "An honest board counts unit {unit}, but types {slip}"),
             Self::CountAudit => write!(f, "Honest boards count every remaining unit"),
+            Self::CountAgain(unit) => write!(f, "Another honest board counts unit {unit} again"),
             Self::Seal(stage) => write!(f, "The {stage:?} seal is signed"),
             Self::Misuse { record, times: 1 } => write!(f, "The dishonest party {record}"),
             Self::Misuse { record, times } => write!(f, "{times} times, the dishonest party {record}"),
@@ -312,6 +333,7 @@ impl fmt::Display for Misuse {
             Self::Sum { is_false } => write!(f, "sends {} sums", if *is_false { "false" } else { "its" }),
             Self::Complain(unit) => write!(f, "complains about unit {unit}'s shares"),
             Self::AuditCount(edits) => write!(f, "signs its audit count{}", describe_edits(edits)),
+            Self::CountOthers => write!(f, "signs audit counts that copy other units' protocols"),
         }
     }
 }

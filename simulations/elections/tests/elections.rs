@@ -32,6 +32,8 @@ fn version_5_keeps_every_invariant_in_300_seeds() {
         ("outcomes before the remedy", "elected", 50),
         ("outcomes before the remedy", "second-round", 20),
         ("paper audits", "confirmed", 20),
+        ("audit counts", "with a slip", 10),
+        ("audit counts", "second", 10),
         ("accepted records", "Release", 50),
         ("remedy", "reached the lawful outcome", 150),
     ] {

@@ -91,6 +91,7 @@ impl World<'_> {
                     self.misstate_count(unit, edits);
                 }
             }
+            Misuse::CountOthers => self.count_others(),
             Misuse::Propose | Misuse::Approve | Misuse::Sum { .. } | Misuse::Complain(_) => {}
         }
     }

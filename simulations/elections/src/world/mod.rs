@@ -6,6 +6,7 @@ mod holders;
 mod misuse;
 mod officials;
 mod protocols;
+mod recovery;
 mod stations;
 mod truth;
 
@@ -89,6 +90,7 @@ impl World<'_> {
             Move::Open(unit) => self.open(*unit),
             Move::DeclareUnused(unit) => self.declare_unused(*unit),
             Move::Vote(visit) => self.serve(visit),
+            Move::Recover(visit) => self.serve_and_recover(visit),
             Move::ScannerFails(unit) => self.report_scanner_failure(*unit),
             Move::Close { unit, signatures } => self.close(*unit, *signatures),
             Move::ShowScanner(unit) => self.show_scanner(*unit),
@@ -106,8 +108,13 @@ impl World<'_> {
             Move::WaitDays(days) => self.wait_until(self.ledger.time_ms + days * DAY_MS),
             Move::EndVoting => self.end_voting(),
             Move::Release { absent, is_forced } => self.release(*absent, *is_forced),
-            Move::PlanAudit(constituency) => self.plan_audit(*constituency),
+            Move::PlanAudit(constituency) => self.plan_audit(*constituency, None, false),
+            Move::PlanBettingAudit { constituency, method, covers_all } => {
+                self.plan_audit(*constituency, Some(*method), *covers_all)
+            }
+            Move::Miscount(unit, slip) => self.miscount(*unit, *slip),
             Move::CountAudit => self.count_audit(),
+            Move::CountAgain(unit) => self.count_again(*unit),
             Move::Seal(stage) => self.seal(&self.two_organisations(), *stage),
             Move::Misuse { record, times } => self.misuse(record, *times),
         }
