@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, Definition, StruckVotes};
-use tamga_ledger::kinds::Candidate;
+use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::state::FrozenContest;
 use tamga_ledger::tally::Outcome;
 
@@ -95,6 +95,9 @@ pub(crate) struct Contest<'a> {
     pub(crate) without_seat: &'a [u32],
     /// The order of candidates that is used to break ties, or `None` if ties are decided by lot.
     pub(crate) tie_order: Option<&'a [u32]>,
+    /// The lots in force. A plan does not freeze them, so for its own assertions they are `None`, and every frozen tie
+    /// is taken to have gone to the named candidate.
+    pub(crate) lots: Option<&'a [Vec<u32>]>,
     /// The total against which a majority is measured, if the winner needs a majority.
     pub(crate) majority: Option<&'a Base>,
     pub(crate) against_all_fails: bool,
@@ -109,31 +112,50 @@ pub(crate) struct Contest<'a> {
 }
 
 impl<'a> Contest<'a> {
-    pub(crate) fn new(definition: &'a Definition, frozen: &'a FrozenContest) -> Option<Self> {
-        let constituency = definition.constituency(frozen.constituency)?;
+    /// Creates a contest whose `counts` are complete. It names nobody yet, and everybody is in the running.
+    pub(crate) fn new(
+        definition: &'a Definition,
+        constituency: &'a Constituency,
+        outcome: Outcome,
+        counts: &'a [u64],
+    ) -> Self {
         let choices = definition.choices();
         let needs_majority = definition.needs_majority();
-        let (named, places) = match frozen.outcome {
-            Outcome::SecondRound => (&frozen.advancing, choices.second_round.candidates),
-            _ => (&frozen.elected, if needs_majority { 1 } else { constituency.seats }),
-        };
-        Some(Self {
-            outcome: frozen.outcome,
+        Self {
+            outcome,
             candidates: &constituency.candidates,
-            named,
-            places,
+            named: &[],
+            places: match outcome {
+                Outcome::SecondRound => choices.second_round.candidates,
+                _ if needs_majority => 1,
+                _ => constituency.seats,
+            },
             same_sex_max: definition.seat_rule().filter(|_| !needs_majority).map_or(0, |rule| rule.same_sex_max),
-            struck: &frozen.disqualified,
-            without_seat: &frozen.without_seat,
-            tie_order: definition.registration_order(frozen.constituency),
+            struck: &[],
+            without_seat: &[],
+            tie_order: definition.registration_order(constituency.number),
+            lots: None,
             majority: needs_majority.then_some(&choices.majority_base),
             against_all_fails: choices.against_all == AgainstAllRule::FailsIfAhead && definition.offers_against_all(),
             cancelled_limit: choices.cancelled_limit(),
-            counts: &frozen.counts,
+            counts,
+            missing: 0,
+            excess: 0,
+            base: [0, 0],
+            annulled: [0, 0],
+        }
+    }
+
+    pub(crate) fn from_frozen(definition: &'a Definition, frozen: &'a FrozenContest) -> Option<Self> {
+        Some(Self {
+            named: if frozen.outcome == Outcome::SecondRound { &frozen.advancing } else { &frozen.elected },
+            struck: &frozen.disqualified,
+            without_seat: &frozen.without_seat,
             missing: frozen.missing,
             excess: frozen.excess,
             base: [frozen.base, frozen.base_max],
             annulled: [frozen.annulled_min, frozen.annulled_max],
+            ..Self::new(definition, definition.constituency(frozen.constituency)?, frozen.outcome, &frozen.counts)
         })
     }
 
@@ -146,13 +168,25 @@ impl<'a> Contest<'a> {
             Outcome::FailedNoMajority => runners().map(|candidate| Claim::NoMajority { candidate }).collect(),
             _ => self.claims_of_named(),
         };
-        let assert = |claim| {
-            let inequality = self.inequality(claim);
-            Assertion { claim, margin: self.margin(&inequality), inequality }
-        };
-        let mut assertions: Vec<Assertion> = claims.into_iter().map(assert).collect();
+        let mut assertions: Vec<Assertion> = claims.into_iter().map(|claim| self.assert(claim)).collect();
         assertions.sort_by_key(|assertion| assertion.margin);
         assertions
+    }
+
+    /// Returns the assertions that the named candidates other than the leader are not behind "against all". The
+    /// election stands if any named candidate is not, and the paper ballots may rank them differently.
+    pub(crate) fn assertions_of_other_leaders(&self) -> Vec<Assertion> {
+        let others = self.named.iter().filter(|named| self.against_all_fails && Some(**named) != self.leader());
+        others.map(|&candidate| self.assert(Claim::NotBehindAgainstAll { candidate })).collect()
+    }
+
+    fn assert(&self, claim: Claim) -> Assertion {
+        let inequality = self.inequality(claim);
+        Assertion { claim, margin: self.margin(&inequality), inequality }
+    }
+
+    fn leader(&self) -> Option<u32> {
+        self.named.iter().copied().min_by_key(|position| std::cmp::Reverse(self.votes(*position)))
     }
 
     /// Returns the claims to audit for an outcome that elects candidates or sends them to a second round.
@@ -178,8 +212,7 @@ impl<'a> Contest<'a> {
                 claims.push(Claim::HasVotes { candidate });
             }
         }
-        let leader = named().min_by_key(|position| std::cmp::Reverse(self.votes(*position)));
-        if let Some(candidate) = leader.filter(|_| self.against_all_fails) {
+        if let Some(candidate) = self.leader().filter(|_| self.against_all_fails) {
             claims.push(Claim::NotBehindAgainstAll { candidate });
         }
         claims.extend(self.cancelled_limit.map(|_| Claim::FewCancelled));
@@ -265,12 +298,15 @@ impl<'a> Contest<'a> {
             + least(inequality.annulled, self.annulled)
     }
 
-    /// Returns whether `winner` would keep the seat if tied with `loser`. If ties are decided by lot, returns true only
-    /// if the reported counts are already tied, because no lot has been drawn otherwise.
+    /// Returns whether `winner` would keep the seat if tied with `loser`. If ties are decided by lot, the reported
+    /// counts must already be tied, because no lot has been drawn otherwise.
     fn wins_tie(&self, winner: u32, loser: u32) -> bool {
+        let is_first =
+            |order: &[u32]| order.iter().find(|position| [winner, loser].contains(position)) == Some(&winner);
+        let has_won_lot = |lots: &[Vec<u32>]| lots.iter().any(|lot| lot.contains(&loser) && is_first(lot));
         match self.tie_order {
-            Some(order) => order.iter().find(|position| [winner, loser].contains(position)) == Some(&winner),
-            None => self.votes(winner) == self.votes(loser),
+            Some(order) => is_first(order),
+            None => self.votes(winner) == self.votes(loser) && self.lots.is_none_or(has_won_lot),
         }
     }
 

@@ -1,7 +1,8 @@
 //! One unit's ballots for one constituency, and how far its protocol can overstate an assertion's margin.
 
+use crate::MILLION;
 use crate::assertion::Inequality;
-use tamga_ledger::kinds::BallotCondition;
+use tamga_ledger::kinds::{AuditMethod, BallotCondition};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{FrozenUnit, RecordedAuditCount};
 
@@ -13,13 +14,16 @@ pub(crate) struct Batch<'a> {
     pub(crate) counts: Option<&'a [u64]>,
     /// The number of reported ballots that are included in the result.
     pub(crate) ballots: u64,
-    /// An upper bound on the true number of ballots in the batch. It is at least the number of voters whom the unit
-    /// admitted, so that a unit cannot avoid being drawn by omitting ballots from its protocol.
+    /// The most ballots that the unit has accounted for. It is at least the number of voters whom the unit admitted, so
+    /// that a unit cannot avoid being drawn by omitting ballots from its protocol.
     pub(crate) ballots_max: u64,
     /// The protocol's figure on the form line that serves as the base for a majority.
     pub(crate) line: u64,
-    /// An upper bound on the true value of the form line against which a majority is measured.
+    /// The highest value of that line that the unit has accounted for.
     pub(crate) line_max: u64,
+    /// The most voters whom the unit may have left out together with their ballots. It comes from the roll, which the
+    /// unit does not control, and adds to both `ballots_max` and `line_max` in the batch's weight.
+    pub(crate) unrecorded_max: u64,
 }
 
 /// The result of an audit board's count of a batch.
@@ -32,9 +36,12 @@ pub(crate) enum Observation<'a> {
     /// The ballots are missing, their seals are broken, or the board's count does not match the hidden cell's
     /// commitment.
     Unverifiable,
-    /// The board reports more ballots, or a higher line, than the batch can have. Either the board or the unit is
+    /// The board reports more ballots, or a higher line, than the unit accounted for. Either the board or the unit is
     /// wrong, so the count is taken at its worst and can never offset an error elsewhere.
     Impossible { counts: &'a [u64], line: u64 },
+    /// An impossible count that a second board or a recount has borne out. The surplus may be omitted ballots or
+    /// stuffed ones, so it counts against the outcome and never for it.
+    Surplus { counts: &'a [u64], line: u64 },
 }
 
 impl<'a> Observation<'a> {
@@ -61,19 +68,31 @@ impl<'a> Observation<'a> {
             other => other,
         }
     }
+
+    /// Takes an impossible count as a finding about the unit rather than a slip of the board.
+    pub(crate) const fn corroborated(self) -> Self {
+        match self {
+            Self::Impossible { counts, line } => Self::Surplus { counts, line },
+            other => other,
+        }
+    }
 }
 
 impl<'a> Batch<'a> {
-    pub(crate) fn new(unit: UnitId, frozen: &'a FrozenUnit, constituency: u32) -> Self {
+    /// `roll` is the number of the constituency's voters who belong to this unit, and 0 for a visitors' cell or a
+    /// mobile box.
+    pub(crate) fn from_frozen(
+        unit: UnitId,
+        frozen: &'a FrozenUnit,
+        constituency: u32,
+        roll: u64,
+        method: Option<AuditMethod>,
+    ) -> Self {
         let is_shown = frozen.shown == constituency && !frozen.counts.is_empty();
-        let cell = frozen.cells.iter().find(|cell| cell.constituency == constituency);
-        let (reported, admitted) = match cell {
-            _ if is_shown => (frozen.counts.iter().copied().fold(0, u64::saturating_add), frozen.admitted),
-            Some(cell) => (u64::from(cell.ballots), cell.admitted),
-            None => (0, 0),
-        };
+        let (reported, admitted) = read_frozen_ballots(frozen, constituency);
         // The margins already allow for the worst case of a hidden cell that is not in the opened total.
-        let left_out = if !is_shown && cell.is_some_and(|cell| !cell.is_in_total) { reported } else { 0 };
+        let is_left_out = frozen.cells.iter().any(|cell| cell.constituency == constituency && !cell.is_in_total);
+        let left_out = if !is_shown && is_left_out { reported } else { 0 };
         Self {
             unit,
             counts: is_shown.then_some(&frozen.counts[..]),
@@ -81,6 +100,21 @@ impl<'a> Batch<'a> {
             ballots_max: reported.max(admitted) - left_out,
             line: frozen.line,
             line_max: reported.max(admitted).max(frozen.line),
+            unrecorded_max: find_unrecorded_max(roll, reported.max(admitted), method),
+        }
+    }
+
+    /// Creates the batch of a unit that shows `counts`, and has one voter and one signature for each ballot.
+    pub(crate) fn from_counts(unit: UnitId, counts: &'a [u64]) -> Self {
+        let ballots = counts.iter().sum();
+        Self {
+            unit,
+            counts: Some(counts),
+            ballots,
+            ballots_max: ballots,
+            line: ballots,
+            line_max: ballots,
+            unrecorded_max: 0,
         }
     }
 
@@ -99,8 +133,9 @@ impl<'a> Batch<'a> {
 
     /// Returns the most by which this batch's protocol could overstate the weighted sum of counts in `inequality`.
     pub(crate) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
-        self.reported(inequality) + inequality.loss_max() * i128::from(self.ballots_max)
-            - inequality.line.min(0) * i128::from(self.line_max)
+        let unrecorded = i128::from(self.unrecorded_max);
+        self.reported(inequality) + inequality.loss_max() * (i128::from(self.ballots_max) + unrecorded)
+            - inequality.line.min(0) * (i128::from(self.line_max) + unrecorded)
     }
 
     /// Returns how much the batch's protocol overstates the weighted sum in `inequality`, compared with the audit
@@ -112,10 +147,32 @@ impl<'a> Batch<'a> {
                 let as_reported = self.overstatement(inequality, Observation::Counted { counts, line });
                 as_reported.max(self.overstatement_max(inequality))
             }
+            Observation::Surplus { counts, line } => {
+                let ballots = counts.iter().sum::<u64>().saturating_sub(self.ballots_max);
+                self.overstatement(inequality, Observation::Counted { counts, line })
+                    + inequality.gain_max() * i128::from(ballots)
+                    + inequality.line.max(0) * i128::from(line.saturating_sub(self.line_max))
+            }
             Observation::Counted { counts, line } => {
                 let votes = self.counts.map_or(0, |reported| inequality.weigh(reported) - inequality.weigh(counts));
                 votes + inequality.line * (i128::from(self.line) - i128::from(line))
             }
         }
     }
+}
+
+/// Returns the ballots that a frozen protocol states for a constituency, and the voters whom its unit admitted.
+pub(crate) fn read_frozen_ballots(frozen: &FrozenUnit, constituency: u32) -> (u64, u64) {
+    if frozen.shown == constituency && !frozen.counts.is_empty() {
+        return (frozen.counts.iter().copied().fold(0, u64::saturating_add), frozen.admitted);
+    }
+    let cell = frozen.cells.iter().find(|cell| cell.constituency == constituency);
+    cell.map_or((0, 0), |cell| (cell.ballots.into(), cell.admitted))
+}
+
+/// Returns how many more than its `recorded` voters a voting hall may have had, at the highest turnout that `method`
+/// allows for.
+pub(crate) fn find_unrecorded_max(roll: u64, recorded: u64, method: Option<AuditMethod>) -> u64 {
+    let turnout_max_ppm = method.map_or(0, |method| method.turnout_max_ppm);
+    roll.saturating_mul(turnout_max_ppm.into()).div_ceil(MILLION.into()).saturating_sub(recorded)
 }

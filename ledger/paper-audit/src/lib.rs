@@ -18,36 +18,56 @@
 //! |---|---|
 //! | `assertion` | the inequalities that together imply an outcome |
 //! | `batch` | one unit's ballots, and how far its protocol can overstate a margin |
+//! | `standing` | which of a batch's two counts stands |
 //! | `population` | the units that can be drawn, with their weights |
 //! | `draw` | turns the dice roll into a sequence of units |
-//! | `risk` | the Kaplan–Markov test, which decides when to stop |
-//! | `status` | applies all of that to a ledger's state |
-//! | `estimate` | predicts the size of the sample |
+//! | `risk` | the betting test and the Kaplan–Markov test, which decide when to stop |
+//! | `examination` | decides one constituency's audit from all of that |
+//! | `changes`, `evaluation`, `status` | apply it to a ledger's state, under the acts in force |
+//! | `tasks` | the piles to count next, and the recounts that a failed audit calls for |
+//! | `method`, `estimate`, `forecast` | a plan's defaults, and the size of its sample after and before the election |
 //! | [`words`] | describes an audit in the three languages |
 //!
 //! All arithmetic uses integers, and rounds towards a higher risk, so every implementation gets the same figures.
 
 mod assertion;
 mod batch;
+mod changes;
 mod draw;
 mod estimate;
+mod evaluation;
+mod examination;
+mod forecast;
+mod method;
 mod population;
 mod report;
 mod risk;
+mod standing;
 mod status;
+mod tasks;
 #[cfg(test)]
 mod tests;
 pub mod words;
 
 pub use assertion::Claim;
-pub use estimate::{Estimate, estimate, forecast};
+pub use estimate::{Estimate, Workload, estimate, estimate_plan};
+pub use forecast::forecast;
+#[doc(hidden)]
+pub use forecast::{ExpectedElection, ExpectedVotes, forecast_default_method};
+pub use method::{DEFAULT_STAKE_PPM, default_method};
 pub use report::{
-    AssertionStatus, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, format_risk,
+    AssertionStatus, AuditCoverage, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount,
+    format_risk,
 };
-pub use status::{majority_line, remaining_units, status, status_from_certain};
+pub use status::{majority_line, status, status_from_certain};
+pub use tasks::{PendingCount, Recount, pending_counts, recounts_called_for, remaining_units};
 
 /// The fixed-point representation of 1. Weights, errors and risks have twelve decimal places.
 const ONE: u128 = 1_000_000_000_000;
 
 /// 100%, in parts per million.
 const MILLION: u32 = 1_000_000;
+
+fn saturate(value: i128) -> i64 {
+    value.clamp(i64::MIN.into(), i64::MAX.into()) as i64
+}

@@ -1,10 +1,12 @@
 //! The batches that an audit can draw. Each is weighted by the largest share of a margin that it can overstate.
 
-use crate::ONE;
 use crate::assertion::{Assertion, Contest, Inequality};
-use crate::batch::{Batch, Observation};
+use crate::batch::Batch;
+use crate::standing::Standing;
+use crate::{MILLION, ONE};
 use std::collections::BTreeMap;
 use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::state::{FrozenContest, FrozenResults};
 
 /// The maximum total weight of the batches from which a sample can be drawn. The limit keeps multiplications from
@@ -22,15 +24,27 @@ pub(crate) struct Population<'a> {
 }
 
 impl<'a> Population<'a> {
-    pub(crate) fn from_frozen(definition: &Definition, frozen: &'a FrozenResults, contest: &FrozenContest) -> Self {
-        let assertions = Contest::new(definition, contest).map(|contest| contest.assertions()).unwrap_or_default();
-        let batches = frozen.units.iter().map(|(id, unit)| Batch::new(*id, unit, contest.constituency));
+    pub(crate) fn from_frozen(
+        definition: &Definition,
+        frozen: &'a FrozenResults,
+        contest: &FrozenContest,
+        method: Option<AuditMethod>,
+    ) -> Self {
+        let number = contest.constituency;
+        let assertions =
+            Contest::from_frozen(definition, contest).map(|contest| contest.assertions()).unwrap_or_default();
+        let batches = frozen.units.iter().map(|(id, unit)| {
+            let is_own_hall =
+                method.is_some() && !id.is_mobile() && definition.shown_constituency(id.station) == number;
+            let roll = if is_own_hall { frozen.roll_of(id.station) } else { 0 };
+            Batch::from_frozen(*id, unit, number, roll, method)
+        });
         Self::new(assertions, batches.collect())
     }
 
     pub(crate) fn new(assertions: Vec<Assertion>, mut batches: Vec<Batch<'a>>) -> Self {
         let has_line = assertions.iter().any(|assertion| assertion.inequality.line != 0);
-        batches.retain(|batch| batch.ballots_max > 0 || (has_line && batch.line_max > 0));
+        batches.retain(|batch| batch.ballots_max > 0 || batch.unrecorded_max > 0 || (has_line && batch.line_max > 0));
         let mut population = Self { assertions, batches, cumulative: Vec::new() };
         population.cumulative = population.accumulate_weights().unwrap_or_default();
         population
@@ -44,9 +58,9 @@ impl<'a> Population<'a> {
         // Most batches are small hidden cells, and those of the same size have the same weight.
         let mut weights = BTreeMap::new();
         let add = |batch: &Batch<'a>| {
-            let Batch { unit: _, counts, ballots, ballots_max, line, line_max } = *batch;
+            let Batch { unit: _, counts, ballots, ballots_max, line, line_max, unrecorded_max } = *batch;
             let weight = weights
-                .entry((counts, ballots, ballots_max, line, line_max))
+                .entry((counts, ballots, ballots_max, line, line_max, unrecorded_max))
                 .or_insert_with(|| self.largest_share(|inequality| batch.overstatement_max(inequality)));
             total = total.saturating_add(*weight);
             (total <= TOTAL_WEIGHT_MAX).then_some(total)
@@ -80,13 +94,18 @@ impl<'a> Population<'a> {
         self.cumulative.partition_point(|up_to| *up_to <= ticket)
     }
 
-    /// Returns the error that the audit board's count revealed in the batch at `index`. The error is on the same scale
-    /// as the batch's weight, and is capped at that weight.
-    pub(crate) fn error(&self, index: usize, observation: Observation<'_>) -> u128 {
+    /// Returns the error that the boards' counts revealed in the batch at `index`. The error is on the same scale as the
+    /// batch's weight, and is capped at that weight.
+    pub(crate) fn error(&self, index: usize, standing: &Standing<'_>) -> u128 {
         let batch = &self.batches[index];
-        if batch.matches(observation) {
+        if standing.matches(batch) {
             return 0;
         }
-        self.largest_share(|inequality| batch.overstatement(inequality, observation)).min(self.weight(index))
+        self.largest_share(|inequality| standing.overstatement(batch, inequality)).min(self.weight(index))
+    }
+
+    /// Returns an error as a share of its batch's weight, in parts per million.
+    pub(crate) fn taint_ppm(&self, index: usize, error: u128) -> u32 {
+        (error * u128::from(MILLION)).div_ceil(self.weight(index).max(1)) as u32
     }
 }

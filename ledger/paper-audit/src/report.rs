@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Outcome;
 
@@ -88,24 +89,64 @@ impl Finding {
 pub struct AuditStatus {
     /// The overall state of the paper audit, which is the least favourable state of any constituency's audit.
     pub decision: Decision,
+    /// How much of the election the audit covers. `decision` says nothing about the rest.
+    #[serde(default)]
+    pub coverage: AuditCoverage,
     /// The audited constituencies, in ascending order.
     pub constituencies: Vec<ConstituencyAudit>,
 }
 
+/// How much of an election its paper audit covers. All figures are 0 in a status that earlier software saved.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuditCoverage {
+    /// The number of constituencies that hold a vote which has not been annulled.
+    pub constituencies: u32,
+    /// The number of those that a plan names.
+    pub audited: u32,
+    /// The number of those whose outcome is confirmed.
+    pub confirmed: u32,
+    /// The number of units whose protocols the plans froze.
+    pub units: u32,
+    /// The number of units in which boards have counted at least one pile.
+    pub units_counted: u32,
+}
+
 impl AuditStatus {
-    /// Returns the drawn units that still have to be counted, in ascending order. If a full count is required,
-    /// [`remaining_units`](crate::remaining_units) also lists those that were not drawn.
+    /// Returns whether the outcome of every constituency of the election is confirmed, and not only the audited ones.
+    #[must_use]
+    pub fn confirms_everything(&self) -> bool {
+        self.decision == Decision::Confirmed && self.coverage.audited >= self.coverage.constituencies
+    }
+
+    /// Returns whether no count is required any more, but a sample of fixed size has ended above the risk limit.
+    #[must_use]
+    pub fn is_inconclusive(&self) -> bool {
+        let has_ended = |audit: &ConstituencyAudit| audit.is_inconclusive || audit.decision == Decision::Confirmed;
+        self.decision != Decision::Confirmed && self.constituencies.iter().all(has_ended)
+    }
+
+    /// Returns the drawn units that still have to be counted, and those that need a second count, in ascending order.
+    /// If a full count is required, [`pending_counts`](crate::pending_counts) also lists those that were not drawn.
     #[must_use]
     pub fn units_to_count(&self) -> Vec<UnitId> {
         let open = self.constituencies.iter().filter(|audit| audit.decision.needs_counts());
-        distinct_units(open.flat_map(|audit| &audit.sample).filter(|sampled| sampled.count.is_none()))
+        distinct_units(open.flat_map(|audit| &audit.sample).filter(|sampled| !sampled.is_counted()))
     }
 
     /// Returns the units that boards have counted, in ascending order.
     #[must_use]
     pub fn units_counted(&self) -> Vec<UnitId> {
         let sampled = self.constituencies.iter().flat_map(|audit| &audit.sample);
-        distinct_units(sampled.filter(|sampled| sampled.count.is_some()))
+        distinct_units(sampled.filter(|sampled| sampled.is_counted()))
+    }
+
+    /// Returns the lowest turnout that any of the plans allows for in a hall that left out voters, in parts per
+    /// million. [`words::assumption`](crate::words::assumption) explains it.
+    #[must_use]
+    pub fn turnout_max_ppm(&self) -> u32 {
+        let turnouts = self.constituencies.iter().map(|audit| audit.method.map_or(0, |method| method.turnout_max_ppm));
+        turnouts.min().unwrap_or(0)
     }
 
     /// Returns the paper audit's highest measured risk across all constituencies, in parts per million.
@@ -127,10 +168,17 @@ pub struct ConstituencyAudit {
     pub constituency: u32,
     /// The state of this constituency's audit.
     pub decision: Decision,
+    /// Whether a sample of fixed size has been counted, and has not met the risk limit. Nothing more is required then,
+    /// and `decision` says what it would take to confirm the outcome.
+    #[serde(default)]
+    pub is_inconclusive: bool,
     /// The record id of the paper audit's plan.
     pub plan: RecordId,
     /// The plan's entry number. The audit compares the ballots with the protocols that were in force at that entry.
     pub plan_leaf: u64,
+    /// The plan's method, or `None` if it uses the Kaplan–Markov test and trusts the units' own numbers of voters.
+    #[serde(default)]
+    pub method: Option<AuditMethod>,
     /// The announced time at which dice are rolled to draw the paper audit's sample, in milliseconds.
     pub roll_ms: u64,
     /// The dice digits that seed the paper audit's random sample, or `None` if they have not been recorded yet.
@@ -162,9 +210,11 @@ pub struct ConstituencyAudit {
 }
 
 impl ConstituencyAudit {
-    /// Iterates over the counted units whose count does not match their protocol.
+    /// Iterates over the counted units whose count does not match their protocol. An impossible count that awaits its
+    /// second count is not a discrepancy yet.
     pub fn discrepancies(&self) -> impl Iterator<Item = &SampledUnit> {
-        self.sample.iter().filter(|unit| unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches))
+        let counted = self.sample.iter().filter(|unit| unit.is_counted());
+        counted.filter(|unit| unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches))
     }
 }
 
@@ -192,8 +242,22 @@ pub struct SampledUnit {
     pub ballots: u64,
     /// Whether the unit's counts for this constituency are in a hidden cell.
     pub is_hidden: bool,
-    /// The board's count, or `None` if it has not been recorded yet.
+    /// The count that stands, or `None` if no board has reported yet.
     pub count: Option<UnitCount>,
+    /// The other count, if two boards have reported.
+    #[serde(default)]
+    pub other_count: Option<Box<UnitCount>>,
+    /// Whether `count` has more ballots or signatures than the unit accounted for, so that another board must count.
+    #[serde(default)]
+    pub needs_second_count: bool,
+}
+
+impl SampledUnit {
+    /// Returns whether the unit has a count that the audit can use.
+    #[must_use]
+    pub const fn is_counted(&self) -> bool {
+        self.count.is_some() && !self.needs_second_count
+    }
 }
 
 /// A board's count of one unit, compared with the unit's protocol.

@@ -1,13 +1,18 @@
-//! Checks the method against published figures, an exhaustive search and a simulation of wrong outcomes.
+//! Checks the method against published figures and an exhaustive search.
 //!
 //! The figures of the audits by station were computed with exact fractions. Those for one seat, three seats and the
 //! majority also agree with VotingWorks' Arlo (`server/audit_math/macro.py`, at 8d86156c).
+
+mod betting;
+mod oracles;
+mod simulation;
 
 use crate::assertion::{Claim, Contest};
 use crate::batch::{Batch, Observation};
 use crate::draw::tickets;
 use crate::population::Population;
-use crate::risk::{Risk, Sample, clean_draws};
+use crate::risk::{Risk, Sample, StoppingRule};
+use crate::standing::Standing;
 use crate::{ONE, forecast, format_risk};
 use tamga_ledger::definition::{Base, CancelledLimit, StruckVotes};
 use tamga_ledger::ids::RecordId;
@@ -34,6 +39,7 @@ fn contest<'a>(candidates: &'a [Candidate], counts: &'a [u64], named: &'a [u32])
         struck: &[],
         without_seat: &[],
         tie_order: None,
+        lots: None,
         majority: None,
         against_all_fails: false,
         cancelled_limit: None,
@@ -54,9 +60,16 @@ fn totals(stations: &Stations<'_>) -> Vec<u64> {
 }
 
 fn batch(station: u32, counts: &[u64]) -> Batch<'_> {
-    let ballots = counts.iter().sum();
-    let unit = UnitId { station, unit: 1 };
-    Batch { unit, counts: Some(counts), ballots, ballots_max: ballots, line: ballots, line_max: ballots }
+    Batch::from_counts(UnitId { station, unit: 1 }, counts)
+}
+
+fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
+    StoppingRule::new(limit_ppm, None).initial_draws(total_weight)
+}
+
+/// Returns the error of a batch in which one board found `counts`.
+fn error_of(population: &Population<'_>, index: usize, counts: &[u64]) -> u128 {
+    population.error(index, &Standing::First(counted(counts)))
 }
 
 fn population<'a>(contest: &Contest<'_>, stations: &Stations<'a>) -> Population<'a> {
@@ -83,10 +96,10 @@ fn assert_size(population: &Population<'_>, [numerator, denominator]: [u128; 2],
 /// Applies the draws and checks the risk after each. A draw is
 /// `(batch index, repetitions, recounted votes, expected risk in ppm)`.
 fn assert_risks(population: &Population<'_>, draws: &[(usize, u32, &[u64], u32)]) {
-    let mut risk = Risk::new(population.total_weight(), ONE);
+    let mut risk = Risk::new(population.total_weight(), ONE, None);
     for (index, times, recount, expected_ppm) in draws {
         for _ in 0..*times {
-            risk.update(population.weight(*index), population.error(*index, counted(recount)));
+            risk.update(population.weight(*index), error_of(population, *index, recount));
         }
         assert_eq!(risk.ppm(), *expected_ppm, "after {recount:?}");
     }
@@ -235,9 +248,9 @@ fn hidden_cells_and_omitted_ballots_get_their_full_weight() {
     let omitted = Batch { ballots_max: 50, ..batch(2, &[0; 4]) };
     let population = Population::new(assertions, vec![hidden, omitted]);
     assert_eq!([population.weight(0), population.weight(1)], [ONE / 5, ONE / 2]);
-    assert_eq!(population.error(0, counted(&[])), 0);
-    assert_eq!(population.error(0, Observation::Unverifiable), ONE / 5);
-    assert_eq!(population.error(1, counted(&[0, u64::MAX / 2, 0, 0])), ONE / 2);
+    assert_eq!(error_of(&population, 0, &[]), 0);
+    assert_eq!(population.error(0, &Standing::First(Observation::Unverifiable)), ONE / 5);
+    assert_eq!(error_of(&population, 1, &[0, u64::MAX / 2, 0, 0]), ONE / 2);
 }
 
 #[test]
@@ -261,11 +274,11 @@ fn count_confirmations<'a>(runs: u32, paper: impl Fn(usize) -> &'a [u64]) -> usi
     let candidates = candidates(&[0, 0]);
     let counts = totals(stations);
     let population = population(&contest(&candidates, &counts, &[1]), stations);
-    let observations: Vec<_> = (0..200).map(|station| Some(counted(paper(station)))).collect();
+    let errors: Vec<_> = (0..200).map(|station| Some(error_of(&population, station, paper(station)))).collect();
     let confirms = |run: &u32| {
         let dice = format!("{run:020}");
         let tickets = tickets(&PLAN, 1, &dice, population.total_weight());
-        Sample::new(&population, tickets, &observations, ONE, 100_000).is_sufficient
+        Sample::new(&population, tickets, &errors, ONE, StoppingRule::new(100_000, None)).is_sufficient
     };
     (0..runs).filter(confirms).count()
 }

@@ -38,10 +38,11 @@ class Assertion:
 
 
 class AssertionBuilder:
-    """Applies an election's legal choices to one frozen contest."""
+    """Applies an election's legal choices to one frozen contest. A plan does not freeze the lots, so it has none."""
 
-    def __init__(self, state: State, contest: FrozenContest) -> None:
+    def __init__(self, state: State, contest: FrozenContest, lots: list[list[int]] | None = None) -> None:
         self.state = state
+        self.lots = lots
         self.contest = contest
         _, _, self.seats, candidates = state.constituency(contest.constituency)
         self.sex: dict[int, int] = {candidate[0]: candidate[3] for candidate in candidates}
@@ -60,6 +61,13 @@ class AssertionBuilder:
                 assertions = [self.majority(runner).negate("no-majority") for runner in self.runners]
             case _:
                 assertions = self.assert_named()
+        return self.add_margins(assertions)
+
+    def build_leads(self) -> list[Assertion]:
+        """Returns the assertion that each named candidate is not behind "against all"."""
+        return self.add_margins([self.behind_against_all(one).negate("not-behind-against-all") for one in self.named])
+
+    def add_margins(self, assertions: list[Assertion]) -> list[Assertion]:
         for assertion in assertions:
             assertion.margin = self.find_margin(assertion)
         return sorted(assertions, key=lambda assertion: assertion.margin)
@@ -110,6 +118,8 @@ class AssertionBuilder:
             wins_tie = order.index(winner) < order.index(loser)
         else:
             wins_tie = self.contest.counts[winner - 1] == self.contest.counts[loser - 1]
+            if self.lots is not None:
+                wins_tie &= any(loser in lot and winner in lot[: lot.index(loser)] for lot in self.lots)
         claim: Claim = {"claim": "outranks", "winner": winner, "loser": loser}
         return Assertion(claim, self.lead(winner, loser), constant=int(wins_tie))
 
