@@ -69,11 +69,23 @@ pub async fn ask(address: SocketAddr, method: &str, path: &str, headers: &[(&str
 /// # Errors
 /// If no complete response arrives.
 pub async fn post(address: SocketAddr, path: &str, media: &str, body: &[u8]) -> std::io::Result<Answer> {
+    send(address, ("POST", path), &[("Content-Type", media)], body, WITHIN).await
+}
+
+/// Sends a request with a body, and waits up to `within` for the response.
+pub(crate) async fn send(
+    address: SocketAddr,
+    (method, path): (&str, &str),
+    headers: &[(&str, &str)],
+    body: &[u8],
+    within: Duration,
+) -> std::io::Result<Answer> {
+    let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
+    let length = body.len();
     let head = format!(
-        "POST {path} HTTP/1.1\r\nHost: {address}\r\nContent-Type: {media}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-        body.len()
+        "{method} {path} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
     );
-    let bytes = timeout(WITHIN, exchange(address, &[head.as_bytes(), body].concat())).await??;
+    let bytes = timeout(within, exchange(address, &[head.as_bytes(), body].concat())).await??;
     parse(&bytes).ok_or_else(|| std::io::Error::other(format!("no HTTP answer to {path}: {bytes:?}")))
 }
 

@@ -26,6 +26,7 @@
 //! | [`page`] | runs the commands on a page of the manual, as a reader would paste them |
 //! | [`aftermath`] | the checks at the end of a test |
 //! | [`faults`] | network, disk, system call and process faults; clients whose history is checked |
+//! | [`drill`] | the outage drill: real stations and registry instances under a seeded schedule of faults |
 //! | [`wait`] | waits for conditions, so that no test sleeps and hopes that something has happened |
 //!
 //! | story | covers |
@@ -44,6 +45,7 @@
 //! | `epochs` | the trust policy and a node's keys change under load; old and new data verify offline |
 //! | `faults_disk` | with full disks, nodes refuse cleanly, stay readable and recover |
 //! | `faults_syscalls` | a failed write, sync, rename or open stops the node, and nothing is lost |
+//! | `outage_drill` | voters get ballots while any part is broken, and the ledger accounts for each ballot |
 //! | `founding_cli` | commands submit and amend the definition and the voter roll |
 //! | `reliability` | every test that docs/reference/reliability.md names exists |
 //! | `pages` | every command on a page of the manual does what the page says |
@@ -64,6 +66,7 @@ pub mod aftermath;
 pub mod copy;
 pub mod day;
 pub mod desk;
+pub mod drill;
 pub mod faults;
 pub mod http;
 pub mod load;

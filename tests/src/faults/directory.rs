@@ -45,6 +45,7 @@ impl Dial for Directory {
     }
 }
 
-fn read_address(data: &Path) -> io::Result<Addresses> {
+/// Returns the addresses on which a running node listens.
+pub(crate) fn read_address(data: &Path) -> io::Result<Addresses> {
     Ok(serde_json::from_slice(&std::fs::read(data.join(ADDRESSES_FILE))?)?)
 }

@@ -8,11 +8,13 @@
 //! | [`proxy`] | loopback stream proxies, for machines without namespaces |
 //! | [`small_disk`] | a file system that fills up quickly |
 //! | [`syscalls`] | system call failures, injected with strace |
+//! | `clocks` | a wall clock for each process, set with libfaketime |
 //! | [`signals`] | pausing and resuming a process |
 //! | [`directory`], [`crowd`] | racing clients, and the history of their requests and answers |
 //! | [`linear`] | the specification of one voter, for a third-party checker |
 //! | [`needs`] | checks of what the machine permits, and reports of skipped tests |
 
+pub(crate) mod clocks;
 pub mod crowd;
 pub mod directory;
 pub mod ground;

@@ -32,12 +32,26 @@ impl Proxies {
     /// # Errors
     /// If no port can be bound.
     pub async fn begin(targets: &BTreeMap<u32, SocketAddr>, links: &Links, pids: &Pids) -> io::Result<Self> {
+        let pids = Arc::clone(pids);
+        Self::start(targets, links, move |caller| identify_caller(caller, &pids)).await
+    }
+
+    /// Starts a proxy for each target, for the sole use of the caller that `links` knows as `from`.
+    pub(crate) async fn for_caller(from: u32, targets: &BTreeMap<u32, SocketAddr>, links: &Links) -> io::Result<Self> {
+        Self::start(targets, links, move |_| Some(from)).await
+    }
+
+    async fn start(
+        targets: &BTreeMap<u32, SocketAddr>,
+        links: &Links,
+        identify: impl Fn(SocketAddr) -> Option<u32> + Clone + Send + 'static,
+    ) -> io::Result<Self> {
         let mut addresses = BTreeMap::new();
         let mut doors = JoinSet::new();
         for (node, target) in targets {
             let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
             addresses.insert(*node, listener.local_addr()?);
-            doors.spawn(serve(listener, *node, *target, links.clone(), Arc::clone(pids)));
+            doors.spawn(serve(listener, *node, *target, links.clone(), identify.clone()));
         }
         Ok(Self { addresses, _doors: doors })
     }
@@ -49,11 +63,17 @@ impl Proxies {
     }
 }
 
-async fn serve(listener: TcpListener, to: u32, target: SocketAddr, links: Links, pids: Pids) {
+async fn serve(
+    listener: TcpListener,
+    to: u32,
+    target: SocketAddr,
+    links: Links,
+    identify: impl Fn(SocketAddr) -> Option<u32>,
+) {
     let mut streams = JoinSet::new();
     while let Ok((stream, caller)) = listener.accept().await {
         while streams.try_join_next().is_some() {}
-        let Some(from) = identify_caller(caller, &pids) else { continue };
+        let Some(from) = identify(caller) else { continue };
         streams.spawn(between(stream, from, to, target, links.clone()));
     }
 }

@@ -1,10 +1,11 @@
-//! Sends signals to one node's process, and only to that process id.
+//! Sends signals to one child process, and only to that process id.
 
 use crate::rehearsal::Rehearsal;
 use rustix::process::{Pid, Signal, kill_process};
 
-fn send(rehearsal: &Rehearsal, node: u32, signal: Signal) {
-    let pid = rehearsal.node(node).pid().and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
+/// Sends a signal to a child process. Panics if `pid` is `None`, which means that the child has exited.
+pub(crate) fn send_to_process(pid: Option<u32>, signal: Signal) {
+    let pid = pid.and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
     kill_process(pid.unwrap(), signal).unwrap();
 }
 
@@ -13,7 +14,7 @@ fn send(rehearsal: &Rehearsal, node: u32, signal: Signal) {
 /// # Panics
 /// If the node is not running.
 pub fn pause(rehearsal: &Rehearsal, node: u32) {
-    send(rehearsal, node, Signal::STOP);
+    send_to_process(rehearsal.node(node).pid(), Signal::STOP);
 }
 
 /// Resumes a paused node, which continues as if no time had passed.
@@ -21,5 +22,5 @@ pub fn pause(rehearsal: &Rehearsal, node: u32) {
 /// # Panics
 /// If the node is not running.
 pub fn resume(rehearsal: &Rehearsal, node: u32) {
-    send(rehearsal, node, Signal::CONT);
+    send_to_process(rehearsal.node(node).pid(), Signal::CONT);
 }

@@ -53,7 +53,11 @@ impl SmallDisk {
         let free = self.free_bytes()?;
         if let Some(more) = free.checked_sub(left).filter(|more| *more > 0) {
             let from = filler.metadata()?.len();
-            rustix::fs::fallocate(&filler, rustix::fs::FallocateFlags::empty(), from, more)?;
+            match rustix::fs::fallocate(&filler, rustix::fs::FallocateFlags::empty(), from, more) {
+                // The filler's own metadata, or another program, took the last blocks.
+                Err(rustix::io::Errno::NOSPC) if left == 0 => {}
+                allocated => allocated?,
+            }
         }
         filler.sync_all()
     }

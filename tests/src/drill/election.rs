@@ -1,0 +1,190 @@
+//! The drill's election: its records up to the Roll seal, the files that its programs need, and the records that the
+//! commission and the registry submit during the day.
+
+use super::schedule::{LATE_VOTERS, ORDINARY_VOTERS, REMOVED_VOTERS, STATIONS};
+use crate::Rehearsal;
+use crate::world::Voter;
+use ed25519_dalek::SigningKey;
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::ops::Range;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_client::author::{Grant, RollChange};
+use tamga_client::holder::{Holder, HolderKeys};
+use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
+use tamga_client::source::HttpSource;
+use tamga_client::verify::{VerifiedSource, audit};
+use tamga_ledger::ids::{RollLeaf, Tag};
+use tamga_ledger::kinds::{AmendmentBasis, HolderClass, Holders, RotationReason};
+use tamga_ledger::record::Scope;
+use tamga_ledger::sign::public_key;
+use tamga_ledger::submission::Submission;
+use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
+
+/// The options that name the files with the two halves of the tag key.
+pub(super) const TAG_KEY_OPTIONS: &str = "--registry-key registry.tag --commission-key commission.tag";
+const REGISTRY_HALF: [u8; 32] = [0x11; 32];
+const COMMISSION_HALF: [u8; 32] = [0x22; 32];
+/// The number of keys for the registry's instances, including spares to replace revoked ones.
+const INSTANCE_KEYS: u8 = 8;
+const HOLDERS: usize = 3;
+
+/// The keys and rolls of the drill's election.
+#[derive(Debug)]
+pub(super) struct Election {
+    tags: TagKeys,
+    /// The current size of each station's roll.
+    roll_sizes: BTreeMap<u32, usize>,
+    /// The key that each registry instance uses now.
+    instance_keys: BTreeMap<u32, SigningKey>,
+    spare_keys: Vec<SigningKey>,
+}
+
+/// Returns a voter's personal number.
+pub(super) fn personal_number(voter: Voter) -> String {
+    format!("101011990{}{:04}", voter.home, voter.number)
+}
+
+fn list_voters(home: u32, numbers: Range<u32>) -> impl Iterator<Item = Voter> {
+    numbers.map(move |number| Voter { home, number })
+}
+
+impl Election {
+    /// Submits everything up to the Roll seal, and writes the tables and keys into the rehearsal's folder.
+    pub(super) async fn prepare(rehearsal: &Rehearsal) -> Self {
+        let world = &rehearsal.world;
+        let id = *world.trust.election_id();
+        let mut election = Self {
+            tags: TagKeys::new(id, RegistryKey::new(REGISTRY_HALF), CommissionKey::new(COMMISSION_HALF)),
+            roll_sizes: STATIONS.map(|station| (station, REMOVED_VOTERS.end as usize)).into(),
+            instance_keys: BTreeMap::new(),
+            spare_keys: (1..=INSTANCE_KEYS).map(|byte| SigningKey::from_bytes(&[byte; 32])).collect(),
+        };
+        let mut grants = vec![world.keys.registry_grant(&id)];
+        let instance_grant = |key| Grant::new(HolderClass::Registry, Scope::Election).possess(&id, key);
+        grants.extend(election.spare_keys.iter().map(instance_grant));
+        grants.extend(STATIONS.iter().flat_map(|station| world.keys.station_grants(&id, *station)));
+        let signers = [&world.commission, &rehearsal.founded.organisations[1].record];
+        let mut records = world.definition_records();
+        records.extend(world.record_builder.register_keys_jointly(&signers, &grants).unwrap());
+        for station in STATIONS {
+            let roll = election.roll_leaves(list_voters(station, 0..REMOVED_VOTERS.end));
+            records.extend(world.record_builder.roll(world.registry.key(), station, 1, roll).unwrap());
+            let removed = election.roll_leaves(list_voters(station, REMOVED_VOTERS));
+            records.push(election.amend(rehearsal, station, RollChange { removed, ..RollChange::default() }));
+        }
+        for record in &records {
+            rehearsal.accepted(record).await;
+        }
+        appoint_holders(rehearsal).await;
+        let head = rehearsal.published(1, rehearsal.applied(1).await).await.checkpoint().head();
+        rehearsal.accepted(&world.roll_seal(&head)).await;
+        rehearsal.agreed(rehearsal.ids()).await;
+        write_files(rehearsal);
+        election
+    }
+
+    fn tag(&self, voter: Voter) -> Tag {
+        self.tags.tag(&personal_number(voter).parse::<PersonalNumber>().unwrap())
+    }
+
+    fn roll_leaves(&self, voters: impl IntoIterator<Item = Voter>) -> Vec<RollLeaf> {
+        voters.into_iter().map(|voter| self.tag(voter).roll_leaf()).collect()
+    }
+
+    /// Returns the voter who has this tag.
+    pub(super) fn find_voter(&self, tag: &Tag) -> Option<Voter> {
+        let mut voters = STATIONS.into_iter().flat_map(|station| list_voters(station, 0..LATE_VOTERS.end));
+        voters.find(|voter| self.tag(*voter) == *tag)
+    }
+
+    fn amend(&mut self, rehearsal: &Rehearsal, station: u32, change: RollChange) -> Submission {
+        let before = self.roll_sizes[&station];
+        self.roll_sizes.insert(station, before + change.added.len() - change.removed.len());
+        let basis = if change.added.is_empty() { AmendmentBasis::Struck } else { AmendmentBasis::Court };
+        let changes = BTreeMap::from([(station, RollChange { list_version: 1, before, ..change })]);
+        let key = rehearsal.world.registry.key();
+        let drafts = rehearsal.world.record_builder.amendment_drafts(public_key(key), &changes, basis, None);
+        drafts.unwrap().remove(0).sign(&[key]).unwrap()
+    }
+
+    /// Adds a voter to the sealed roll, and returns the size of the ledger that has the amendment.
+    pub(super) async fn add_voter(&mut self, rehearsal: &Rehearsal, voter: Voter) -> u64 {
+        let change = RollChange { added: self.roll_leaves([voter]), ..RollChange::default() };
+        rehearsal.accepted(&self.amend(rehearsal, voter.home, change)).await.leaf.get() + 1
+    }
+
+    /// Writes an unused key into a registry instance's key file.
+    pub(super) fn issue_instance_key(&mut self, folder: &Path, instance: u32) {
+        let key = self.spare_keys.pop().expect("the drill revokes more keys than it has registered");
+        write_key(&folder.join(format!("registry-{instance}.key")), &key);
+        self.instance_keys.insert(instance, key);
+    }
+
+    pub(super) async fn revoke_instance_key(&self, rehearsal: &Rehearsal, instance: u32) {
+        let commission = &rehearsal.world.commission;
+        let keys = [public_key(&self.instance_keys[&instance]).id()];
+        let builder = &rehearsal.world.record_builder;
+        let draft = builder.revoke_keys(&[public_key(commission)], &keys, RotationReason::Compromised).unwrap();
+        rehearsal.accepted(&draft.sign(&[commission]).unwrap()).await;
+    }
+}
+
+/// Names the holders and submits their key tests, which the Roll seal requires.
+async fn appoint_holders(rehearsal: &Rehearsal) {
+    let builder = &rehearsal.world.record_builder;
+    let id = *rehearsal.world.trust.election_id();
+    let organisations = &rehearsal.founded.organisations;
+    let keys: [HolderKeys; HOLDERS] = std::array::from_fn(|_| HolderKeys::generate(&OsEntropy));
+    let holders = keys.iter().zip(organisations).map(|(keys, owner)| keys.card(&id, &owner.name).unwrap()).collect();
+    let signers: Vec<&SigningKey> = organisations.iter().map(|one| &one.record).collect();
+    let record = builder.write(Scope::Election, &signers, &Holders { threshold: 2, holders }).unwrap();
+    rehearsal.published(1, rehearsal.accepted(&record).await.leaf.get() + 1).await;
+    let url = format!("http://{}", rehearsal.public(1));
+    let state = tokio::task::spawn_blocking(move || {
+        let source = HttpSource::new(&url).unwrap();
+        audit(&VerifiedSource::open(&source, &id).unwrap(), |_, _| ()).unwrap().state
+    });
+    let state = state.await.unwrap();
+    for keys in keys {
+        let folder = tempfile::tempdir().unwrap();
+        let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder.path()).unwrap();
+        rehearsal.accepted(&holder.key_test(builder, &state).unwrap()).await;
+    }
+}
+
+/// Writes the tables of voters, and the keys that the registry and the stations read.
+fn write_files(rehearsal: &Rehearsal) {
+    let folder = rehearsal.folder();
+    let write_table = |name: &str, column: &str, end: u32, value: fn(Voter) -> String| {
+        let voters = STATIONS.into_iter().flat_map(|station| list_voters(station, ORDINARY_VOTERS.start..end));
+        let rows: Vec<String> = voters.map(|voter| format!("{},{}", personal_number(voter), value(voter))).collect();
+        std::fs::write(folder.join(name), format!("pin,{column}\n{}\n", rows.join("\n"))).unwrap();
+    };
+    write_table("roll.csv", "station", REMOVED_VOTERS.end, |voter| voter.home.to_string());
+    write_table("lists.csv", "station", LATE_VOTERS.end, |voter| voter.home.to_string());
+    write_table("names.csv", "name", LATE_VOTERS.end, |voter| format!("Асанов Азамат {}", voter.number));
+    write_secret(&folder.join("registry.tag"), "", &REGISTRY_HALF);
+    write_secret(&folder.join("commission.tag"), "", &COMMISSION_HALF);
+    let world = &rehearsal.world;
+    write_key(&folder.join("lists.key"), world.registry.key());
+    for station in STATIONS {
+        write_key(&folder.join(format!("device-{station}.key")), &world.keys.device(station));
+        for (number, key) in world.keys.members(station).iter().enumerate() {
+            write_key(&folder.join(format!("member-{station}-{number}.key")), key);
+        }
+    }
+}
+
+fn write_key(path: &Path, key: &SigningKey) {
+    write_secret(path, "tamga-key/v1 record ", key.as_bytes());
+}
+
+fn write_secret(path: &Path, prefix: &str, secret: &[u8; 32]) {
+    let mut file = std::fs::File::options().create(true).write(true).truncate(true).mode(0o600).open(path).unwrap();
+    let digits: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
+    writeln!(file, "{prefix}{digits}").unwrap();
+}
