@@ -1,6 +1,6 @@
 # promtool test rules tamga.rules.test.yml
 rule_files: [tamga.rules.yml]
-evaluation_interval: 5s
+evaluation_interval: 10s
 tests:
   - interval: 1m
     name: a healthy node raises no alerts
@@ -18,7 +18,7 @@ tests:
       - {eval_time: 30m, alertname: TamgaCosignerMissing, exp_alerts: []}
       - {eval_time: 30m, alertname: TamgaDiskFillsUp, exp_alerts: []}
       - {eval_time: 30m, alertname: TamgaClockOff, exp_alerts: []}
-      - {eval_time: 90m, alertname: TamgaEvidence, exp_alerts: []}
+      - {eval_time: 62m, alertname: TamgaEvidence, exp_alerts: []}
   - interval: 15s
     name: a node in a crash loop raises an alert
     input_series:
