@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+mod acts;
+mod method;
+
 use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
 use std::process::Command;

@@ -39,6 +39,8 @@ mod tamga {
         }
         pub mod paper_audit {
             pub mod args;
+            pub mod forecast_args;
+            pub mod method_args;
         }
         pub mod prepare {
             pub mod key_args;

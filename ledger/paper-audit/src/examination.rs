@@ -20,7 +20,7 @@ pub(crate) struct CurrentAssertion {
 #[derive(Debug, Clone)]
 pub(crate) struct Examination<'a> {
     pub(crate) population: Population<'a>,
-    /// What has been established about each batch of the population.
+    /// The counts that stand for each batch of the population.
     pub(crate) standings: Vec<Standing<'a>>,
     /// Whether each batch's unit has been annulled since the plan.
     pub(crate) is_annulled: Vec<bool>,

@@ -94,8 +94,8 @@ impl<'a> Population<'a> {
         self.cumulative.partition_point(|up_to| *up_to <= ticket)
     }
 
-    /// Returns the error that the boards' counts revealed in the batch at `index`. The error is on the same scale as the
-    /// batch's weight, and is capped at that weight.
+    /// Returns the error that the boards' counts revealed in the batch at `index`. The error is on the same scale as
+    /// the batch's weight, and is capped at that weight.
     pub(crate) fn error(&self, index: usize, standing: &Standing<'_>) -> u128 {
         let batch = &self.batches[index];
         if standing.matches(batch) {

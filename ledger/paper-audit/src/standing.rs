@@ -7,7 +7,7 @@
 use crate::assertion::Inequality;
 use crate::batch::{Batch, Observation};
 
-/// What the boards' counts establish about a batch.
+/// The counts of a batch that the audit uses.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Standing<'a> {
     Uncounted,

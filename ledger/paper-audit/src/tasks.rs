@@ -37,7 +37,7 @@ pub struct Recount {
     pub unit: UnitId,
     /// The constituencies whose ballots did not match, in ascending order.
     pub constituencies: Vec<u32>,
-    /// What the board found for the first of them. A recount may not help if ballots are missing or seals are broken.
+    /// The board's finding for the first of them. A recount may not help if ballots are missing or seals are broken.
     pub finding: Finding,
 }
 

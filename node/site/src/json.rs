@@ -78,7 +78,9 @@ pub fn paper_audit(published: &PublishedState, supplement: &Supplement, from: us
         json!({
             "constituency": audit.constituency,
             "decision": audit.decision,
+            "is_inconclusive": audit.is_inconclusive,
             "plan_leaf": audit.plan_leaf,
+            "method": audit.method,
             "roll_ms": audit.roll_ms,
             "seed": audit.seed,
             "seed_leaf": audit.seed_leaf,
@@ -105,6 +107,7 @@ pub fn paper_audit(published: &PublishedState, supplement: &Supplement, from: us
         "checkpoint": CheckpointInfo::new(published),
         "decision": status.map(|status| status.decision),
         "risk_ppm": status.map(AuditStatus::risk_ppm),
+        "coverage": status.map(|status| status.coverage),
         "constituencies": constituencies,
         "next": rest.next().map(|_| from.saturating_add(sample.len())),
         "sample": sample,

@@ -17,9 +17,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let status = scene.supplement.paper_audit.as_deref();
     let mut rows: Vec<_> = status.into_iter().flat_map(sample).collect();
     // Discrepancies first, then the units that the boards still have to count.
-    rows.sort_by_key(|(_, unit)| {
-        unit.count.as_ref().map_or(1, |count| if count.finding == Finding::Matches { 2 } else { 0 })
-    });
+    rows.sort_by_key(|(_, unit)| if is_discrepancy(unit) { 0 } else { 1 + u8::from(unit.is_counted()) });
     let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
     let page = scene.parameter("page").map_or(Some(1), |page| page.parse().ok());
     let Some(page) = page.filter(|page| (1..=pages).contains(page) && scene.has_rules_4()) else {
@@ -42,6 +40,7 @@ pub(super) fn page(scene: Scene) -> Response {
                     "If the announced outcome is wrong, the chance that this audit confirms it anyway is at most the \
                      risk limit. The outcome is confirmed once the measured risk has fallen to that limit."
                 ))
+                " " (sentences::assumption(scene.lang.language(), status.turnout_max_ppm()))
             }
             (plans(&scene, status))
             @if let Some(listed) = rows.chunks(PAGE_ROWS).nth(page - 1) {
@@ -68,18 +67,24 @@ pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &Sample
 pub(super) fn notice(scene: &Scene) -> Markup {
     html! {
         @if let Some(status) = &scene.supplement.paper_audit {
-            p class=(note_class(status.decision)) {
+            p class=(note_class(status)) {
                 a href=(scene.link("paper-audit")) { (scene.say("Paper audit")) } ": "
-                (sentences::explanation(scene.lang.language(), status.decision))
+                (sentences::summary(scene.lang.language(), status))
             }
         }
     }
 }
 
-const fn note_class(decision: Decision) -> &'static str {
-    match decision {
-        Decision::Confirmed => "note good",
-        Decision::Counting | Decision::AwaitingSeed => "note",
+fn is_discrepancy(unit: &SampledUnit) -> bool {
+    unit.is_counted() && unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches)
+}
+
+/// Returns the colour of the audit's notice. It is green only if the audit confirms every constituency.
+fn note_class(status: &AuditStatus) -> &'static str {
+    match status.decision {
+        _ if status.confirms_everything() => "note good",
+        _ if status.is_inconclusive() => "note",
+        Decision::Confirmed | Decision::Counting | Decision::AwaitingSeed => "note",
         Decision::DrawMore | Decision::CountEverything | Decision::Restart | Decision::NotConfirmed => {
             "note preliminary"
         }
@@ -89,9 +94,9 @@ const fn note_class(decision: Decision) -> &'static str {
 fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
     let language = scene.lang.language();
     html! {
-        p #conclusion class=(note_class(status.decision)) {
-            strong { (sentences::decision(language, status.decision)) } br;
-            (sentences::explanation(language, status.decision))
+        p #conclusion class=(note_class(status)) {
+            strong { (sentences::headline(language, status)) } br;
+            (sentences::summary(language, status))
         }
     }
 }
@@ -139,18 +144,20 @@ fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
                             }
                         }
                         p {
-                            strong { (sentences::decision(scene.lang.language(), audit.decision)) } " · "
+                            strong { (sentences::constituency_headline(scene.lang.language(), audit)) } " · "
                             (scene.say("Risk")) ": " (percentage(scene.lang, audit.risk_ppm)) " · "
                             (scene.say("Risk limit")) ": " (percentage(scene.lang, audit.risk_limit_ppm))
                         }
                     }
-                    p { (scene.say("Audit plan")) ": " (record(audit.plan_leaf)) }
                     p {
-                        (scene.say("Dice roll")) ": "
+                        (scene.say("Audit plan")) ": " (record(audit.plan_leaf)) " · "
+                        (sentences::method(scene.lang.language(), audit.method))
+                    }
+                    p {
+                        (scene.say("Dice roll")) ": " (scene.lang.time(audit.roll_ms)) " (UTC+6)"
                         @if let Some((dice, leaf)) = audit.seed.as_ref().zip(audit.seed_leaf) {
-                            (record(leaf)) br; code { (dice) }
+                            " · " (record(leaf)) br; code { (dice) }
                         }
-                        @else { (scene.lang.time(audit.roll_ms)) }
                     }
                 }
             }
@@ -201,9 +208,10 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
                         }
                         td.n data-of=(draws) { (one.draws) }
                         td.n data-of=(ballots) { (lang.number(one.ballots)) }
-                        td.flag[count.is_some_and(|count| count.finding != Finding::Matches)] data-of=(finding) {
-                            (sentences::finding(lang.language(), count.map(|count| count.finding)))
+                        td.flag[is_discrepancy(one)] data-of=(finding) {
+                            (sentences::unit_finding(lang.language(), one))
                             @if let Some(count) = count { (differences(scene, *constituency, count)) }
+                            @if let Some(other) = &one.other_count { (other_count(scene, other)) }
                         }
                         td.empty[count.is_none()] data-of=(board) {
                             @if let Some(count) = count {
@@ -215,6 +223,19 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
                     }
                 }
             }
+        }
+    }
+}
+
+/// Renders a link to the count that does not stand, with its finding.
+fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
+    html! {
+        br;
+        small {
+            a href=(scene.link(&format!("records/{}", count.leaf))) {
+                (scene.say("The other board's count, which does not stand"))
+            }
+            ": " (sentences::finding(scene.lang.language(), Some(count.finding)))
         }
     }
 }

@@ -7,7 +7,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Body as _, Constituency, Kind, LegalAct, Protocol, ProtocolBasis, TotalOpening,
+    ActEffect, AuditCount, Basis, Body as _, Constituency, Kind, LegalAct, Protocol, ProtocolBasis, TotalOpening,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
@@ -29,8 +29,9 @@ enum CountBody {
     Protocol(Box<Protocol>),
     /// The counts that a unit's scanner committed to and that the unit's members later revealed.
     Opening(Vec<u64>),
-    /// An audit board's count of the paper ballots, which never replaces a protocol.
-    Audit(AuditFinding),
+    /// An audit board's count of the paper ballots, which never replaces a protocol. It comes with the constituencies
+    /// whose piles the board counted, unless it counted all of the plan's.
+    Audit(AuditFinding, Option<Vec<u32>>),
 }
 
 /// The outcome of an audit board's count, derived from the flags on the count's record.
@@ -63,7 +64,10 @@ impl CountEntry {
         let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
             Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_bytes(&record.body).ok()?)),
             Kind::TotalOpening => CountBody::Opening(TotalOpening::from_bytes(&record.body).ok()?.counts),
-            Kind::AuditCount => CountBody::Audit(AuditFinding::from_verdict(&entry.verdict)),
+            Kind::AuditCount => {
+                let (_, piles) = AuditCount::from_any_version(&record.body).ok()?;
+                CountBody::Audit(AuditFinding::from_verdict(&entry.verdict), piles)
+            }
             _ => return None,
         };
         Some(Self { leaf, time_ms: entry.time_ms, unit, id: entry.record_id(), supersedes: record.supersedes.0, body })
@@ -72,7 +76,7 @@ impl CountEntry {
     pub(super) fn protocol(&self) -> Option<&Protocol> {
         match &self.body {
             CountBody::Protocol(protocol) => Some(protocol),
-            CountBody::Opening(_) | CountBody::Audit(_) => None,
+            CountBody::Opening(_) | CountBody::Audit(..) => None,
         }
     }
 
@@ -86,13 +90,21 @@ impl CountEntry {
         match &self.body {
             CountBody::Protocol(protocol) => &protocol.counts,
             CountBody::Opening(counts) => counts,
-            CountBody::Audit(_) => &[],
+            CountBody::Audit(..) => &[],
         }
     }
 
     pub(super) const fn audit_finding(&self) -> Option<AuditFinding> {
         match self.body {
-            CountBody::Audit(finding) => Some(finding),
+            CountBody::Audit(finding, _) => Some(finding),
+            _ => None,
+        }
+    }
+
+    /// Returns the constituencies whose piles an audit board counted, if its count names them.
+    pub(super) fn audited_piles(&self) -> Option<&[u32]> {
+        match &self.body {
+            CountBody::Audit(_, piles) => piles.as_deref(),
             _ => None,
         }
     }

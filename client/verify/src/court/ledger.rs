@@ -18,6 +18,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tally::{CertainResult, certain_result};
+use tamga_paper_audit::AuditStatus;
 
 /// The findings that an audit of the whole ledger adds to a court bundle about a station or a constituency.
 #[derive(Debug, Clone, Serialize)]
@@ -56,6 +57,9 @@ pub struct LedgerFindings {
     /// The court bundle's units whose scanner counts are held back.
     #[serde(skip)]
     pub(super) scanner_holds: BTreeMap<UnitId, ScannerHold>,
+    /// The paper audit of the whole election, if one has been planned.
+    #[serde(skip)]
+    pub(super) paper_audit: Option<AuditStatus>,
     /// Whether the Archive seal is recorded, after which no act takes effect.
     #[serde(skip)]
     pub(super) is_archived: bool,
@@ -121,6 +125,7 @@ impl LedgerFindings {
             counts,
             needlessly_hidden: units.iter().copied().filter(|unit| hides_large_cell(state, *unit)).collect(),
             scanner_holds: units.iter().filter_map(|unit| Some((*unit, ScannerHold::find(state, *unit)?))).collect(),
+            paper_audit: tamga_paper_audit::status(state),
             is_archived: state.seal(Stage::Archive).is_some(),
             blocked: units.into_iter().filter(is_blocked).collect(),
             definition: Definition::clone(definition),

@@ -2,6 +2,7 @@
 //! The columns are documented in docs/reference/exports.md.
 
 mod certain;
+mod paper_audit;
 mod remote;
 
 use super::labels::{describe_act_subject, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
@@ -65,8 +66,8 @@ pub fn result_tables(
     TableBuilder { results, certain: None, definition, stamp, language }.tables()
 }
 
-/// Like [`result_tables`], but appends the tables of the certain result. Under rules version 4 and later, the table of
-/// candidates marks a winner as soon as their seat is certain, even if other seats are not.
+/// Like [`result_tables`], but appends the tables of the certain result and the paper audit. Under rules version 4 and
+/// later, the table of candidates marks a winner as soon as their seat is certain, even if other seats are not.
 #[must_use]
 pub fn all_result_tables(
     results: &ResultsView,
@@ -150,6 +151,7 @@ impl TableBuilder<'_> {
             ("turnout.csv", self.turnout()),
         ];
         tables.extend(self.certain.into_iter().flat_map(|certain| self.certain_tables(certain)));
+        tables.extend(self.certain.into_iter().flat_map(|certain| self.paper_audit_tables(certain)));
         tables
     }
 

@@ -3,6 +3,7 @@
 use serde::Serialize;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under, territory_results};
+use tamga_paper_audit::{AuditStatus, status_from_certain};
 
 /// The certain results, which uncounted ballots cannot change, and each territory's published vote counts.
 #[derive(Debug, Clone, Serialize)]
@@ -12,6 +13,10 @@ pub struct CertainView {
     pub constituencies: Vec<CertainResult>,
     /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
+    /// The status of the paper audit, for the exported tables.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub paper_audit: Option<AuditStatus>,
 }
 
 impl CertainView {
@@ -19,7 +24,9 @@ impl CertainView {
     #[must_use]
     pub fn new(state: &State) -> Self {
         let legal = state.legal();
-        Self { constituencies: certain_results_under(state, &legal), territories: territory_results(state, &legal) }
+        let constituencies = certain_results_under(state, &legal);
+        let paper_audit = status_from_certain(state, &constituencies);
+        Self { constituencies, territories: territory_results(state, &legal), paper_audit }
     }
 
     /// Returns whether the certain results are official rather than advisory. They are official from rules version 4

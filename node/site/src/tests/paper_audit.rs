@@ -1,8 +1,9 @@
 //! Tests the paper audit's page and JSON, from the plan to the conclusion.
 
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition};
+use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer};
 use tamga_ledger::record::Scope;
 use tamga_paper_audit::{Decision, words};
+use tamga_test_election::version_4::legal_act;
 use tamga_test_election::{World, unit};
 use tamga_words::Language;
 
@@ -58,13 +59,33 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     recount(&mut election.world, 2, &[2, 16, 1, 0, 1], &[]);
     recount(&mut election.world, 4, &[], &[]);
     assert_decision(&election, Decision::Confirmed);
-    election.assert_page("paper-audit", &["K: −1", "Invalid: +1"], &[]);
+    election.assert_page("paper-audit", &["K: −1", "Invalid: +1", "Confirmed in part", "(UTC+6)"], &["note good"]);
+    election.assert_page("", &["Constituencies audited: 1 of 2. Confirmed: 1. Units counted: 3 of 3."], &[]);
 
     let (site, latest) = election.site();
     let page = |from| json::paper_audit(&latest, &site.supplement(&latest), from, 2);
     assert_eq!((page(0)["next"].as_u64(), page(2)["next"].as_u64()), (Some(2), None));
+    assert_eq!(page(0)["coverage"]["constituencies"], 2);
     assert_eq!(page(2)["sample"].as_array().unwrap().len(), 1);
     assert_eq!(page(usize::MAX)["constituencies"][0]["discrepancies"], 1);
+}
+
+#[test]
+fn the_status_follows_an_act_that_changes_no_result() {
+    let mut election = counted_parliament();
+    plan_audit(&mut election.world);
+    let read_claims = |election: &Election| {
+        let (site, latest) = election.site();
+        let status = site.supplement(&latest).paper_audit.clone().unwrap();
+        assert_eq!(Some(&*status), tamga_paper_audit::status(&election.world.state).as_ref());
+        status.constituencies[0].assertions.clone()
+    };
+    let before = read_claims(&election);
+    let named = tamga_paper_audit::status(&election.world.state).unwrap().constituencies.remove(0).named;
+    let position = (1..=3).find(|position| !named.contains(position)).unwrap();
+    let act = legal_act("1", Issuer::Central, ActEffect::Withdraw { position });
+    assert!(election.world.by_organisations(&[1], Scope::Constituency(1), &act).is_accepted());
+    assert_ne!(read_claims(&election), before);
 }
 
 #[test]

@@ -49,8 +49,11 @@ pub struct Supplement {
     pub home_turnout: Vec<HomeTurnout>,
     /// The status of the paper audit, once one is planned.
     pub paper_audit: Option<Arc<AuditStatus>>,
-    /// The number of entries about the paper audit. When it changes, `paper_audit` is recomputed.
+    /// The number of entries about the paper audit, and of protocols. When it changes, `paper_audit` is recomputed.
     audit_entries: u64,
+    /// The leaves of the acts that were in force when `paper_audit` was computed. An act can change the audit without
+    /// changing any result, for example by reinstating a candidate who lost.
+    audit_acts: Vec<u64>,
     /// The notes about stations, under every rules version.
     pub(crate) notes: Notes,
 }
@@ -145,8 +148,11 @@ impl Supplement {
         }
         let constituencies = state.definition().constituencies();
         let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
-        let audit_entries = [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount].iter().map(entries).sum();
-        let is_audit_current = audit_entries == previous.audit_entries && certain == previous.certain;
+        let audit_entries =
+            [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount, Kind::Protocol].iter().map(entries).sum();
+        let audit_acts = legal.in_force.clone();
+        let is_audit_current =
+            audit_entries == previous.audit_entries && audit_acts == previous.audit_acts && certain == previous.certain;
         let paper_audit = if is_audit_current {
             previous.paper_audit.clone()
         } else {
@@ -156,6 +162,7 @@ impl Supplement {
             certain,
             paper_audit,
             audit_entries,
+            audit_acts,
             notes,
             territories: territory_results(state, legal),
             territorial_tables: check_territorial_tables(state, legal),

@@ -9,6 +9,7 @@ use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_wor
 use std::cmp::Reverse;
 use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
 use tamga_ledger::record::UnitId;
+use tamga_paper_audit::words;
 use tamga_words::say;
 
 /// The number of ballot positions that get their own row on the first page of a court report. The remaining positions
@@ -121,7 +122,7 @@ pub(super) fn corrections(facts: &Facts<'_>, language: Language) -> Section {
     section_or_absence(facts, language.say_as("court", "Corrections"), lines, language)
 }
 
-/// Lists the pending recounts, followed by the paper audit's counts and then the completed recounts.
+/// Lists the pending recounts, followed by the paper audit's counts, the completed recounts and the audit's state.
 pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines = Vec::new();
     for (unit, counts) in facts.latest_counts() {
@@ -134,7 +135,23 @@ pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
     lines.extend(facts.counts.iter().rev().filter_map(|entry| describe_audit_count(facts, entry, language)));
     let made = facts.counts.iter().rev().filter(|entry| entry.basis() == Some(ProtocolBasis::Recount));
     lines.extend(made.filter_map(|entry| describe_protocol(facts, entry, language)));
-    section_or_absence(facts, language.say_as("court", "Recounts"), lines, language)
+    let mut section = section_or_absence(facts, language.say_as("court", "Recounts"), lines, language);
+    section.lines.extend(describe_audit(facts, language));
+    section
+}
+
+/// Says how far the paper audit of the subject's constituency has come, and what the whole audit covers.
+fn describe_audit(facts: &Facts<'_>, language: Language) -> Option<String> {
+    let status = facts.ledger?.paper_audit.as_ref()?;
+    let own = facts.constituency().map(|constituency| constituency.number);
+    let state = match status.constituencies.iter().find(|audit| Some(audit.constituency) == own) {
+        Some(audit) => {
+            let risk = words::risk(language, audit.risk_ppm);
+            format!("{}. {}: {risk}", words::constituency_headline(language, audit), language.say("Risk"))
+        }
+        None => language.say("Not audited").to_owned(),
+    };
+    Some(from_ledger(&format!("{}: {state}. {}", language.say("Paper audit"), words::coverage(language, status))))
 }
 
 fn describe_audit_count(facts: &Facts<'_>, entry: &CountEntry, language: Language) -> Option<String> {
@@ -144,13 +161,17 @@ fn describe_audit_count(facts: &Facts<'_>, entry: &CountEntry, language: Languag
         AuditFinding::Unusable => language.say("ballots were missing or their seals were broken"),
     };
     let CountEntry { unit, leaf, .. } = entry;
-    let text = say!(
+    let mut text = say!(
         language,
         "Unit {unit}, paper audit (entry {leaf}): {finding}. This count replaces no protocol.",
         unit,
         leaf,
         finding
     );
+    if let Some(piles) = entry.audited_piles().filter(|_| facts.definition.constituencies().len() != 1) {
+        let numbers = piles.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+        text = format!("{text} {}", say!(language, "Constituencies whose ballots were counted: {numbers}.", numbers));
+    }
     Some(from_entries(facts, text, [*leaf]))
 }
 

@@ -2,14 +2,15 @@
 
 use crate::report::outcome::candidate_names;
 use tamga_ledger::definition::Definition;
-use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit, words};
+use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit, UnitCount, words};
 use tamga_words::{Language, say};
 
-/// Summarises the paper audit: the decision, each constituency's sample and risk, and every discrepancy.
+/// Summarises the paper audit: the decision, what it covers, each constituency's risk, and every discrepancy.
 #[must_use]
 pub fn paper_audit_summary(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
     describe(status, definition, language, |audit| {
-        audit.discrepancies().map(|unit| describe_unit(unit, language)).collect()
+        let impossible = audit.sample.iter().filter(|unit| unit.needs_second_count);
+        audit.discrepancies().chain(impossible).map(|unit| describe_unit(unit, language)).collect()
     })
 }
 
@@ -22,6 +23,7 @@ pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, langua
             Some(dice) => say!(language, "Plan: entry {leaf}. Dice: {dice}", leaf = audit.plan_leaf, dice),
             None => say!(language, "Plan: entry {leaf}. The dice roll is not recorded yet", leaf = audit.plan_leaf),
         }];
+        lines.push(words::method(language, audit.method));
         if let Some((closest, known)) = audit.assertions.first().zip(definition.constituency(audit.constituency)) {
             let name = |position| candidate_names(known, std::iter::once(position), language);
             let claim = words::claim(language, closest.claim, &name);
@@ -38,8 +40,8 @@ fn describe(
     language: Language,
     details: impl Fn(&ConstituencyAudit) -> Vec<String>,
 ) -> Vec<String> {
-    let decision = words::decision(language, status.decision);
-    let mut lines = vec![format!("{decision}. {}", words::explanation(language, status.decision))];
+    let mut lines = vec![format!("{}. {}", words::headline(language, status), words::summary(language, status))];
+    lines.push(words::assumption(language, status.turnout_max_ppm()));
     for audit in &status.constituencies {
         let figures = say!(
             language,
@@ -53,7 +55,7 @@ fn describe(
         lines.push(if definition.constituencies().len() == 1 {
             figures
         } else {
-            let decision = words::decision(language, audit.decision);
+            let decision = words::constituency_headline(language, audit);
             format!("{} {}. {decision}. {figures}", language.say("Constituency"), audit.constituency)
         });
         lines.extend(details(audit).into_iter().map(|line| format!("  {line}")));
@@ -62,9 +64,15 @@ fn describe(
 }
 
 fn describe_unit(sampled: &SampledUnit, language: Language) -> String {
-    let finding = words::finding(language, sampled.count.as_ref().map(|count| count.finding));
-    let line = format!("- {}: {finding}", sampled.unit);
-    let Some(count) = &sampled.count else { return line };
+    let differences = sampled.count.as_ref().map(|count| describe_differences(count, language)).unwrap_or_default();
+    let line = format!("- {}: {}{differences}", sampled.unit, words::unit_finding(language, sampled));
+    let Some(other) = &sampled.other_count else { return line };
+    let finding = format!("{}{}", words::finding(language, Some(other.finding)), describe_differences(other, language));
+    format!("{line}. {}: {finding}", language.say("The other board's count, which does not stand"))
+}
+
+/// Lists a count's differences in brackets, after a space. Returns an empty string if it has none.
+fn describe_differences(count: &UnitCount, language: Language) -> String {
     let positions = count.differences.len();
     let label = |position: usize| match positions - position {
         0 => language.say("Invalid ballots").to_owned(),
@@ -77,5 +85,5 @@ fn describe_unit(sampled: &SampledUnit, language: Language) -> String {
     if count.line_difference != 0 {
         parts.push(format!("{}: {:+}", language.say("Voters who took part"), count.line_difference));
     }
-    if parts.is_empty() { line } else { format!("{line} ({})", parts.join("; ")) }
+    if parts.is_empty() { String::new() } else { format!(" ({})", parts.join("; ")) }
 }

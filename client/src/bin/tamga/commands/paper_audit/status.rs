@@ -1,0 +1,94 @@
+//! `tamga paper-audit status`: the sample, the risk, and what is to be done next.
+
+use super::args::StatusArgs;
+use super::{NAME, with_audited_ledger};
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, usage_error};
+use crate::support::output::Output;
+use crate::support::spreadsheet::SpreadsheetFile;
+use serde::Serialize;
+use std::sync::Arc;
+use tamga_client::report::audit::paper_audit_details;
+use tamga_client::report::{Stamp, all_result_tables, doubt_lines};
+use tamga_client::verify::{CertainView, FailureKind, results};
+use tamga_ledger::state::State;
+use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
+use tamga_platform::disk::Disk;
+use tamga_tables::write::Table;
+use tamga_words::{Language, say};
+
+#[derive(Serialize)]
+struct StatusOutput<'a> {
+    checkpoint: CheckpointView,
+    paper_audit: &'a AuditStatus,
+    pending_counts: Vec<PendingCount>,
+    recounts: Vec<Recount>,
+    /// The constituencies whose outcome is doubtful, whatever the sample has found.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    doubtful: Vec<u32>,
+}
+
+pub(super) fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let file = SpreadsheetFile::from_args(&arguments.sheet)?;
+    let language = output.language();
+    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, checkpoint, state| {
+        let certain = CertainView::new(state);
+        let status = certain.paper_audit.as_ref().ok_or_else(|| {
+            usage_error!("cli.no_paper_audit", "no paper audit has been planned: start with tamga paper-audit plan")
+        })?;
+        if let Some(file) = file {
+            file.write(&build_tables(state, &certain, &checkpoint, language), disk)?;
+        }
+        let doubtful: Vec<_> = certain.constituencies.iter().filter(|result| !result.doubts.is_empty()).collect();
+        let content = StatusOutput {
+            checkpoint,
+            paper_audit: status,
+            pending_counts: pending_counts(state, status),
+            recounts: recounts_called_for(state, status),
+            doubtful: doubtful.iter().map(|result| result.constituency).collect(),
+        };
+        output.print(NAME, status.decision.slug(), &content, || {
+            let mut lines = paper_audit_details(status, state.definition(), language);
+            lines.extend(describe_next_steps(&content, language));
+            lines.extend(doubtful.iter().flat_map(|result| doubt_lines(result, language)));
+            lines.push(content.checkpoint.describe(language));
+            lines.join("\n  ")
+        });
+        match status.decision {
+            Decision::Confirmed => Ok(()),
+            Decision::NotConfirmed => Err(Failure::Reported(FailureKind::Refuted)),
+            _ => Err(Failure::Reported(FailureKind::Unchecked)),
+        }
+    })
+}
+
+/// Returns the audit's tables from the export. The sample comes first, because a CSV file gets only one table.
+fn build_tables(state: &State, certain: &CertainView, checkpoint: &CheckpointView, language: Language) -> Vec<Table> {
+    let stamp = Stamp {
+        election: checkpoint.election.to_string(),
+        size: checkpoint.size,
+        sha256: checkpoint.sha256.clone(),
+        rehearsal: checkpoint.rehearsal,
+    };
+    let tables = all_result_tables(&results(state), certain, state.definition(), &stamp, language);
+    tables.into_iter().rev().filter(|(name, _)| name.starts_with(NAME)).map(|(_, table)| table).collect()
+}
+
+fn describe_next_steps(content: &StatusOutput<'_>, language: Language) -> Vec<String> {
+    let mut lines = Vec::new();
+    let second = content.pending_counts.iter().filter(|count| count.is_second);
+    let units = second.map(|count| count.unit.to_string()).collect::<Vec<_>>().join(", ");
+    if !units.is_empty() {
+        lines.push(say!(language, "Units for another board to count again: {units}", units));
+    }
+    let count = content.pending_counts.iter().filter(|count| count.is_optional && !count.is_second).count();
+    if count > 0 {
+        lines.push(say!(language, "Further units that boards could count to confirm the outcome: {count}", count));
+    }
+    if !content.recounts.is_empty() {
+        lines.push(language.say("Recounts that the audit calls for:").to_owned());
+        let describe = |one: &Recount| format!("  - {}: {}", one.unit, words::finding(language, Some(one.finding)));
+        lines.extend(content.recounts.iter().map(describe));
+    }
+    lines
+}
