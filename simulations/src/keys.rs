@@ -64,6 +64,11 @@ impl AuthorKeys {
         SigningKey::from_bytes(&derive(&self.signing_seed, purpose, station, number))
     }
 
+    /// Returns the delegated key of one member of an audit board.
+    pub(crate) fn board_member(&self, board: u32, member: u32) -> SigningKey {
+        SigningKey::from_bytes(&self.secret("audit board", board, member))
+    }
+
     /// Returns the registry's signing key.
     #[must_use]
     pub fn registry(&self) -> SigningKey {

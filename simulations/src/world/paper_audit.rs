@@ -5,15 +5,21 @@ use crate::population::hand_count;
 use crate::random::below;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
+use tamga_author::author::prove_delegated_key;
 use tamga_author::counting::{AuditCode, CountsByConstituency};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition};
+use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, DelegatedGrant};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::sign::public_key;
 use tamga_ledger::state::PaperAudit;
 use tamga_ledger::submission::Submission;
+use tamga_paper_audit::PendingCount;
 
 /// The number of dice that are rolled to seed the paper audit's random sample.
 const DICE: u64 = 20;
+
+/// The organisations that each send one member to every board, counted from 0 for the commission.
+const BOARD_ORGANISATIONS: [u32; 2] = [1, 2];
 
 /// The contents of the sealed bag that holds a station's ballots.
 #[derive(Serialize)]
@@ -72,8 +78,10 @@ impl World {
     }
 
     /// Builds the plan of the paper audit, signed by all organisations.
-    pub(crate) fn audit_plan(&self, plan: &AuditPlan) -> Result<Submission, WorldError> {
-        Ok(self.scribe.write(Scope::Election, &self.organisations.iter().collect::<Vec<_>>(), plan)?)
+    pub(crate) fn audit_plan(&self, plan: &AuditPlan, method: Option<AuditMethod>) -> Result<Submission, WorldError> {
+        let signers: Vec<&SigningKey> = self.organisations.iter().collect();
+        let keys: Vec<_> = self.organisations.iter().map(public_key).collect();
+        Ok(self.scribe.audit_plan_with(&keys, plan, method)?.sign(&signers)?)
     }
 
     /// Simulates the dice roll that seeds the paper audit, and builds the record for it.
@@ -83,9 +91,39 @@ impl World {
         Ok(self.scribe.write(Scope::Election, &signers, &AuditSeed { plan, dice })?)
     }
 
-    /// Counts a unit's paper ballots for a paper audit, and builds the `AuditCount` record. The second and third
-    /// organisations sign it.
-    pub(crate) fn audit_count(&self, audit: &PaperAudit, unit: UnitId) -> Result<Submission, WorldError> {
+    fn record_key_of(&self, organisation: u32) -> Result<&SigningKey, WorldError> {
+        self.organisations.get(organisation as usize).ok_or(WorldError::Order("too few organisations for a board"))
+    }
+
+    /// Builds the records in which the organisations give their members of `boards` a key for the assigned units.
+    pub(crate) fn delegate_boards(&self, boards: &[(u32, &[PendingCount])]) -> Result<Vec<Submission>, WorldError> {
+        let mut records = Vec::new();
+        for organisation in BOARD_ORGANISATIONS {
+            let record_key = self.record_key_of(organisation)?;
+            let name = &self.trust.election().organisations[organisation as usize].name;
+            let mut grants = Vec::new();
+            for (board, assigned) in boards {
+                let key = self.keys.board_member(*board, organisation);
+                let possession = prove_delegated_key(self.scribe.election(), name, &key)?;
+                let units = assigned.iter().map(|count| count.unit);
+                grants.push(DelegatedGrant::for_audit_board(public_key(&key), possession, units));
+            }
+            for draft in self.scribe.delegate_keys(&public_key(record_key), name, &grants)? {
+                records.push(draft.sign(&[record_key])?);
+            }
+        }
+        Ok(records)
+    }
+
+    /// Counts the piles that `pending` names, and builds the record. The members of `board` sign it with their own
+    /// keys, or with their organisations' record keys if the plan has no method.
+    pub(crate) fn audit_count(
+        &self,
+        audit: &PaperAudit,
+        board: u32,
+        pending: &PendingCount,
+    ) -> Result<Submission, WorldError> {
+        let unit = pending.unit;
         let found = self.desk(unit.station).zip(audit.frozen.units.get(&unit));
         let (desk, frozen) = found.ok_or(WorldError::Order("a count of a unit that is not under audit"))?;
         let bag = self.ballot_bag(desk);
@@ -94,7 +132,7 @@ impl World {
         };
         let code = self.audit_code(desk);
         let mut mismatches = Vec::new();
-        for cell in &frozen.cells {
+        for cell in frozen.cells.iter().filter(|cell| pending.piles.contains(&cell.constituency)) {
             if code.commit(cell.constituency, &counts_of(cell.constituency))?.to_bytes() != cell.commitment.0 {
                 mismatches.push(cell.constituency);
             }
@@ -102,11 +140,17 @@ impl World {
         let count = AuditCount {
             plan: audit.id,
             condition: BallotCondition::Intact as u8,
-            counts: counts_of(frozen.shown),
+            counts: if pending.piles.contains(&frozen.shown) { counts_of(frozen.shown) } else { Vec::new() },
             mismatches,
             line: tamga_paper_audit::majority_line(&self.definition).map_or(0, |_| bag.signatures.into()),
         };
-        let board: Vec<&SigningKey> = self.organisations.iter().skip(1).take(2).collect();
-        Ok(self.scribe.write(Scope::Unit(unit), &board, &count)?)
+        let key_of = |organisation: u32| match audit.method {
+            Some(_) => Ok(self.keys.board_member(board, organisation)),
+            None => self.record_key_of(organisation).cloned(),
+        };
+        let members = BOARD_ORGANISATIONS.into_iter().map(key_of).collect::<Result<Vec<_>, _>>()?;
+        let keys: Vec<_> = members.iter().map(public_key).collect();
+        let draft = self.scribe.audit_pile_count(&keys, unit, audit, &count, &pending.piles)?;
+        Ok(draft.sign(&members.iter().collect::<Vec<_>>())?)
     }
 }
