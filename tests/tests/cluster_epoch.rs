@@ -304,6 +304,7 @@ async fn slow_recovery_restores_the_admissions_of_its_last_node_before_voting_re
     })
     .await;
     for node in [4, 5] {
+        assert!(rehearsal.node_mut(node).ready().await.is_err());
         assert_eq!(rehearsal.status(node).await.unwrap()["catching_up"], true);
     }
     rehearsal.node_mut(1).restart().unwrap();

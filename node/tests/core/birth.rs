@@ -73,7 +73,7 @@ async fn node_with_the_wrong_cluster_epoch_names_the_right_one_and_joins_once_co
     cluster.start_node(3).await;
     eventually("the node stops", || cluster.core(3).status().fatal.is_some()).await;
     let why = cluster.core(3).status().fatal.unwrap();
-    assert!(why.contains("`cluster_epoch = 1`"), "{why}");
+    assert!(why.contains("`cluster_epoch = 0`"), "{why}");
     cluster.stop_node(3).await;
     cluster.cluster_epoch = None;
     cluster.start_node(3).await;
