@@ -76,7 +76,7 @@ impl Folder {
         let bytes = std::fs::read(self.path("report/stations.xlsx")).unwrap();
         let mut table = Table::open(&bytes[..], &Format::default()).unwrap();
         let mut rows = Vec::new();
-        while let Some(row) = table.next_row().unwrap() {
+        while let Some(row) = table.next_unchecked_row().unwrap() {
             rows.push((0..row.width()).map(|column| row.text(column)).collect::<Vec<_>>().join(";"));
         }
         rows

@@ -91,3 +91,11 @@ fn additions_with_an_unread_column_of_few_values_need_confirmation() {
     assert_prints(&amend(&columns, "--add-only --ignore-column код"), 0, &["2 added"]);
     assert_prints(&amend(&format!("{columns} --ignore-column 3"), "--add-only"), 0, &["2 added"]);
 }
+
+#[test]
+fn additions_with_a_second_column_of_stations_need_confirmation() {
+    let rows = (5..=9).map(|voter| format!("1000000000001{voter};1;{voter}\n"));
+    let table = rows.fold("ПИН;УИК;Новый участок\n".to_owned(), |table, row| table + &row);
+    let columns = format!("{KEYS} --pin-column ПИН --station-column УИК");
+    assert_prints(&Registry::new().amend(&table, &columns, "new.tamga", "--add-only"), 2, &["\"Новый участок\""]);
+}

@@ -50,7 +50,7 @@ fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_na
         "ab".repeat(32)
     );
     assert_prints(&run(&pack), 2, &["--ignore-column"]);
-    assert_prints(&run(&format!("{pack} --ignore-column Примечание")), 0, &[]);
+    assert_prints(&run(&format!("{pack} --ignore-column Примечание")), 0, &["not read: Примечание"]);
     // `--sheet` applies to the table of voters, so it must not be suggested for the table of names.
     let names = run(&format!("{pack} --ignore-column Примечание --names names.xls"));
     assert_prints(&names, 2, &["several sheets"]);
@@ -65,6 +65,7 @@ fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_na
     let notices = ["valid personal number: rows 3", "repeat a voter: 1", "totals: rows 5", "not read: Адрес"];
     assert_prints(&skipped, 0, &notices);
     assert!(!skipped.err.contains("Бекова") && !skipped.err.contains("1000000000002"), "{skipped:?}");
+    assert_prints(&with_names("ПИН;ФИО\n10000000000001;Д?йш?ева\n"), 0, &["lost or garbled letters", "rows 2"]);
     assert_prints(&with_names(&format!("ПИН;ФИО\n{voter}\nВсего: 2;\n")), 2, &["line 3"]);
     assert_prints(&with_names(&format!("ПИН;ФИО\n10000000000002;Бекова\n{voter};Айгүл\n")), 2, &["line 3"]);
 }

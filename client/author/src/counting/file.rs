@@ -62,7 +62,7 @@ pub fn read_counts(
     let mut faults = Vec::new();
     while faults.len() < FAULTS_MAX {
         let line = table.line();
-        let row = table.next_row().map_err(|error| vec![fault(line.max(1) as usize, error.to_string())])?;
+        let row = table.next_unchecked_row().map_err(|error| vec![fault(line.max(1) as usize, error.to_string())])?;
         let Some(row) = row else { break };
         if let Err(what) = reader.read_row(&row, definition) {
             faults.push(fault(row.line as usize, what));

@@ -118,7 +118,7 @@ fn check_rows<'a>(
     checker.has_numbered_stations = has_numbered_stations(&mut table, &checker.columns)?;
     loop {
         let read_bytes = table.read_bytes();
-        let Some(row) = table.next_row()? else { break };
+        let Some(row) = table.next_unchecked_row()? else { break };
         checker.check_row(&row, &mut sink)?;
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {

@@ -98,7 +98,7 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
     let columns = Columns::resolve(mapping, names)
         .map_err(|problems| diagnose(table, mapping, &above).map_or(CheckError::Columns(problems), CheckError::from))?;
     for _ in 0..header_rows.unwrap_or_default() {
-        table.next_row()?;
+        table.next_unchecked_row()?;
     }
     Ok(columns)
 }

@@ -9,10 +9,10 @@ use super::roll_fault::{RollFault, RollFaultKind};
 use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
+use std::ops::ControlFlow;
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Role, Row, Screen, Table, TableError, Usage,
-    plain,
+    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Row, RowStream, Table, TableError, Usage, plain,
 };
 use zeroize::Zeroizing;
 
@@ -131,21 +131,17 @@ const SUMS_LISTED_MAX: usize = 100;
 pub struct RollFile<R> {
     /// The input, or `None` once it has been opened as a table.
     reader: Option<R>,
-    table: Option<Table<R>>,
+    /// `None` until the heading has been read, and again after a fatal error.
+    rows: Option<RowStream<R>>,
     format: Format,
     columns: Option<RollColumns>,
     /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
-    /// The checker that detects defective rows, such as hidden ones. It is `None` until the heading has been read, and
-    /// again after the last row.
-    screen: Option<Screen>,
     /// The columns that the user has chosen to ignore.
     ignored: Vec<String>,
+    /// The rows and columns that were left out, once the last row has been read.
     omitted: Option<Omissions>,
-    /// Errors that were only detected after the last row. They are stored in reverse, so that `pop` yields them in
-    /// order.
-    late_faults: Vec<RollFault>,
 }
 
 impl<R: Read> RollFile<R> {
@@ -161,15 +157,13 @@ impl<R: Read> RollFile<R> {
         let read = RollRead { pin, station: (0, String::new()), first_line: 0, last_line: 0, sums: Vec::new() };
         Self {
             reader: Some(reader),
-            table: None,
+            rows: None,
             format,
             columns,
             places: [0, 1],
             read,
-            screen: None,
             ignored: Vec::new(),
             omitted: None,
-            late_faults: Vec::new(),
         }
     }
 
@@ -180,12 +174,27 @@ impl<R: Read> RollFile<R> {
         Self { ignored, ..self }
     }
 
+    /// Passes each voter to `add`, and returns what was left out, which the user must be shown.
+    ///
+    /// # Errors
+    /// The first error in the table, or that `add` returns.
+    #[doc(hidden)]
+    pub fn for_each_voter<E: From<RollFileError>>(
+        mut self,
+        mut add: impl FnMut(RollLine) -> Result<(), E>,
+    ) -> Result<Omissions, E> {
+        for line in &mut self {
+            add(line?.map_err(|fault| RollFileError::Faults { faults: vec![fault], total: 1 })?)?;
+        }
+        Ok(self.omitted.unwrap_or_default())
+    }
+
     fn line(&self) -> u64 {
-        self.table.as_ref().map_or(0, Table::line)
+        self.rows.as_ref().map_or(0, RowStream::line)
     }
 
     fn bytes(&self) -> u64 {
-        self.table.as_ref().map_or(0, Table::read_bytes)
+        self.rows.as_ref().map_or(0, RowStream::read_bytes)
     }
 
     /// Detects the file format and finds the columns of personal numbers and stations. If this fails, no rows are read,
@@ -247,11 +256,12 @@ impl<R: Read> RollFile<R> {
         (self.read.pin, self.read.station) = (pin, station);
         let mut usage = Usage::default();
         usage.required = self.places.to_vec();
-        match Screen::new(&mut table, &heading, usage) {
-            Ok(screen) => self.screen = Some(screen),
+        let rows = match table.stream(&heading, usage) {
+            Ok(rows) => rows.confirming(ACTIONS, std::mem::take(&mut self.ignored)),
             Err(error) => return table_error(error),
-        }
-        self.table = Some(table);
+        };
+        // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.
+        self.rows = Some(if self.columns.is_some() { rows } else { rows.leaving_width_to_importer() });
         Ok(Ok(()))
     }
 
@@ -261,51 +271,27 @@ impl<R: Read> RollFile<R> {
         {
             return Ok(Some(Err(fault)));
         }
-        let (Some(table), Some(screen)) = (&mut self.table, &mut self.screen) else {
-            return Ok(self.late_faults.pop().map(Err));
+        let Some(rows) = &mut self.rows else { return Ok(None) };
+        let (line, parsed) = match rows.convert_next(|row| parse(row, self.places, self.columns.is_some())) {
+            Ok(ControlFlow::Continue(next)) => next,
+            Ok(ControlFlow::Break(omitted)) => {
+                self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
+                self.omitted = Some(omitted);
+                return Ok(None);
+            }
+            Err(error) => {
+                self.rows = None;
+                return table_error(error).map(|fault: Result<(), _>| fault.err().map(Err));
+            }
         };
-        let mapped = self.columns.is_some();
-        loop {
-            let row = match table.next_row() {
-                Ok(Some(row)) => row,
-                Ok(None) => return self.finish(),
-                Err(error) => {
-                    self.table = None;
-                    return table_error(error).map(|fault: Result<(), _>| fault.err().map(Err));
-                }
-            };
-            let line = row.line;
-            // An unclosed quotation mark has swallowed the following voters into one cell.
-            if row.too_long && row.lines > 1 && row.defect().is_none() {
-                return Err(RollFileError::Table(TableError::TooLong { line }));
+        let parsed = parsed.unwrap_or_else(|defect| Err(RollFaultKind::Row(defect)));
+        if parsed.is_ok() {
+            self.read.last_line = line;
+            if self.read.first_line == 0 {
+                self.read.first_line = line;
             }
-            let parsed = match screen.inspect(&row) {
-                Ok(Role::Data) => parse(&row, self.places, mapped),
-                Ok(_) => continue,
-                // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.
-                Err(Defect::Width { .. } | Defect::NoHeading { .. }) if !mapped => parse(&row, self.places, mapped),
-                Err(defect) => Err(RollFaultKind::Row(defect)),
-            };
-            let parsed = parsed.map_err(|what| RollFault { line, what });
-            if parsed.is_ok() {
-                self.read.last_line = line;
-                if self.read.first_line == 0 {
-                    self.read.first_line = line;
-                }
-            }
-            return Ok(Some(parsed));
         }
-    }
-
-    /// Runs the checks that need the whole table, once the last row has been read. Returns the first error found.
-    fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
-        let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
-        omitted.require_confirmation(ACTIONS, &self.ignored).map_err(RollFileError::Table)?;
-        self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
-        self.omitted = Some(omitted);
-        let fault = |(line, defect)| RollFault { line, what: RollFaultKind::Row(defect) };
-        self.late_faults = defects.into_iter().rev().map(fault).collect();
-        Ok(self.late_faults.pop().map(Err))
+        Ok(Some(parsed.map_err(|what| RollFault { line, what })))
     }
 }
 

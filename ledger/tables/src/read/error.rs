@@ -81,6 +81,12 @@ pub enum Defect {
     /// The figures in a totals row are not the sums of the rows that it covers.
     #[error("the total is not the sum of its rows: a row is missing or a figure is wrong")]
     WrongTotal,
+    /// A title or a subheading says that the rows below it do not belong in the list.
+    #[error(
+        "this title or subheading marks the rows below it as removed or in reserve, but they would be imported: delete \
+         those rows, or only this one if it does not apply to them"
+    )]
+    RemovalHeading,
 }
 
 /// An error that makes a whole table unusable.

@@ -171,7 +171,7 @@ impl<R: Read> Table<R> {
         let titles = rows[..at].iter().filter(|row| row.filled() > 0 && !row.numbers_columns()).filter(is_title);
         self.titles = titles.map(|row| (row.line, row.cells.clone())).collect();
         for _ in 0..end {
-            self.next_row()?;
+            self.next_unchecked_row()?;
         }
         let places = if columns.is_empty() { places } else { find(&names, columns, rows[at].line)? };
         Ok(Heading { names, places, line: rows[at].line, rows: end as u64 })

@@ -42,6 +42,16 @@ const STATUS: &[&str] = &[
     "отказано",
     "отменена",
     "закрыт",
+    "освобожден",
+    "освобождён",
+    "освобождена",
+    "выведен",
+    "выведена",
+    "отказался",
+    "отказалась",
+    "резерв",
+    "совещательн*",
+    "черновик",
     "чыкты",
     "чыгарылды",
     "чыгарылган",
@@ -54,7 +64,16 @@ const STATUS: &[&str] = &[
 /// More words that take a row out of its list: orders, as in a list of changes, and notes on a protocol.
 const REMOVAL: &[&str] = &[
     "исключить",
-    "исключается",
+    "исключае*",
+    "исключаются",
+    "исключены",
+    "исключенн*",
+    "исключённ*",
+    "исключение",
+    "исключении",
+    "исключению",
+    "выведены",
+    "убрать",
     "выбывш*",
     "удалить",
     "вычеркнуть",
@@ -71,6 +90,22 @@ const REMOVAL: &[&str] = &[
     "delete",
     "annulled",
     "cancelled",
+];
+/// More words with which a title or a subheading introduces rows that do not belong in the list.
+const REMOVED_GROUPS: &[&str] = &["резерв", "умерш*", "reserve", "withdrawn", "removed", "removal*", "deceased"];
+/// Words with which a title says that such rows are absent or marked, as in "without those who withdrew".
+const QUALIFIERS: &[&str] = &[
+    "без",
+    "кроме",
+    "исключением",
+    "включая",
+    "учетом",
+    "учётом",
+    "указанием",
+    "тышкары",
+    "without",
+    "except",
+    "including",
 ];
 
 /// The kind of number that a cell holds, such as a station number or a number of seats.
@@ -147,6 +182,12 @@ pub(super) fn mentions_station(text: &str) -> bool {
 pub fn mentions_removal(text: &str) -> bool {
     let words = words(text);
     has_any(&words, STATUS) || has_any(&words, REMOVAL)
+}
+
+/// Returns whether a title or a subheading says that the rows below it do not belong in the list.
+pub(super) fn announces_removal(text: &str) -> bool {
+    let words = words(text);
+    (has_any(&words, REMOVAL) || has_any(&words, REMOVED_GROUPS)) && !has_any(&words, QUALIFIERS)
 }
 
 /// Normalises a station's label into a comparison key. For example, `1012`, `01012`, `1012.0` and `УИК № 1012` all give

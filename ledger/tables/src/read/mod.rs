@@ -25,8 +25,7 @@
 //! # Ok::<(), tamga_tables::read::TableError>(())
 //! ```
 //!
-//! To stream a large table, call [`Table::open`] and [`Table::heading`], then pass each row from [`Table::next_row`] to
-//! a [`Screen`].
+//! A larger table is read with [`Table::heading`] and [`Table::stream`], which applies the same checks.
 //!
 //! | input | handled by |
 //! |---|---|
@@ -34,8 +33,8 @@
 //! | title rows, merged headings, a row that only numbers the columns | [`Table::heading`] |
 //! | headings in another case, order or language, or with invisible characters | [`Column`] |
 //! | `8.0`, `1 234`, `1,234`; `1,000` depending on the rest of its column | [`Marks`] |
-//! | totals, subheadings, repeated headings, unread columns | [`Screen`] lists them in [`Omissions`] |
-//! | wrong widths, hidden rows, error values, totals that disagree | [`Screen`] reports a [`Defect`] |
+//! | totals, subheadings, repeated headings, unread columns | listed in [`Omissions`] |
+//! | wrong widths, hidden rows, error values, totals that disagree | reported as a [`Defect`] |
 //! | hidden columns that have values; workbooks above a limit | [`Table::open`] rejects them |
 //! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
 //! | one column for each station | [`Table::transpose_station_columns`] |
@@ -59,6 +58,7 @@ mod markup;
 mod names;
 mod records;
 mod screen;
+mod stream;
 mod table;
 mod totals;
 mod transpose;
@@ -77,6 +77,7 @@ pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, sta
 pub use names::{is_total, plain, same, same_heading};
 pub use records::{Cell, Record, Records, TableContents};
 pub use screen::{Omissions, Role, Screen, UnreadColumn, Usage};
+pub use stream::RowStream;
 pub use table::{Format, Kind, OwnedRow, Row, Table};
 pub use totals::{Position, Totals};
 pub use workbook::BOOK_BYTES_MAX;

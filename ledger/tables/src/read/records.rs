@@ -109,8 +109,9 @@ impl<R: Read> Table<R> {
     pub fn records(self, columns: &[Column<'_>]) -> Result<Records, TableError> {
         let TableContents { records, defects, .. } =
             self.read_contents(columns, columns.len(), usize::MAX, ErrorValues::Stop)?;
-        match defects.into_iter().find(|(_, defect)| !matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal))
-        {
+        let is_skipped =
+            |defect: &Defect| matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal | Defect::RemovalHeading);
+        match defects.into_iter().find(|(_, defect)| !is_skipped(defect)) {
             Some((line, defect)) => Err(TableError::Row { line, defect }),
             None => Ok(records),
         }
@@ -147,15 +148,18 @@ impl<R: Read> Table<R> {
             found.filter_map(|(_, place)| *place).collect()
         };
         let summed = heading.places.iter().skip(first_summed).flatten().copied().collect();
-        let mut screen =
-            Screen::new(&mut self, &heading, Usage { required: places(true), optional: places(false), summed })?;
+        let mut screen = Screen::from_heading(
+            &mut self,
+            &heading,
+            Usage { required: places(true), optional: places(false), summed },
+        )?;
         screen.search_every_cell();
         let mut rows: Vec<(u64, Vec<Cell>)> = Vec::new();
         let mut subheadings = Vec::new();
         let mut defects = Vec::new();
         let mut empty = 0;
         let mut marks = vec![Marks::default(); columns.len()];
-        while let Some(row) = self.next_row()? {
+        while let Some(row) = self.next_unchecked_row()? {
             let line = row.line;
             if row.too_long {
                 return Err(row

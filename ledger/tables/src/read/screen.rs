@@ -1,13 +1,13 @@
 //! Accounts for every row and column below a heading.
 //!
-//! Importers pass each row to a [`Screen`]. The row is then data, or is left out and listed in [`Omissions`], or has a
-//! [`Defect`]. No importer decides this on its own, so all of them treat a damaged table alike.
+//! [`Table::import`] and [`Table::stream`] pass each row to a [`Screen`]. The row is then data, or is left out and
+//! listed in [`Omissions`], or has a [`Defect`]. Their importers therefore treat a damaged table alike.
 
 use super::csv_rows::COLUMNS_MAX;
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Heading, places_of};
-use super::labels::{Noun, is_area, is_one_of, mentions_removal, mentions_station, words};
+use super::labels::{Noun, announces_removal, is_area, is_one_of, mentions_removal, mentions_station, words};
 use super::names::{is_total, plain, same};
 use super::table::{Row, Table};
 use super::totals::{Position, Totals};
@@ -21,6 +21,8 @@ const LINES_LISTED_MAX: usize = 100_000;
 const CELLS_SEARCHED_MAX: u32 = 10_000;
 /// The maximum number of different values in a column that counts as having only a few.
 const FEW_VALUES_MAX: usize = 4;
+/// The ways to write "no" in a cell.
+const NO: &[&str] = &["нет", "жок", "no", "ложь", "false"];
 /// Headings of status columns, whose values may mark a person or a station as removed.
 const STATUS_HEADINGS: &[&str] = &[
     "статус*",
@@ -70,6 +72,8 @@ pub struct UnreadColumn {
     pub has_few_values: bool,
     /// Whether at most half of the rows have a value in the column, as is usual for notes.
     pub is_sparse: bool,
+    /// Whether a cell of the column says "no", as under a heading such as "checked" or "confirmed".
+    pub says_no: bool,
 }
 
 impl UnreadColumn {
@@ -170,6 +174,7 @@ struct UnreadColumnScan {
     place: usize,
     cells_seen: u32,
     mentions_removal: bool,
+    says_no: bool,
     /// Hashes of the first few different values. The values themselves may be personal data.
     values: BTreeSet<u64>,
 }
@@ -192,7 +197,8 @@ pub struct Screen {
     cells_searched_max: u32,
     totals: Totals,
     stated: Vec<StatedTotal>,
-    above_heading: Option<u64>,
+    /// The defects of titles and subheadings, each with its line number.
+    heading_defects: Vec<(u64, Defect)>,
     omitted: Omissions,
 }
 
@@ -201,7 +207,16 @@ impl Screen {
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading ahead fails.
+    #[deprecated(note = "lets the caller overlook defects and omissions: use `Table::stream`")]
     pub fn new<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
+        Self::from_heading(table, heading, usage)
+    }
+
+    pub(super) fn from_heading<R: Read>(
+        table: &mut Table<R>,
+        heading: &Heading,
+        usage: Usage,
+    ) -> Result<Self, TableError> {
         let key = usage.required.first().copied().unwrap_or_default();
         let mut widths: Vec<usize> = Vec::new();
         let mut numeric: Vec<bool> = Vec::new();
@@ -235,7 +250,12 @@ impl Screen {
                 && cells.get(key).is_some_and(|cell| Marks::default().read(cell).is_ok())
                 && !cells.iter().any(|cell| is_total(cell))
         };
-        let above_heading = table.titles.iter().find(|(_, cells)| looks_like_data(cells)).map(|(line, _)| *line);
+        let above_heading = table.titles.iter().find(|(_, cells)| looks_like_data(cells));
+        let removals = table.titles.iter().filter(|(_, cells)| announces_removal(&cells.join(" ")));
+        let heading_defects = match above_heading {
+            Some((line, _)) => vec![(*line, Defect::AboveHeading)],
+            None => removals.map(|(line, _)| (*line, Defect::RemovalHeading)).collect(),
+        };
         let omitted =
             Omissions { titles: table.titles.iter().map(|(line, _)| *line).collect(), ..Omissions::default() };
         Ok(Self {
@@ -248,7 +268,7 @@ impl Screen {
             cells_searched_max: CELLS_SEARCHED_MAX,
             totals: Totals::default(),
             stated: Vec::new(),
-            above_heading,
+            heading_defects,
             omitted,
         })
     }
@@ -280,6 +300,10 @@ impl Screen {
             }
             Role::Subheading => {
                 self.totals.mark();
+                let is_removal = (0..row.width()).any(|place| announces_removal(&row.text(place)));
+                if is_removal && self.heading_defects.len() < LINES_LISTED_MAX {
+                    self.heading_defects.push((row.line, Defect::RemovalHeading));
+                }
                 &mut self.omitted.subheadings
             }
             Role::RepeatedHeading => &mut self.omitted.repeated_headings,
@@ -294,7 +318,7 @@ impl Screen {
     /// read, such as wrong totals. Each defect comes with its line number.
     #[must_use]
     pub fn finish(mut self) -> (Omissions, Vec<(u64, Defect)>) {
-        let mut defects: Vec<_> = self.above_heading.map(|line| (line, Defect::AboveHeading)).into_iter().collect();
+        let mut defects = std::mem::take(&mut self.heading_defects);
         for StatedTotal { line, position, figures } in &self.stated {
             let disagrees = |figures: &[Option<u64>]| self.totals.agrees(*position, figures) == Some(false);
             if !self.usage.summed.is_empty() {
@@ -314,6 +338,7 @@ impl Screen {
             number: unread.place + 1,
             name: self.names.get(unread.place).cloned().unwrap_or_default(),
             mentions_removal: unread.mentions_removal,
+            says_no: unread.says_no,
             has_few_values: unread.values.len() <= FEW_VALUES_MAX,
             is_sparse: unread.cells_seen < self.cells_searched_max
                 && u64::from(unread.cells_seen) * 2 <= self.totals.rows(),
@@ -354,7 +379,8 @@ impl Screen {
             && Marks::default().read_as(Noun::Station, &first).is_ok();
         let stands_alone = (first_place == 0 || !key.is_empty()) && filled.next().is_none();
         let has_long_number = first.chars().filter(char::is_ascii_digit).count() > 8;
-        if stands_alone && !has_long_number && (is_area(&first) || is_station) { Role::Subheading } else { Role::Data }
+        let names_a_group = is_area(&first) || is_station || announces_removal(&first);
+        if stands_alone && !has_long_number && names_a_group { Role::Subheading } else { Role::Data }
     }
 
     fn count(&mut self, row: &Row<'_>) {
@@ -369,6 +395,7 @@ impl Screen {
             if !text.is_empty() {
                 unread.cells_seen += 1;
                 unread.mentions_removal |= mentions_removal(&text);
+                unread.says_no |= NO.contains(&text.to_lowercase().as_str());
                 if unread.values.len() <= FEW_VALUES_MAX {
                     unread.values.insert(BuildHasherDefault::<DefaultHasher>::new().hash_one(same(&text)));
                 }

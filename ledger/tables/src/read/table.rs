@@ -283,7 +283,15 @@ impl<R: Read> Table<R> {
     /// # Errors
     /// Returns [`TableError::Read`] if reading fails, and [`TableError::CutOff`] if the table ends exactly at a
     /// spreadsheet's row limit, which suggests that it was truncated.
+    #[deprecated(note = "returns totals and damaged rows like any others: use `Table::import` or `Table::stream`")]
     pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
+        self.next_unchecked_row()
+    }
+
+    /// Returns the next row as it stands. Only for readers that must classify every row themselves, because their
+    /// tables have no fixed columns (scanner counts) or their damaged rows are the result (`protocols check`).
+    #[doc(hidden)]
+    pub fn next_unchecked_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {
             self.line = kept.line;
             return Ok(Some(self.current.insert(kept).row()));

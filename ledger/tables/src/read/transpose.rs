@@ -33,7 +33,7 @@ impl<R: Read> Table<R> {
         let mut rows = Grid::default();
         let mut expected = None;
         let mut count = 0;
-        while let Some(row) = self.next_row()? {
+        while let Some(row) = self.next_unchecked_row()? {
             if row.line < stations.line || row.is_empty() {
                 continue;
             }

@@ -1,6 +1,7 @@
-//! Tests the checks that `Table::import` applies whatever the importer does.
+//! Tests the checks that `Table::import` and `Table::stream` apply whatever the importer does.
 
-use tamga_tables::read::{Column, Defect, Format, ImportErrors, ImportPlan, Omissions, Table, TableError};
+use std::ops::ControlFlow;
+use tamga_tables::read::{Column, Defect, Format, ImportErrors, ImportPlan, Omissions, Table, TableError, Usage};
 
 const COLUMNS: [Column<'static>; 2] = [Column::due("station", &["УИК"]), Column::due("name", &["ФИО"])];
 
@@ -45,4 +46,46 @@ fn a_removal_is_noticed_far_down_an_unread_column() {
     let text = format!("УИК;ФИО;Прочее\n{}2;Б;выбыла\n", "1;А;учитель\n".repeat(10_001));
     let rejected = import(&text, &ImportPlan::new(&COLUMNS, 20_000)).unwrap_err();
     assert!(matches!(rejected.table, Some(TableError::Unconfirmed { .. })), "{rejected:?}");
+}
+
+/// Streams the stations' cells with an importer that checks nothing. Defects are returned as errors.
+fn stream(text: &str) -> Result<(Vec<Result<String, Defect>>, Omissions), TableError> {
+    let mut table = Table::open(text.as_bytes(), &Format::default())?;
+    let heading = table.heading(&COLUMNS)?;
+    let mut usage = Usage::default();
+    usage.required = vec![0, 1];
+    let mut stream = table.stream(&heading, usage)?;
+    let mut rows = Vec::new();
+    loop {
+        match stream.convert_next(|row| row.text(0).into_owned())? {
+            ControlFlow::Continue((_, row)) => rows.push(row),
+            ControlFlow::Break(omitted) => return Ok((rows, omitted)),
+        }
+    }
+}
+
+#[test]
+fn a_stream_withholds_damaged_rows_and_ends_with_its_omissions() {
+    let (rows, omitted) = stream("Список\nУИК;ФИО;Адрес\n1;А;Ош\nУИК № 2;;\n2;Б;Ош;лишнее\nВсего: 3;;\n").unwrap();
+    let defects = [Defect::Width { cells: 4, expected: 3 }, Defect::WrongCount { stated: 3, rows: 2 }];
+    assert_eq!(rows, [Ok("1".to_owned()), Err(defects[0]), Err(defects[1])]);
+    assert_eq!((omitted.titles, omitted.subheadings, omitted.totals), (vec![1], vec![4], vec![6]));
+    assert_eq!(omitted.columns[0].label(), "Адрес");
+
+    assert!(matches!(stream("УИК;ФИО;Прочее\n1;А;выбыл\n"), Err(TableError::Unconfirmed { .. })));
+}
+
+#[test]
+fn rows_below_a_heading_that_announces_their_removal_are_not_imported() {
+    let plan = ImportPlan::new(&COLUMNS, 10);
+    for heading in ["Исключить из списка:", "Исключить по округу № 1", "Резерв", "Voters to be removed"]
+    {
+        for (text, line) in
+            [(format!("{heading};\nУИК;ФИО\n1;А\n"), 1), (format!("УИК;ФИО\n1;А\n{heading};\n2;Б\n"), 3)]
+        {
+            assert_eq!(import(&text, &plan).unwrap_err().rows, [(line, Defect::RemovalHeading)], "{text}");
+            assert_eq!(stream(&text).unwrap().0.last(), Some(&Err(Defect::RemovalHeading)), "{text}");
+        }
+    }
+    assert_eq!(import("Список без выбывших;\nУИК;ФИО\n1;А\n", &plan).unwrap().1.titles, [1]);
 }

@@ -11,6 +11,7 @@ use serde::Serialize;
 use std::io::BufReader;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_client::election::import::{OmittedView, format_skipped_totals};
 use tamga_client::registry::RollFile;
 use tamga_client::station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
 use tamga_client::streams::FileReader;
@@ -38,7 +39,11 @@ pub(super) fn invalid_names(table: &Path, error: VoterListError) -> Failure {
 
 /// Tells the user what was left out of a table of voters' names.
 pub(super) fn report_skipped_names(table: &Path, skipped: &SkippedNames, output: &Output) {
-    for line in skipped.text(output.language()).lines() {
+    report_skipped(table, &skipped.text(output.language()), output);
+}
+
+fn report_skipped(table: &Path, text: &str, output: &Output) {
+    for line in text.lines() {
         output.print_notice(&format!("{}: {line}", table.display()));
     }
 }
@@ -51,8 +56,10 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
     let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
     let voters = voters.ignoring_columns(arguments.input.ignore_column.clone());
-    let list = OfflineVoterList::make_of(voters, &tags, card.station, &OsEntropy);
-    let mut list = list.map_err(|error| invalid_file(table, error))?;
+    let list = OfflineVoterList::import(voters, &tags, card.station, &OsEntropy);
+    let (mut list, omitted) = list.map_err(|error| invalid_file(table, error))?;
+    let totals = format_skipped_totals(&omitted.totals, output.language());
+    report_skipped(table, &(totals + &OmittedView::from(omitted).text(output.language())), output);
     let mut names = 0;
     if let Some(table) = &arguments.names {
         let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;

@@ -1,7 +1,8 @@
 //! Remembers the unread columns of a table of voters that may say who is added and who is removed.
 //!
-//! Such a column has only a few different values, but so do a whole roll's columns of sexes or districts. The import
-//! cannot tell which kind of table it has, so it lists them in `ROLL.unread`, and `tamga roll amend --add-only` asks.
+//! Such a column has only a few different values, or names a decision or a second station. A whole roll has harmless
+//! columns like these. The import cannot tell which kind of table it has, so it lists them in `ROLL.unread`, and
+//! `tamga roll amend --add-only` asks.
 
 use crate::commands::registry::args::RollImportArgs;
 use crate::support::error::{CliResult, Failure, usage_error, write_error};
@@ -9,10 +10,12 @@ use crate::support::files::{companion_path, read_text};
 use std::io::ErrorKind;
 use std::path::Path;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{Omissions, listed, places_of};
+use tamga_tables::read::{Omissions, UnreadColumn, listed, places_of};
 
 const EXTENSION: &str = "unread";
 const FILE_BYTES_MAX: u64 = 4 << 20;
+/// Words in the heading of a column that may hold the decision on a voter, or the station to which they move.
+const CHANGE_WORDS: &[&str] = &["решени*", "чечим*", "decision", "уик", "шук", "участ*", "station"];
 
 fn read_unread_columns(roll: &Path, disk: &dyn Disk) -> Result<Vec<String>, Failure> {
     let path = companion_path(roll, EXTENSION);
@@ -20,7 +23,7 @@ fn read_unread_columns(roll: &Path, disk: &dyn Disk) -> Result<Vec<String>, Fail
     Ok(text.unwrap_or_default().lines().map(str::to_owned).collect())
 }
 
-/// Returns the unconfirmed columns with few values, including those of the tables that this import continues.
+/// Returns the unconfirmed columns of this kind, including those of the tables that this import continues.
 pub(super) fn collect_unread_columns(
     omitted: &Omissions,
     arguments: &RollImportArgs,
@@ -28,7 +31,9 @@ pub(super) fn collect_unread_columns(
 ) -> Result<Vec<String>, Failure> {
     let earlier = arguments.earlier.as_ref().map(|roll| read_unread_columns(roll, disk)).transpose()?;
     let mut labels = earlier.unwrap_or_default();
-    let open = omitted.columns.iter().filter(|one| one.has_few_values && !one.is_among(&arguments.input.ignore_column));
+    let may_list_changes = |one: &&UnreadColumn| one.has_few_values || one.looks_important(CHANGE_WORDS);
+    let open =
+        omitted.columns.iter().filter(may_list_changes).filter(|one| !one.is_among(&arguments.input.ignore_column));
     labels.extend(open.map(|column| column.label()));
     labels.sort_unstable();
     labels.dedup();
