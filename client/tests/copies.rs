@@ -138,3 +138,15 @@ fn a_surname_is_a_heading_unless_two_candidates_share_it() {
     let error = read("Асанов;Другой").unwrap_err().to_string();
     assert!(error.contains("(Асанов Алмаз)") && error.contains("(Асанов Бакыт)"), "{error}");
 }
+
+#[test]
+fn two_columns_for_one_candidate_must_agree() {
+    for heading in ["К1", "Асанов"] {
+        let read = |votes: u64| {
+            read_protocols(&format!("УИК;Асанов Алмаз;К2;Против всех;Недействительные;{heading}\n1;10;5;1;0;{votes}\n"))
+        };
+        assert_eq!(counts(&read(10).unwrap()), [[10, 5, 1, 0]]);
+        let error = read(7).unwrap_err().to_string();
+        assert!(error.contains(&format!("“{heading}” and “Асанов Алмаз” are the same candidate")), "{error}");
+    }
+}

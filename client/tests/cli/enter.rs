@@ -3,6 +3,8 @@
 use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
 use tamga_client::author::DraftSet;
+use tamga_client::election::import::find_other_ballots_line;
+use tamga_client::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_ledger::kinds::{Body as _, Kind, Protocol};
 use tamga_ledger::trust::Trust;
@@ -42,7 +44,9 @@ impl Commission {
     fn from_world(plan: &Plan4, world: &World, scans: &[(&str, &str)]) -> Self {
         let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
         let desk = Desk::new();
-        Copy { note: publish(&trust, world, 4), ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+        let note = publish(&trust, world, 4);
+        let archive = vec![(world.state.size().get(), note.clone())];
+        Copy { note, archive, ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
         scans.iter().for_each(|(name, text)| desk.write(&format!("scans/{name}"), text));
         Self { desk, genesis: world.state.election_id().to_string() }
     }
@@ -91,6 +95,7 @@ fn several_files_for_one_unit_are_an_error_that_lists_them() {
         ["1-1 (2).pdf", "1-1.pdf"],
         ["1-1.jpg", "1-1_2.jpg"],
         ["1-1.jpg", "1-2.jpg"],
+        ["1.pdf", "scan 1 page 2.pdf"],
     ] {
         let commission = Commission::new(&names.map(|name| (name, name)));
         let expected = format!("row 2: unit 1/1 has several scans: {}.", names.join(", "));
@@ -120,9 +125,12 @@ fn copied_and_empty_rows_and_scans_need_confirmation() {
 #[test]
 fn a_column_of_notes_stops_the_entry_until_it_is_confirmed() {
     let commission = Commission::new(&[("1.pdf", "first"), ("2.pdf", "second")]);
-    for (heading, notes) in
-        [("Примечание", ["ок", "ждём"]), ("Итог проверки", ["ок", "не вводить"]), ("X", ["", "hold"])]
-    {
+    for (heading, notes) in [
+        ("Примечание", ["ок", "ждём"]),
+        ("Итог проверки", ["ок", "не вводить"]),
+        ("X", ["", "hold"]),
+        ("Проверено", ["да", "нет"]),
+    ] {
         let table = format!("{HEADING};{heading}\n1;{};{}\n2;{};{}\n", FIGURES[0], notes[0], FIGURES[1], notes[1]);
         assert_prints(&commission.enter(&table, ""), 2, &[&format!("\"{heading}\""), "--ignore-column"]);
         assert_prints(&commission.enter(&table, "--ignore-column 11"), 0, &[heading, "2 drafts"]);
@@ -233,4 +241,61 @@ fn ambiguous_rows_for_other_constituencies_are_rejected() {
         assert_prints(&commission.enter(&format!("{heading}\n{rows}\n"), ""), 2, &[error]);
         assert!(!commission.desk.path("drafts").exists());
     }
+}
+
+#[test]
+fn a_forgotten_row_for_another_constituency_needs_confirmation() {
+    let (commission, _) = Commission::parliamentary();
+    let heading = HEADING.replace("УИК", "УИК;Округ бюллетеня");
+    let enter = |rows: &str, options| commission.enter(&format!("{heading}\n{rows}\n"), options);
+    let remote = "4;1;0;9;0;9;3;2;1;0;0";
+    for (rows, missing) in
+        [(remote.to_owned(), 2), (format!("1;;{}", FIGURES[0]), 2), (remote.replace("4;1", "4;2"), 1)]
+    {
+        let doubt =
+            format!("row 2: the unit has no row for these constituencies, so they would get no votes: {missing}.");
+        assert_prints(&enter(&rows, ""), 2, &[&doubt, "--other-ballots-line", "--confirm-rows"]);
+        assert!(!commission.desk.path("drafts").exists());
+    }
+    assert_prints(&enter(remote, "--confirm-rows 2"), 0, &["1 draft"]);
+    assert_prints(&enter(&format!("{remote}\n4;2;;;;;0;0;0;0;0"), ""), 0, &["1 draft"]);
+
+    let by_line = "--other-ballots-line 2";
+    assert_prints(&enter(remote, by_line), 2, &["line 2 of the form has 9 ballots of other constituencies", "have 6"]);
+    assert_prints(&enter(&format!("{remote}\n4;2;;;;;1;1;1;0;0"), by_line), 0, &["1 draft"]);
+    assert_prints(&enter("4;1;0;6;0;6;3;2;1;0;0", by_line), 0, &["1 draft"]);
+    assert_prints(&enter(remote, "--other-ballots-line 77"), 2, &["no line \"77\""]);
+}
+
+#[test]
+fn the_shipped_parliamentary_form_names_its_line_for_other_constituencies() {
+    let line = |code| {
+        let shipped = shipped_form(code).unwrap();
+        find_other_ballots_line(&FormFile::parse(shipped.name, shipped.text).unwrap().form)
+            .map(|line| line.code.clone())
+    };
+    assert_eq!(line("kg-2025-rehearsal").unwrap(), "8");
+    assert_eq!(line("kg-president-rehearsal"), None);
+}
+
+#[test]
+fn a_table_with_rows_for_other_constituencies_is_compared_by_their_sums() {
+    let (commission, mut world) = Commission::parliamentary();
+    let heading = HEADING.replace("УИК", "УИК;Округ бюллетеня");
+    let rows = format!("4;1;0;9;0;9;3;2;1;0;0\n4;2;;;;;1;1;1;0;0\n1;;{}\n1;2;;;;;2;1;0;0;0\n", FIGURES[0]);
+    assert_prints(&commission.enter(&format!("{heading}\n{rows}"), ""), 0, &["2 drafts"]);
+    for draft in read_drafts(&commission, "drafts/protocols.drafts").drafts() {
+        assert!(world.submit(&draft.clone().sign(&[&record_key(1), &record_key(2)]).unwrap()).is_accepted());
+    }
+    let observer = Commission::from_world(&Plan4::new(), &world, &[]);
+    let compare = |rows: &str| {
+        observer.desk.write("copies.csv", &format!("{heading}\n{rows}"));
+        observer.run(&format!("protocols compare copy copies.csv --genesis {}", observer.genesis))
+    };
+    assert_prints(&compare(&rows), 0, &["0 differ", "rows for other constituencies: 3", "protocol hides them: 4/1"]);
+    // A second observer's copy of station 1 follows the first.
+    let second = format!("{rows}1;1;{}\n1;2;;;;;2;5;0;0;0\n", FIGURES[0]);
+    assert_prints(&compare(&second), 1, &["unit 1/1 (row 6;", "all ballots of constituency 2: copy 7, ledger 3"]);
+    assert_prints(&compare(&rows.replace(";3;2;1;0;0", ";3;9;1;0;0")), 1, &["constituency 1: copy 13, ledger 6"]);
+    assert_prints(&compare(&rows.replace(";3;2;1;0;0", ";3;?;1;0;0")), 0, &["NOT compared: row 2: К2"]);
 }

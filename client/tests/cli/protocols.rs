@@ -46,6 +46,8 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     std::fs::write(path("scans/1.pdf"), "station 1").unwrap();
     let [scans, secrets, out] = ["scans", "secrets", "drafts"].map(|name| path(name).display().to_string());
     let files = ["--scans", &scans, "--secrets", &secrets, "--out", &out];
+    // The form has no line for ballots of other constituencies, so the typist confirms that there were none.
+    let confirmed = [&files[..], &["--confirm-rows", "3,4"]].concat();
     // The table as a Russian spreadsheet saves it. Invalid ballots only appear in line 9 of the form.
     let heading = "Протоколы;;;;;;;;;\r\n№ УИК;Строка 1;Строка 2;Строка 8;Строка 9;Строка 10;К1;К2;К3;Против всех\r\n";
     let typed = |rows: &str| {
@@ -72,7 +74,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     assert!(!path("drafts").exists() && !path("secrets").exists());
 
     std::fs::write(path("scans/4-1.jpg"), "station 4").unwrap();
-    let (code, printed) = protocols(&world, "enter", &copy, &typed(rows), &files);
+    let (code, printed) = protocols(&world, "enter", &copy, &typed(rows), &confirmed);
     assert_eq!((code, &printed["blank"][0], &printed["sums"][0]), (0, &5.into(), &6.into()), "{printed:#}");
     for file in ["1-1.cbor", "4-1.cbor"] {
         let draft = Draft::from_bytes(&std::fs::read(path("drafts").join(file)).unwrap()).unwrap();

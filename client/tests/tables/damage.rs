@@ -1,32 +1,65 @@
 //! Valid tables of each kind are damaged at random. The result is the clean one, or an error that names the cause.
 
 use super::members::members;
-use super::{PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, protocols, roll, stations, workbook};
+use super::{
+    PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, protocols, roll, roll_file, stations, tag_keys,
+    workbook,
+};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::LazyLock;
 use tamga_client::election::import;
 use tamga_client::protocols::{TableFinding, Unlikely};
+use tamga_client::registry::FileRegistry;
+use tamga_client::station::{OfflineVoterList, VoterDirectory};
+use tamga_platform::entropy::OsEntropy;
 use tamga_test_election::World;
 use tamga_test_election::version_4::Plan4;
+use tamga_words::Language;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
+    /// A whole roll, or an amendment.
     Roll,
+    /// The roll from which a station's offline voter list is made.
+    OfflineRoll,
+    /// The voters' names for an offline voter list.
+    OfflineNames,
+    /// The voters' names for the registry service.
+    RegistryNames,
     Stations,
     Candidates,
     Counts,
     Members,
     /// Observers' copies of protocols.
     Copies,
+    /// Copies with a row for each constituency.
+    RemoteCopies,
     /// The paper protocols that a commission enters.
     TypedProtocols,
+    /// Paper protocols with a row for each constituency.
+    RemoteProtocols,
+    /// The tables of `protocols check` and `analyse table`.
     CheckedProtocols,
 }
 
-const KINDS: [Kind; 8] = {
+const KINDS: [Kind; 13] = {
     use Kind::*;
-    [Roll, Stations, Candidates, Counts, Members, Copies, TypedProtocols, CheckedProtocols]
+    [
+        Roll,
+        OfflineRoll,
+        OfflineNames,
+        RegistryNames,
+        Stations,
+        Candidates,
+        Counts,
+        Members,
+        Copies,
+        RemoteCopies,
+        TypedProtocols,
+        RemoteProtocols,
+        CheckedProtocols,
+    ]
 };
 
 /// An election with a station for every row of a sample, because a commission enters each protocol only once.
@@ -46,12 +79,38 @@ struct Sample {
     number_column: usize,
 }
 
+fn personal_number(number: u64) -> String {
+    format!("1010119900{number:04}")
+}
+
+/// Returns a roll of station 1 with a voter for every row of a sample.
+fn station_roll() -> String {
+    (1..=9).fold("pin,station\n".to_owned(), |roll, number| roll + &personal_number(number) + ",1\n")
+}
+
+/// Lists whether each voter of a sample is on an offline voter list, and under which name.
+fn list_voters(list: &OfflineVoterList) -> String {
+    let numbers = (1..=9).map(|number| personal_number(number).parse().unwrap());
+    format!("{:?}", numbers.map(|number| (list.find(&number).is_some(), list.name_of(&number))).collect::<Vec<_>>())
+}
+
 impl Kind {
+    const fn has_remote_rows(self) -> bool {
+        matches!(self, Self::RemoteCopies | Self::RemoteProtocols)
+    }
+
     fn sample(self, seeds: &[u64]) -> Sample {
+        let seeds = &seeds.repeat(1 + usize::from(self.has_remote_rows()));
         let count = seeds.len() as u64;
         let sum = seeds.iter().sum::<u64>();
         let (heading, total, number_column) = match self {
-            Self::Roll => ("ПИН;Адрес;УИК;Округ", format!(";;{count};"), 2),
+            Self::Roll | Self::OfflineRoll => ("ПИН;Адрес;УИК;Округ", format!(";;{count};"), 2),
+            Self::OfflineNames | Self::RegistryNames => ("ПИН;Адрес;Фамилия;Имя", format!(";;{count};"), 0),
+            Self::RemoteCopies | Self::RemoteProtocols => (
+                "УИК;Округ бюллетеня;К1;К2;К3;Против всех;Недействительные;L1;L2;L9;L10",
+                format!(";;{sum};{};{};{count};{};;;;", 2 * sum, 3 * sum, 7 * count),
+                2,
+            ),
             Self::Stations => ("УИК;Адрес;Округ;Помещений", format!(";{count};;"), 2),
             Self::Candidates => ("Округ;ФИО;Пол;Статус", format!(";{count};;"), 0),
             Self::Counts => (
@@ -68,7 +127,14 @@ impl Kind {
             Self::CheckedProtocols => (PROTOCOL_HEADING, protocol_row("", seeds), 11),
         };
         let row = |(number, seed): (u64, &u64)| match self {
-            Self::Roll => format!("1010119900{number:04};ул. Мисал {seed};{};{}", 1 + seed % 9, 1 + seed % 2),
+            Self::Roll => format!("{};ул. Мисал {seed};{};{}", personal_number(number), 1 + seed % 9, 1 + seed % 2),
+            Self::OfflineRoll => format!("{};ул. Мисал {seed};{};1", personal_number(number), 2 - number % 2),
+            Self::OfflineNames | Self::RegistryNames => {
+                format!("{};ул. Мисал {seed};Мисалов-{seed};Үлгү-{number}", personal_number(number))
+            }
+            Self::RemoteCopies | Self::RemoteProtocols => {
+                format!("{};{};{seed};{};{};1;7;900;500;7;493", number.div_ceil(2), 1 + number % 2, 2 * seed, 3 * seed)
+            }
             Self::Stations => format!("{};Школа № {seed};{};{}", 1000 + number, 1 + seed % 2, 1 + seed % 3),
             Self::Candidates => {
                 format!("{};Мисалов {seed}-{number};м;{}", 1 + seed % 2, ["", "выбыл"][(seed % 3 / 2) as usize])
@@ -90,16 +156,13 @@ impl Kind {
             Self::Candidates => candidates(table).map(|(file, _)| file),
             Self::Counts => counts(table).map(|counts| format!("{counts:?}")),
             Self::Members => members(table).map(|members| members.join("\n")),
-            Self::Copies | Self::TypedProtocols => {
-                let several = self == Self::Copies;
-                let known = if several { SMALL.definition() } else { MANY_STATIONS.state.definition() };
-                let form = known.forms().values().next().unwrap();
-                let typed = import::read_confirmed_protocols(open(table.as_bytes())?, known, form, several, &[]);
-                let (typed, _) = typed.map_err(|error| error.to_string())?;
-                if let Some((row, fault)) = typed.illegible.first() {
-                    return Err(format!("row {row}: {fault}"));
-                }
-                Ok(typed.protocols.iter().map(|one| format!("{} {:?}\n", one.unit, one.counts)).collect())
+            Self::OfflineRoll => {
+                let list = OfflineVoterList::import(roll_file(table.as_bytes()), &tag_keys(), 1, &OsEntropy);
+                list.map(|(list, _)| list_voters(&list)).map_err(|error| error.to_string())
+            }
+            Self::OfflineNames | Self::RegistryNames => self.import_names(table.as_bytes()),
+            Self::Copies | Self::RemoteCopies | Self::TypedProtocols | Self::RemoteProtocols => {
+                self.import_protocols(table)
             }
             Self::CheckedProtocols => {
                 let (report, findings) = protocols(table)?;
@@ -110,6 +173,40 @@ impl Kind {
                 }
             }
         }
+    }
+
+    /// Imports a table of names. Some damage must not stop the registry, so the notice about it counts as the error.
+    fn import_names(self, table: &[u8]) -> Result<String, String> {
+        let keys = tag_keys();
+        let imported = if self == Self::OfflineNames {
+            let mut list = OfflineVoterList::make(station_roll().as_bytes(), &keys, 1, &OsEntropy).unwrap();
+            list.import_names(table).map(|(_, skipped)| (list_voters(&list), skipped))
+        } else {
+            let registry = FileRegistry::read(station_roll().as_bytes(), tag_keys()).unwrap();
+            let imported = VoterDirectory::import(table, &registry, &keys, |_| {});
+            imported.map(|(directory, skipped)| (list_voters(directory.list(1).unwrap()), skipped))
+        };
+        let (voters, skipped) = imported.map_err(|error| error.to_string())?;
+        let notices = skipped.text(Language::En);
+        if notices.contains("personal number") || notices.contains("Прочее") { Err(notices) } else { Ok(voters) }
+    }
+
+    fn import_protocols(self, table: &str) -> Result<String, String> {
+        let several = matches!(self, Self::Copies | Self::RemoteCopies);
+        let known = if self == Self::Copies { SMALL.definition() } else { MANY_STATIONS.state.definition() };
+        let form = known.forms().values().next().unwrap();
+        let typed = import::read_confirmed_protocols(open(table.as_bytes())?, known, form, several, &[]);
+        let ((typed, hidden), _) = typed.map_err(|error| error.to_string())?;
+        let mut faults = typed.illegible.clone();
+        if self == Self::RemoteProtocols {
+            import::check_complete(&typed, &hidden, known, form).map_err(|error| error.to_string())?;
+            faults.extend(import::find_missing_ballots(&typed.protocols, &hidden, known, None).list);
+        }
+        if let Some((row, fault)) = faults.first() {
+            return Err(format!("row {row}: {fault}"));
+        }
+        let protocols = typed.protocols.iter().map(|one| (one.unit, &one.lines, &one.counts, hidden.get(&one.row)));
+        Ok(format!("{:?}", protocols.collect::<Vec<_>>()))
     }
 }
 
@@ -134,9 +231,13 @@ enum Damage {
     Transposed,
     /// A new column says that one row must not be imported.
     Withdrawn,
+    /// A title says that no row must be imported.
+    RemovalTitle,
+    /// One of a protocol's rows is missing, and no total shows it.
+    ForgottenRow,
 }
 
-const DAMAGES: [Damage; 18] = {
+const DAMAGES: [Damage; 20] = {
     use Damage::*;
     [
         ExtraCell,
@@ -157,6 +258,8 @@ const DAMAGES: [Damage; 18] = {
         SwappedColumns,
         Transposed,
         Withdrawn,
+        RemovalTitle,
+        ForgottenRow,
     ]
 };
 
@@ -219,7 +322,11 @@ impl Damage {
                 not_a_number
             }
             Self::RoundingError => {
-                edit_cells(&mut rows[at], |cells| cells[column] += ".00000000000006");
+                // A personal number leaves a spreadsheet no digits for a rounding error.
+                edit_cells(&mut rows[at], |cells| {
+                    let decimals = if cells[column].len() == 14 { ".0" } else { ".00000000000006" };
+                    cells[column] += decimals;
+                });
                 &[]
             }
             Self::TotalBelow | Self::TotalAbove => {
@@ -239,7 +346,10 @@ impl Damage {
                 rows.iter_mut().chain([&mut heading]).for_each(|row| edit_cells(row, |cells| cells.swap(2, 3)));
                 &[]
             }
-            Self::Transposed if matches!(kind, Kind::Copies | Kind::TypedProtocols | Kind::CheckedProtocols) => {
+            Self::Transposed
+                if kind.has_remote_rows()
+                    || matches!(kind, Kind::Copies | Kind::TypedProtocols | Kind::CheckedProtocols) =>
+            {
                 let columns: Vec<String> = rows.iter().map(|row| format!("УИК № {row}")).collect();
                 let line = |(place, title): (usize, &str)| {
                     let cells = columns.iter().map(|column| column.split(';').nth(place).unwrap());
@@ -254,7 +364,16 @@ impl Damage {
                 rows[at] += "исключить";
                 &["Прочее", "исключить"]
             }
-            Self::SwappedColumns | Self::Transposed | Self::Withdrawn => &[],
+            Self::RemovalTitle => {
+                heading.insert_str(0, "Исключить из списка\n");
+                &["marks the rows below it as removed"]
+            }
+            // An observer's copy may be partial.
+            Self::ForgottenRow if kind == Kind::RemoteProtocols => {
+                rows.remove(at);
+                &["no row for these constituencies", "votes are missing"]
+            }
+            Self::SwappedColumns | Self::Transposed | Self::Withdrawn | Self::ForgottenRow => &[],
         };
         let text = format!("{heading}\n{}\n", rows.join("\n"));
         let needs_workbook =
@@ -265,7 +384,7 @@ impl Damage {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 12,
+        cases: 8,
         rng_seed: RngSeed::Fixed(39),
         failure_persistence: None,
         max_shrink_iters: 0,
@@ -286,7 +405,8 @@ proptest! {
                 let (table, causes) = damage.apply(kind, kind.sample(&seeds), at.index(seeds.len() - 1), total_name);
                 // A person who looks at the sheet does not see the clean table.
                 let must_fail = matches!(damage, Damage::HiddenRow | Damage::StruckRow)
-                    || (matches!(damage, Damage::Withdrawn) && kind != Kind::CheckedProtocols);
+                    || (matches!(damage, Damage::Withdrawn) && kind != Kind::CheckedProtocols)
+                    || (matches!(damage, Damage::RemovalTitle) && !matches!(kind, Kind::Counts | Kind::CheckedProtocols));
                 match kind.import(&table) {
                     Ok(result) if result == clean && !must_fail => {}
                     Err(error) if causes.iter().any(|cause| error.contains(cause)) => {}

@@ -52,12 +52,18 @@ fn stations(table: impl AsRef<[u8]>) -> Result<(String, Omissions), String> {
     read.map(|(list, omitted)| (list.file, omitted)).map_err(|error| error.to_string())
 }
 
-fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omissions), String> {
-    let keys = TagKeys::new(ElectionId([1; 32]), RegistryKey::new([1; 32]), CommissionKey::new([2; 32]));
+fn tag_keys() -> TagKeys {
+    TagKeys::new(ElectionId([1; 32]), RegistryKey::new([1; 32]), CommissionKey::new([2; 32]))
+}
+
+fn roll_file(table: &[u8]) -> RollFile<&[u8]> {
     let columns = RollColumns { pin: "ПИН".to_owned(), station: "УИК".to_owned() };
-    let file = RollFile::with_columns(table, Format::default(), Some(columns));
-    let file = file.ignoring_columns(ignored.iter().map(|name| (*name).to_owned()).collect());
-    let read = ImportedRoll::import_file(file, &keys, None, None, |_, _| {});
+    RollFile::with_columns(table, Format::default(), Some(columns))
+}
+
+fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omissions), String> {
+    let file = roll_file(table).ignoring_columns(ignored.iter().map(|name| (*name).to_owned()).collect());
+    let read = ImportedRoll::import_file(file, &tag_keys(), None, None, |_, _| {});
     read.map(|(roll, _, omitted)| (roll, omitted)).map_err(|error| error.to_string())
 }
 

@@ -2,11 +2,60 @@
 
 use super::{RowFault, RowFaults, TypedProtocol};
 use std::collections::BTreeMap;
+use tamga_ledger::definition::{Definition, Visitors};
+use tamga_ledger::kinds::{Form, FormLine};
 use tamga_ledger::record::UnitId;
 
-/// Each unit's counts for constituencies other than its own, by constituency number and in ballot order. A protocol
-/// only commits to these counts, so they must never be printed.
-pub type HiddenCounts = BTreeMap<UnitId, Vec<(u32, Vec<u64>)>>;
+/// Each protocol's counts for constituencies other than its own, by constituency number and in ballot order. The key is
+/// the protocol's first row. A protocol only commits to these counts, so they must never be printed.
+pub type HiddenCounts = BTreeMap<u64, Vec<(u32, Vec<u64>)>>;
+
+/// Returns the form line that counts the ballots of other constituencies in the boxes, if its English title says so.
+#[must_use]
+pub fn find_other_ballots_line(form: &Form) -> Option<&FormLine> {
+    let mut lines = form.lines.iter().filter(|line| {
+        let title = line.title.en.to_lowercase();
+        title.contains("box") && title.contains("other constituenc")
+    });
+    let first = lines.next()?;
+    lines.next().is_none().then_some(first)
+}
+
+/// Lists the protocols for which a row of another constituency may have been forgotten, so that its votes would count
+/// as zero. The rows must add up to the form's `line` for such ballots. Without that line, every constituency whose
+/// voters the station admits needs a row.
+#[must_use]
+pub fn find_missing_ballots(
+    protocols: &[TypedProtocol],
+    hidden: &HiddenCounts,
+    known: &Definition,
+    line: Option<&FormLine>,
+) -> RowFaults {
+    let voting: Vec<u32> =
+        known.constituencies().iter().map(|one| one.number).filter(|number| known.holds_vote(*number)).collect();
+    let mut doubts = RowFaults::default();
+    for protocol in protocols {
+        let home = known.shown_constituency(protocol.unit.station);
+        if voting == [home] {
+            continue;
+        }
+        let rows = hidden.get(&protocol.row).map_or(&[][..], Vec::as_slice);
+        let stated = line.and_then(|line| protocol.lines.iter().find(|(code, _)| *code == line.code));
+        if let Some((code, stated)) = stated {
+            let entered = rows.iter().flat_map(|(_, counts)| counts).copied().fold(0, u64::saturating_add);
+            if entered != *stated {
+                doubts.add(protocol.row, RowFault::OtherBallots { code: code.clone(), stated: *stated, entered });
+            }
+        } else if home == 0 || known.choices().visitors != Visitors::Nobody {
+            let is_missing = |number: &&u32| **number != home && rows.iter().all(|(other, _)| other != *number);
+            let missing: Vec<String> = voting.iter().filter(is_missing).map(u32::to_string).collect();
+            if !missing.is_empty() {
+                doubts.add(protocol.row, RowFault::MissingBallots { numbers: missing.join(", ") });
+            }
+        }
+    }
+    doubts
+}
 
 /// Collects rows into protocols. The rows of one unit must be adjacent, so that a mistyped station number cannot add
 /// votes to a protocol elsewhere in the table.
@@ -30,12 +79,20 @@ impl JoinedRows {
         self.protocols.push(TypedProtocol { row, unit, lines, counts: Vec::new() });
     }
 
+    /// Returns whether a row can belong to the last protocol. If it cannot, it starts another observer's copy.
+    pub(super) fn has_room_for(&self, constituency: u32, lines: &[(String, u64)]) -> bool {
+        !self.vote_rows.contains_key(&constituency) && self.contradicted_by(lines).is_none()
+    }
+
     /// Checks that a later row of the last protocol repeats its form lines or leaves them empty.
     pub(super) fn check_lines(&self, row: u64, lines: &[(String, u64)], faults: &mut RowFaults) {
-        if let Some(first) = self.protocols.last().filter(|first| lines.iter().any(|line| !first.lines.contains(line)))
-        {
+        if let Some(first) = self.contradicted_by(lines) {
             faults.add(row, RowFault::OtherLines { line: first.row });
         }
+    }
+
+    fn contradicted_by(&self, lines: &[(String, u64)]) -> Option<&TypedProtocol> {
+        self.protocols.last().filter(|first| lines.iter().any(|line| !first.lines.contains(line)))
     }
 
     /// Adds a row's votes to the last protocol. They are hidden unless `constituency` is the unit's `home`.
@@ -55,9 +112,9 @@ impl JoinedRows {
             faults.add(row, RowFault::RepeatedBallot { constituency, line });
         } else if constituency == home {
             protocol.counts = counts;
-        } else {
-            // An unreadable count has already been reported, which fails the import.
-            self.hidden.entry(protocol.unit).or_default().push((constituency, counts.into_iter().flatten().collect()));
+        } else if let Some(counts) = counts.into_iter().collect() {
+            // A row with an unreadable count is left out. That count has already been reported.
+            self.hidden.entry(protocol.row).or_default().push((constituency, counts));
         }
     }
 }

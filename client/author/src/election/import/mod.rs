@@ -20,12 +20,12 @@ mod territories;
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
-pub use hidden_counts::HiddenCounts;
+pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
 #[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
 #[doc(hidden)]
-pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols, read_entered_protocols};
+pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols};
 #[doc(hidden)]
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
 pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
@@ -304,6 +304,36 @@ pub enum RowFault {
     OtherLines {
         /// The unit's first row.
         line: u64,
+    },
+    /// A unit's rows for other constituencies do not add up to the form line that counts their ballots.
+    #[error(
+        "line {code} of the form has {stated} ballots of other constituencies, but the unit's rows for them have \
+         {entered}: a row may be missing"
+    )]
+    OtherBallots {
+        /// The line's code.
+        code: String,
+        /// The figure on that line.
+        stated: u64,
+        /// The number of ballots in the rows.
+        entered: u64,
+    },
+    /// A unit has no rows for some constituencies, and no form line shows that it had no ballots of theirs.
+    #[error(
+        "the unit has no row for these constituencies, so they would get no votes: {numbers}. Add a row for each, with \
+         zeros if there were no ballots"
+    )]
+    MissingBallots {
+        /// The constituencies' numbers.
+        numbers: String,
+    },
+    /// Two columns stand for the same candidate, and have different figures.
+    #[error("“{column}” and “{other}” are the same candidate, but have different figures: delete the wrong column")]
+    TwoColumns {
+        /// The heading of one column.
+        column: String,
+        /// The heading of the other.
+        other: String,
     },
 }
 

@@ -35,27 +35,20 @@ const HEAD_ROWS: usize = 50;
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
 /// Headings of notes, besides those that stop every import.
-const NOTE_HEADINGS: &[&str] = &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "comment*"];
+const NOTE_HEADINGS: &[&str] =
+    &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "верси*", "comment*", "version"];
 
 /// The headings of the [`BALLOT`] column in Kyrgyz, Russian and English. A plain "constituency" is not accepted,
 /// because tables use it for the constituency in which a station lies.
 const BALLOT_HEADINGS: [&str; 3] = ["Бюллетендин округу", "Округ бюллетеня", "Ballot constituency"];
 
 /// The kind of table, which decides how many rows a unit may have.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Layout {
-    /// One row per unit.
-    Protocols,
-    /// One row per observer's copy.
-    Copies,
-    /// One row per unit and constituency.
-    WithHiddenCounts,
-}
-
-impl Layout {
-    const fn new(several: bool) -> Self {
-        if several { Self::Copies } else { Self::Protocols }
-    }
+#[derive(Clone, Copy)]
+struct Layout {
+    /// Whether the rows are observers' copies, of which a unit may have several.
+    several: bool,
+    /// Whether a protocol may have a row for each constituency whose ballots the unit counted.
+    allows_hidden: bool,
 }
 
 /// One protocol read from a table.
@@ -115,12 +108,15 @@ pub fn read_protocols(
     form: &Form,
     several: bool,
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
-    let ((typed, _), omitted) = import_protocols(table, known, form, Layout::new(several), &|_| false, &[])?;
+    let layout = Layout { several, allows_hidden: false };
+    let ((typed, _), omitted) = import_protocols(table, known, form, layout, &|_| false, &[])?;
     Ok((typed, omitted))
 }
 
-/// Like [`read_protocols`], but stops at an unread column that may hold notes on the rows, unless `ignored` has its
-/// heading or number. Notes on observers' copies, which are never recorded, only stop it if they withdraw a row.
+/// Like [`read_protocols`], but a protocol may have a row for each constituency whose ballots the unit counted.
+///
+/// An unread column that may hold notes on the rows stops the import, unless `ignored` has its heading or number. Notes
+/// on observers' copies, which are never recorded, only stop it if they withdraw a row.
 ///
 /// # Errors
 /// Same as [`protocols`].
@@ -131,29 +127,13 @@ pub fn read_confirmed_protocols(
     form: &Form,
     several: bool,
     ignored: &[String],
-) -> Result<(TypedProtocols, Omissions), ImportError> {
-    let is_important = |column: &UnreadColumn| if several { column.mentions_removal } else { may_hold_notes(column) };
-    let ((typed, _), omitted) = import_protocols(table, known, form, Layout::new(several), &is_important, ignored)?;
-    Ok((typed, omitted))
-}
-
-/// Like [`read_confirmed_protocols`] for a commission's table, in which a unit may have a row for each constituency
-/// whose ballots it counted.
-///
-/// # Errors
-/// Same as [`protocols`].
-#[doc(hidden)]
-pub fn read_entered_protocols(
-    table: Table<impl Read>,
-    known: &Definition,
-    form: &Form,
-    ignored: &[String],
 ) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
-    import_protocols(table, known, form, Layout::WithHiddenCounts, &may_hold_notes, ignored)
+    let is_important = |column: &UnreadColumn| if several { column.mentions_removal } else { may_hold_notes(column) };
+    import_protocols(table, known, form, Layout { several, allows_hidden: true }, &is_important, ignored)
 }
 
 fn may_hold_notes(column: &UnreadColumn) -> bool {
-    column.is_sparse || column.looks_important(NOTE_HEADINGS)
+    column.is_sparse || column.says_no || column.looks_important(NOTE_HEADINGS)
 }
 
 fn import_protocols(
@@ -189,7 +169,7 @@ fn convert_protocols(
     layout: Layout,
     faults: &mut RowFaults,
 ) -> Result<(TypedProtocols, HiddenCounts), TableError> {
-    let several = layout == Layout::Copies;
+    let several = layout.several;
     let TableContents { records, omitted, .. } = table;
     let heading = &records.heading;
     let at = |column: usize| heading.places.get(column).copied().flatten();
@@ -214,7 +194,7 @@ fn convert_protocols(
                 continue;
             }
         };
-        let continues = layout == Layout::WithHiddenCounts && !row.text(BALLOT).is_empty() && joined.ends_with(unit);
+        let continues = layout.allows_hidden && !row.text(BALLOT).is_empty() && joined.ends_with(unit);
         if let Some(line) = seen.insert(unit, row.line).filter(|_| !several && !continues) {
             faults.add(row.line, RowFault::Again { number: unit.station, line });
         }
@@ -248,15 +228,12 @@ fn convert_protocols(
             }
         }
         let counts = counts.into_iter().map(&mut figure).collect();
-        for column in ballot.other_candidates(own) {
-            // A dash or a cross means that the candidate is not on this ballot.
-            let has_digits = row.text(column).contains(|letter: char| letter.is_ascii_digit());
-            if has_digits && row.figure(column) != Ok(0) {
-                faults.add(row.line, RowFault::NotOnBallot { column: title(column) });
+        ballot.check_other_columns(row, constituency, own, title, faults);
+        if continues && (!several || joined.has_room_for(constituency, &lines)) {
+            // If the row's cells have shifted, its defect names the cause.
+            if table.defects.binary_search_by_key(&row.line, |(line, _)| *line).is_err() {
+                joined.check_lines(row.line, &lines, faults);
             }
-        }
-        if continues {
-            joined.check_lines(row.line, &lines, faults);
         } else {
             joined.start(row.line, unit, lines);
         }
@@ -295,7 +272,7 @@ pub fn check_complete(
             faults.add(one.row, RowFault::Line { code: line.code.clone() });
         }
         if known.shown_constituency(one.unit.station) == 0 {
-            if !hidden.contains_key(&one.unit) {
+            if !hidden.contains_key(&one.row) {
                 faults.add(one.row, RowFault::Homeless { station: one.unit.station });
             }
         } else if one.counts.is_empty() {
@@ -397,7 +374,7 @@ impl VoteColumns<'_> {
             return Err(RowFault::Unit { unit: unit.to_string() });
         }
         let home = self.known.shown_constituency(unit.station);
-        let allows_hidden = layout == Layout::WithHiddenCounts;
+        let allows_hidden = layout.allows_hidden;
         if row.text(BALLOT).is_empty() {
             let has_votes = (self.first..row.cells.len()).any(|column| !row.text(column).is_empty());
             if allows_hidden && home == 0 && has_votes {
@@ -437,10 +414,33 @@ impl VoteColumns<'_> {
         own.into_iter().chain([invalid]).collect()
     }
 
-    /// Returns the columns of candidates who are not on the unit's ballot.
-    fn other_candidates(&self, own: &[usize]) -> impl Iterator<Item = usize> {
-        let all = (self.first + own.len()..self.end - 2).chain(self.named.values().copied());
-        all.filter(move |column| !own.contains(column))
+    /// Reports votes in the candidates' columns other than `own`, from which the row's counts are taken.
+    fn check_other_columns(
+        &self,
+        row: &Record,
+        constituency: u32,
+        own: &[usize],
+        title: impl Fn(usize) -> String,
+        faults: &mut RowFaults,
+    ) {
+        let others = (self.first..self.end - 2).chain(self.named.values().copied());
+        for column in others.filter(|column| !own.contains(column)) {
+            // A dash or a cross means that the candidate is not on this ballot.
+            if !row.text(column).contains(|letter: char| letter.is_ascii_digit()) || row.figure(column) == Ok(0) {
+                continue;
+            }
+            let is_named = |one: &Candidate| spellings(one).any(|name| self.named.get(&name) == Some(&column));
+            let position = if column < self.end {
+                Some(column - self.first)
+            } else {
+                candidates(self.known, constituency).iter().position(is_named)
+            };
+            match position.and_then(|position| own.get(position)) {
+                Some(used) if row.figure(*used) == row.figure(column) => {}
+                Some(used) => faults.add(row.line, RowFault::TwoColumns { column: title(column), other: title(*used) }),
+                None => faults.add(row.line, RowFault::NotOnBallot { column: title(column) }),
+            }
+        }
     }
 
     /// Suggests a heading for a count column that the table lacks.

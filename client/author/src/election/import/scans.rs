@@ -14,7 +14,7 @@ pub type ScanDigest = (String, Digest);
 /// or `12.pdf` for a station's first unit, with any extension.
 ///
 /// # Errors
-/// [`ImportError::Rows`] with every row that has no scan, or several files that start with its unit's number.
+/// [`ImportError::Rows`] with every row that has no scan, or several files whose first number is its unit's.
 pub fn find_scans(
     protocols: &[TypedProtocol],
     known: &Definition,
@@ -23,10 +23,13 @@ pub fn find_scans(
 ) -> Result<Vec<String>, ImportError> {
     let mut files: BTreeMap<UnitId, Vec<(&str, bool)>> = BTreeMap::new();
     for name in names {
-        let Some((unit, rest)) = split_unit(name) else { continue };
+        // A file such as `scan 12 page 2.pdf` is never chosen, but shows that `12.pdf` may be incomplete.
+        let numbered = name.trim_start_matches(|letter: char| !letter.is_ascii_digit());
+        let is_hidden = name.starts_with(['.', '~']);
+        let Some((unit, rest)) = split_unit(numbered).filter(|_| !is_hidden) else { continue };
         // If station 12 has no second unit, `12-2.jpg` is probably the second page of its protocol.
         let owner = if known.has_unit(unit) { unit } else { UnitId { unit: 1, ..unit } };
-        files.entry(owner).or_default().push((name, owner == unit && rest.starts_with('.')));
+        files.entry(owner).or_default().push((name, owner == unit && numbered == name && rest.starts_with('.')));
     }
     files.values_mut().for_each(|files| files.sort_unstable());
     let mut found = Vec::new();

@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::import::{
-    HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols, read_entered_protocols,
+    HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols,
 };
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
 use tamga_client::protocols::Mapping;
@@ -78,33 +78,28 @@ impl SkippedRows {
     }
 }
 
-/// Reads a table of observers' copies of protocols, in which a unit may appear several times. `ignored` lists the
-/// unread columns that the user has confirmed.
-pub(crate) fn read_protocol_table(
-    (table, format, ignored): (&Path, &Format, &[String]),
-    (known, form): (&Definition, &Form),
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<(TypedProtocols, SkippedRows), Failure> {
-    let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
-    let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
-    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, true, ignored));
-    let (typed, omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
-    require_figures(table, &typed)?;
-    let left_out = SkippedRows::new(&typed, omitted);
-    Ok((typed, left_out))
+/// Whose protocols a table has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TypedBy {
+    /// A commission, which enters each unit once.
+    Commission,
+    /// Observers, who may have several copies for one unit.
+    Observers,
 }
 
-/// Like [`read_protocol_table`] for a commission's table, which may also hold votes for other constituencies.
-pub(crate) fn read_entered_table(
+/// Reads a table of protocols, with their votes for other constituencies. `ignored` lists the unread columns that the
+/// user has confirmed.
+pub(crate) fn read_protocol_table(
     (table, format, ignored): (&Path, &Format, &[String]),
+    typed_by: TypedBy,
     (known, form): (&Definition, &Form),
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
     let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
     let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
-    let typed = opened.and_then(|rows| read_entered_protocols(rows, known, form, ignored));
+    let several = typed_by == TypedBy::Observers;
+    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, several, ignored));
     let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     require_figures(table, &typed)?;
     let left_out = SkippedRows::new(&typed, omitted);

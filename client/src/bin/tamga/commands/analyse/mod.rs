@@ -10,7 +10,7 @@ use crate::support::error::{CliResult, library_error, write_error};
 use crate::support::files::write_file;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
 use crate::support::output::{Output, advance, headline};
-use crate::support::protocol_tables::read_protocol_table;
+use crate::support::protocol_tables::{TypedBy, read_protocol_table};
 use crate::support::source::{open_source, scratch_space};
 use args::{AnalyseArgs, AnalyseCommand, AnalyseLedgerArgs, AnalyseTableArgs};
 use serde::Serialize;
@@ -58,8 +58,12 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
         let input = (&**path, &arguments.input.format(), &*arguments.ignored.ignore_column);
-        let (typed, skipped) = read_protocol_table(input, (&definition, form), disk, output)?;
+        let (typed, hidden, skipped) =
+            read_protocol_table(input, TypedBy::Observers, (&definition, form), disk, output)?;
         skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
+        if !hidden.is_empty() {
+            output.print_notice(output.language().say("The copies' votes for other constituencies are not analysed."));
+        }
         copies = typed.protocols;
     }
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;

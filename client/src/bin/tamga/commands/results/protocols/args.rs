@@ -89,7 +89,11 @@ pub(crate) struct ProtocolsEnterArgs {
     /// The folder of scanned protocols. For example, 12-1.pdf is for station 12, unit 1.
     #[arg(long, value_name = "DIR")]
     pub(crate) scans: PathBuf,
-    /// Confirm that these rows match their paper protocols, although they or their scans look copied or empty.
+    /// The line of the form that counts the ballots of other constituencies, if its title does not say so. Each unit's
+    /// rows for those constituencies must add up to it.
+    #[arg(long, value_name = "CODE")]
+    pub(crate) other_ballots_line: Option<String>,
+    /// Confirm that these rows match their paper protocols, although they or their scans look copied or incomplete.
     #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
     pub(crate) confirm_rows: Vec<u64>,
     /// A folder for the secret files that open the protocols' cells.

@@ -7,7 +7,7 @@ use crate::support::error::{CliResult, Failure};
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
 use crate::support::output::{Output, headline};
-use crate::support::protocol_tables::{SkippedRows, read_protocol_table};
+use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::election::import::{RowFault, TypedProtocol};
+use tamga_client::election::import::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_client::report::notes::hides_large_cell;
 use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
@@ -41,6 +41,8 @@ struct ComparisonOutput {
     /// How many of the compared protocol copies included vote counts. For copies without them, only the form's lines
     /// were compared.
     with_votes: usize,
+    /// The number of rows for other constituencies. The ledger hides their votes, so only their sums were compared.
+    remote_rows: usize,
     /// Illegible figures, each with its row. They were not compared.
     illegible: Vec<(u64, RowFault)>,
     /// The observers' copies that differ from the ledger, largest vote difference first.
@@ -124,15 +126,16 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
-    let (typed, left_out) = read_protocol_table(input, (definition, form), disk, output)?;
+    let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), disk, output)?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();
     let mut votes_hidden = BTreeSet::new();
     let mut compared = 0;
     let mut with_votes = 0;
+    let mut remote_rows = 0;
     for copy in &typed.protocols {
-        let Some(one) = compare_copy(copy, form, &state) else {
+        let Some(one) = compare_copy(copy, &remote, form, &state) else {
             let unit = copy.unit.to_string();
             if !without_protocol.contains(&unit) {
                 without_protocol.push(unit);
@@ -141,7 +144,10 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         };
         let has_votes = copy.counts.iter().any(Option::is_some);
         let protocol = state.unit(copy.unit).and_then(|unit| unit.protocol(Basis::Hand));
-        if has_votes && protocol.is_some_and(|protocol| protocol.counts.is_empty()) {
+        let rows = remote.get(&copy.row).map_or(0, Vec::len);
+        remote_rows += rows;
+        let are_hidden = if has_votes { protocol.is_some_and(|protocol| protocol.counts.is_empty()) } else { rows > 0 };
+        if are_hidden {
             votes_hidden.insert(copy.unit);
             compared += usize::from(!one.figures.is_empty());
         } else {
@@ -155,7 +161,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     if !differing.is_empty() {
         scan_entries(&opened, output, |entries| {
             for (leaf, entry) in entries {
-                find_matching_protocol(&mut differing, &typed.protocols, (leaf, &entry), form, &state);
+                find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, &state);
             }
         })?;
     }
@@ -168,6 +174,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         checkpoint,
         compared,
         with_votes,
+        remote_rows,
         illegible,
         differing,
         without_protocol,
@@ -188,11 +195,11 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
 }
 
 /// Compares an observer's copy with the protocol in force. Returns `None` if the unit has no protocol.
-fn compare_copy(copy: &TypedProtocol, form: &Form, state: &State) -> Option<DifferingCopy> {
+fn compare_copy(copy: &TypedProtocol, remote: &HiddenCounts, form: &Form, state: &State) -> Option<DifferingCopy> {
     let protocol = state.unit(copy.unit)?.protocol(Basis::Hand)?;
     let home = home_constituency(copy.unit, state);
-    let papers = protocol.cells.get(&home).map_or(0, |(papers, _)| u64::from(*papers));
-    let figures = differing_figures(copy, form, (&protocol.lines, &protocol.counts), (home, papers));
+    let papers = |number: u32| protocol.cells.get(&number).map_or(0, |(papers, _)| u64::from(*papers));
+    let figures = differing_figures((copy, remote), form, (&protocol.lines, &protocol.counts), (home, papers));
     let row = copy.row;
     let unit = copy.unit.to_string();
     let leaf = protocol.leaf;
@@ -206,12 +213,13 @@ fn home_constituency(unit: UnitId, state: &State) -> u32 {
 /// Returns the figures that differ between an observer's copy and a protocol.
 ///
 /// If a unit has very few ballots, the ledger hides its vote counts and shows only the number of ballots. In that case
-/// only the totals are compared, and form lines that would reveal votes are skipped.
+/// only the totals are compared, and form lines that would reveal votes are skipped. Votes for other constituencies are
+/// always hidden. `papers` returns the protocol's number of hidden ballots for a constituency.
 fn differing_figures(
-    copy: &TypedProtocol,
+    (copy, remote): (&TypedProtocol, &HiddenCounts),
     form: &Form,
     (lines, counts): (&[LineValue], &[u64]),
-    (home, papers): (u32, u64),
+    (home, papers): (u32, impl Fn(u32) -> u64),
 ) -> Vec<FigureDifference> {
     let hidden = counts.is_empty();
     let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
@@ -231,12 +239,14 @@ fn differing_figures(
             figures.push(FigureDifference { figure: ProtocolFigure::Position(place), copy, ledger: *ledger });
         }
     }
-    if hidden && !copy.counts.is_empty() {
-        // There is no total if any count is illegible.
-        let sum = copy.counts.iter().try_fold(0_u64, |sum, count| Some(sum.saturating_add((*count)?)));
-        if let Some(copy) = sum.filter(|sum| *sum != papers) {
-            figures.push(FigureDifference { figure: ProtocolFigure::Papers(home), copy, ledger: papers });
-        }
+    // There is no total if any count is illegible.
+    let own_sum = copy.counts.iter().try_fold(0_u64, |sum, count| Some(sum.saturating_add((*count)?)));
+    let own_sum = own_sum.filter(|_| hidden && !copy.counts.is_empty()).map(|sum| (home, sum));
+    let remote_rows = remote.get(&copy.row).into_iter().flatten();
+    let remote_sums =
+        remote_rows.map(|(number, counts)| (*number, counts.iter().copied().fold(0, u64::saturating_add)));
+    for (number, sum) in own_sum.into_iter().chain(remote_sums).filter(|(number, sum)| *sum != papers(*number)) {
+        figures.push(FigureDifference { figure: ProtocolFigure::Papers(number), copy: sum, ledger: papers(number) });
     }
     figures
 }
@@ -245,7 +255,7 @@ fn differing_figures(
 /// the same figures, records the protocol in that copy's `same_as` field.
 fn find_matching_protocol(
     differing: &mut [DifferingCopy],
-    copies: &[TypedProtocol],
+    (copies, remote): (&[TypedProtocol], &HiddenCounts),
     (leaf, entry): (u64, &[u8]),
     form: &Form,
     state: &State,
@@ -257,10 +267,13 @@ fn find_matching_protocol(
     let Some(basis) = ProtocolBasis::from_number(protocol.basis) else { return };
     for one in differing.iter_mut().filter(|one| record.scope == Scope::Unit(one.id)) {
         let home = home_constituency(one.id, state);
-        let papers = protocol.cells.iter().find(|cell| cell.constituency == home);
-        let papers = papers.map_or(0, |cell| u64::from(cell.papers));
+        let papers = |number: u32| {
+            protocol.cells.iter().find(|cell| cell.constituency == number).map_or(0, |cell| u64::from(cell.papers))
+        };
         let copy = copies.iter().find(|copy| copy.row == one.row);
-        let same = |copy| differing_figures(copy, form, (&protocol.lines, &protocol.counts), (home, papers)).is_empty();
+        let same = |copy| {
+            differing_figures((copy, remote), form, (&protocol.lines, &protocol.counts), (home, papers)).is_empty()
+        };
         // If both counts match, assume that the copy is of the members' paper protocol, not the machine's.
         if copy.is_some_and(same) && one.same_as.is_none_or(|definition| definition.basis == ProtocolBasis::Machine) {
             one.same_as = Some(MatchingProtocol { leaf, basis });
@@ -293,6 +306,9 @@ fn figure_label(
             }
         }
         ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
+        ProtocolFigure::Papers(number) if *number != definition.shown_constituency(unit.station) => {
+            say!(language, "all ballots of constituency {number}", number)
+        }
         ProtocolFigure::Papers(_) => language.say("all ballots of the constituency").to_owned(),
     }
 }
@@ -310,6 +326,14 @@ impl ComparisonOutput {
                 language,
                 "with votes: {votes}. In the others, NO VOTES were read and only the form's lines were compared",
                 votes
+            );
+            let _ = writeln!(text, "{what}");
+        }
+        if self.remote_rows > 0 {
+            let what = say!(
+                language,
+                "rows for other constituencies: {rows}. The ledger hides their votes, so only their sums were compared",
+                rows = self.remote_rows
             );
             let _ = writeln!(text, "{what}");
         }

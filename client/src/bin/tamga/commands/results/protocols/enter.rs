@@ -14,14 +14,14 @@ use crate::commands::record::draft::proofs::draft_protocol_proofs;
 use crate::commands::record::draft::protocol::{build_protocol, explain_broken_protocol};
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::sets::sign_and_send;
-use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::{hash_file, write_file};
 use crate::support::keys::load_record_key;
 use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
-use crate::support::protocol_tables::{SkippedRows, read_entered_table, report_unusable_table};
+use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -31,8 +31,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_client::counting::Opening;
+use tamga_client::drafting::DraftError;
 use tamga_client::election::import::{
-    HiddenCounts, ImportError, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows, find_scans,
+    HiddenCounts, ImportError, RowFault, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows,
+    find_missing_ballots, find_other_ballots_line, find_scans,
 };
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
@@ -88,7 +90,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
-    let (typed, hidden, left_out) = read_entered_table(input, (&definition, form), disk, output)?;
+    let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), disk, output)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, output);
     check_complete(&typed, &hidden, &definition, form).map_err(unusable)?;
@@ -102,7 +104,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             most
         ));
     }
-    let scans = read_scans(&typed.protocols, &hidden, &definition, arguments, disk, output)?;
+    let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
+    require_confirmation((&typed.protocols, &hidden, &scans), (&definition, form), arguments, output)?;
     let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
@@ -112,7 +115,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let mut drafts = Vec::new();
     let bar = output.progress("reading");
     for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
-        let remote = hidden.get(&one.unit).cloned().unwrap_or_default();
+        let remote = hidden.get(&one.row).cloned().unwrap_or_default();
         let (body, openings) = transcribe(one, remote, *scan, arguments, (&opened, &definition, form), disk, output)?;
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
@@ -204,10 +207,9 @@ fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
     folder.join(format!("{}-{}.{extension}", unit.station, unit.unit))
 }
 
-/// Finds and hashes each protocol's scan. Fails if a row looks like a mistake and the user has not confirmed it.
+/// Finds and hashes each protocol's scan.
 fn read_scans(
     protocols: &[TypedProtocol],
-    hidden: &HiddenCounts,
     definition: &Definition,
     arguments: &ProtocolsEnterArgs,
     disk: &Arc<dyn Disk>,
@@ -218,20 +220,45 @@ fn read_scans(
     let names = disk.list(folder).map_err(|error| read_error(folder, error))?;
     let names = find_scans(protocols, definition, folder, &names).map_err(unusable)?;
     let hash = |name: String| hash_file(disk, &folder.join(&name)).map(|digest| (name, digest));
-    let scans = names.into_iter().map(hash).collect::<Result<Vec<_>, _>>()?;
+    names.into_iter().map(hash).collect()
+}
+
+/// Fails if a row looks like a mistake and the user has not confirmed it.
+fn require_confirmation(
+    (protocols, hidden, scans): (&[TypedProtocol], &HiddenCounts, &[ScanDigest]),
+    (definition, form): (&Definition, &Form),
+    arguments: &ProtocolsEnterArgs,
+    output: &Output,
+) -> CliResult {
+    let line = match &arguments.other_ballots_line {
+        Some(code) => {
+            let line = form.lines.iter().find(|line| line.code == *code);
+            Some(line.ok_or_else(|| draft_error(DraftError::UnknownLine { code: code.clone() }))?)
+        }
+        None => find_other_ballots_line(form),
+    };
     let confirmed: BTreeSet<u64> = arguments.confirm_rows.iter().copied().collect();
     // Protocols that differ only in their hidden counts are not copies of each other.
     let mut compared = protocols.to_vec();
     for one in &mut compared {
-        let counts = hidden.get(&one.unit).into_iter().flatten().flat_map(|(_, counts)| counts);
+        let counts = hidden.get(&one.row).into_iter().flatten().flat_map(|(_, counts)| counts);
         one.counts.extend(counts.copied().map(Some));
     }
-    let mut doubts = find_doubtful_rows(&compared, &scans);
+    let mut doubts = find_doubtful_rows(&compared, scans);
+    doubts.list.extend(find_missing_ballots(protocols, hidden, definition, line).list);
     doubts.list.retain(|(row, _)| !confirmed.contains(row));
     if doubts.list.is_empty() {
-        return Ok(scans);
+        return Ok(());
     }
-    let failure = unusable(ImportError::Rows(doubts));
+    doubts.list.sort_by_key(|(row, _)| *row);
+    let lacks_line = doubts.list.iter().any(|(_, doubt)| matches!(doubt, RowFault::MissingBallots { .. }));
+    let failure = report_unusable_table(&arguments.table, ImportError::Rows(doubts), output);
+    if lacks_line {
+        output.print_notice(output.language().say(
+            "If a line of the form counts the ballots of other constituencies, name it with --other-ballots-line. Rows \
+             of zeros are then not needed.",
+        ));
+    }
     output.print_notice(output.language().say(
         "Compare these rows and their scans with the paper protocols. Correct the wrong ones, and list the right ones \
          in --confirm-rows.",
