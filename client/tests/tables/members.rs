@@ -95,6 +95,61 @@ fn a_column_of_notes_needs_confirmation() {
 }
 
 #[test]
+fn columns_that_may_say_who_has_left_or_has_no_vote_need_confirmation() {
+    for (heading, cells) in [
+        ("Постановление", ["", "12.01.2027"]),
+        ("Право голоса", ["решающий", "иное"]),
+        ("Список", ["основной", "резерв"]),
+        ("Согласие", ["да", "Нет"]),
+        ("Прочее", ["учитель", "отказался"]),
+    ] {
+        let table = format!("{HEADING};{heading}\n5;Мисалова А;;;{}\n5;Үлгүев Б;;;{}\n", cells[0], cells[1]);
+        assert_error(members(&table), &format!("could change the result: \"{heading}\""));
+    }
+}
+
+#[test]
+fn placeholders_roles_and_several_people_in_one_cell_are_not_names() {
+    let row = |name: &str, phone: &str| members(&format!("{HEADING}\n5;Мисалова А;;\n;{name};;{phone}\n"));
+    let remarks = ["Үлгүев Б (в декрете)", "Үлгүев Б - отказался", "Исп. Үлгүев Б.", "Участок 6, школа"];
+    for name in ["уточняется", "н/д", "ХХХ", "то же", "Заместитель председателя"].into_iter().chain(remarks)
+    {
+        assert_error(row(name, ""), "is not just a person's name");
+    }
+    for name in ["Үлгүев Б, Сынаков В", "Үлгүев Б. / Сынаков В.", "Үлгүев Б и Сынаков В"]
+    {
+        assert_error(row(name, ""), "names more than one person");
+    }
+    assert_error(row("Үлгүев Б", "Секретарь"), "“Секретарь” is not a phone number");
+    assert!(row("Үлгүев, Бакыт", "нет").is_ok());
+}
+
+#[test]
+fn unusual_names_and_a_row_among_those_of_another_station_are_warned_of() {
+    let warnings = |rows: &str| import(&format!("{HEADING}\n{rows}")).unwrap().warnings;
+    for name in ["Үлгүев", "Үлгүев Б до марта", "3. Үлгүев Б", "Үлгүев Бакыт Сынакова Нурия"]
+    {
+        assert_eq!(warnings(&format!("5;{name};;\n")), [MemberWarning::UnusualName { line: 2, name: name.to_owned() }]);
+    }
+    assert_eq!(
+        warnings("5;Сынак уулу Үлгү;;\n5;Үлгүев А. Б.;;\n5;Үлгүев Б. А.;;\n5;Мисалова-Тестова Үлгү Сынаковна;;\n"),
+        []
+    );
+    let stray = warnings("5;Мисалова А;;\n5;Үлгүев Б;;\n6;Сынаков В;;\n5;Тестов Г;;\n");
+    assert_eq!(stray, [MemberWarning::StrayRow { line: 4, station: 6, other: 5 }]);
+}
+
+#[test]
+fn one_person_is_recognised_in_another_spelling_or_word_order() {
+    let table = |second: &str| format!("{HEADING}\n5;Дүйшөева Айгүл;;0555000001\n{second};;+996555000001\n");
+    for name in ["Дуйшоева Айгуль", "Айгүл Дүйшөева", "Дүйшөева А."] {
+        let warnings = import(&table(&format!("6;{name}"))).unwrap().warnings;
+        assert_eq!(warnings, [MemberWarning::TwoStations { line: 3, name: name.to_owned(), other: 5 }]);
+    }
+    assert_errors(&table("5;Айгуль Дуйшоева"), &["row 3: station 5 already has a member with this name"]);
+}
+
+#[test]
 fn full_and_abbreviated_roles_are_recognised() {
     for (text, role) in [
         ("Предс.", Role::Chair),

@@ -1,6 +1,7 @@
 //! The commission's table of appointed members: one row for each person, with the station, name, role and phone number.
 
 mod cells;
+mod names;
 mod stations;
 
 use cells::{MemberColumns, STATION};
@@ -72,6 +73,10 @@ pub enum TableProblem {
     NotServing { line: u64, column: String, text: String },
     #[error("row {line}: a spreadsheet has cut the phone number to “{text}”; format the column as text and retype it")]
     PhoneCut { line: u64, text: String },
+    #[error("row {line}: “{text}” is not a phone number; check whether the row's cells have shifted")]
+    PhoneText { line: u64, text: String },
+    #[error("row {line}: “{text}” names more than one person; give each member a row")]
+    SeveralPeople { line: u64, text: String },
     #[error("row {line}: {fault}")]
     Letters { line: u64, fault: RowFault },
 }
@@ -88,6 +93,10 @@ pub enum MemberWarning {
     Namesakes { line: u64, station: u32, name: String },
     #[error("station {station} cannot enrol with so few members: it has {members}, and its quorum is {quorum}")]
     BelowQuorum { station: u32, members: usize, quorum: u32 },
+    #[error("row {line}: check that “{name}” is the full name of one serving member, without a remark")]
+    UnusualName { line: u64, name: String },
+    #[error("row {line}: the row says station {station}, but is among the rows of station {other}; check the number")]
+    StrayRow { line: u64, station: u32, other: u32 },
 }
 
 /// The facts that the enrolment service knows and against which a new table is checked.

@@ -1,5 +1,6 @@
 //! Finds the columns of a table of members, and reads each row by itself.
 
+use super::names::{is_placeholder, names_several_people};
 use super::{Appointee, PHONE_BYTES_MAX, TableProblem};
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -68,6 +69,9 @@ const NAME_PARTS: [usize; 4] = [4, NAME, 6, 7];
 /// Words in the heading of an unread column that may hold part of a name, or the role.
 const NAME_WORDS: &[&str] =
     &["фио", "фамили*", "имя", "отчеств*", "инициал*", "аты", "surname", "initials", "роль", "role"];
+/// Words in the heading of an unread column that may say that someone has left, or has no vote.
+const SERVICE_WORDS: &[&str] =
+    &["освобожд*", "полномочи*", "состав", "голос*", "добуш*", "замен*", "коммент*", "comment*", "vote", "voting"];
 const POSITION_WORDS: &[&str] = &["должност*", "кызмат", "кызматы", "position"];
 
 const DEPUTY: &[&str] = &["зам", "замест*", "зампред*", "орун", "орунбасар*", "deputy", "vice"];
@@ -113,27 +117,8 @@ const SERVING: &[&str] = &[
     "active",
     "serving",
 ];
-/// Words that replace a name, or say that the person does not serve.
-const PLACEHOLDERS: &[&str] = &[
-    "вакан*",
-    "резерв",
-    "бывший",
-    "бывшая",
-    "нет",
-    "назначен",
-    "свободно",
-    "бош",
-    "жок",
-    "мурдагы",
-    "vacan*",
-    "reserve",
-    "former",
-    "left",
-    "none",
-    "tbd",
-    "уик",
-    "шук",
-];
+/// The words of a phone cell that says that the person has no phone.
+const NO_PHONE: &[&str] = &["нет", "отсутствует", "телефон*", "н", "д", "жок", "no", "none", "n", "a"];
 
 /// The columns to read from one table.
 pub(super) struct MemberColumns {
@@ -154,7 +139,11 @@ impl MemberColumns {
 
     /// Returns whether an unread column could change who is a member, or in which role.
     pub(super) fn is_important(&self, column: &UnreadColumn) -> bool {
-        column.looks_important(NAME_WORDS) || (!self.has_commission_role && column.looks_important(POSITION_WORDS))
+        column.is_sparse
+            || column.says_no
+            || column.looks_important(NAME_WORDS)
+            || column.looks_important(SERVICE_WORDS)
+            || (!self.has_commission_role && column.looks_important(POSITION_WORDS))
     }
 }
 
@@ -237,12 +226,14 @@ fn read_name(row: &Record) -> Result<String, TableProblem> {
     if has_old_font_letters(&name) && !is_garbled(&name) {
         return Err(TableProblem::Letters { line, fault: RowFault::OldFont { name } });
     }
-    let words = words(&name);
     // A subheading that was typed into the column of names would otherwise become a member.
     let is_subheading = (row.text(ROLE).is_empty() && row.text(PHONE).is_empty() && is_area(&name))
         || Marks::default().read_as(Noun::Station, &name).is_ok();
-    if words.is_empty() || has_any(&words, PLACEHOLDERS) || mentions_removal(&name) || is_subheading {
+    if is_placeholder(&name) || is_subheading {
         return Err(TableProblem::NotAName { line, text: excerpt(&name) });
+    }
+    if names_several_people(&name) {
+        return Err(TableProblem::SeveralPeople { line, text: excerpt(&name) });
     }
     Ok(name)
 }
@@ -272,7 +263,12 @@ fn read_role(row: &Record, station: Option<u32>) -> Result<Role, TableProblem> {
 fn read_phone(row: &Record) -> Result<String, TableProblem> {
     let line = row.line;
     let text = row.text(PHONE);
+    // `check_serving` reports a remark that the person has left.
+    let is_text = !text.contains(char::is_numeric)
+        && !mentions_removal(text)
+        && words(text).iter().any(|word| !is_one_of(word, NO_PHONE));
     match row.figure(PHONE) {
+        _ if is_text => Err(TableProblem::PhoneText { line, text: excerpt(text) }),
         _ if text.len() > PHONE_BYTES_MAX => Err(TableProblem::Phone { line }),
         Err(NotWhole::Rounded) => Err(TableProblem::PhoneCut { line, text: text.to_owned() }),
         // Scientific notation that has kept all its digits.

@@ -1,10 +1,10 @@
 //! Groups the rows of a table of members by station, and compares them with each other and with earlier imports.
 
 use super::cells::MemberRow;
+use super::names::{is_unusual, name_key, short_name_key};
 use super::{Appointee, Appointments, MemberWarning, TableProblem};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_station::enrolment::{MEMBERS_MAX, Role};
-use tamga_tables::read::same;
 
 /// The number of digits in a Kyrgyz phone number, without the country code or the leading zero.
 const PHONE_DIGITS: usize = 9;
@@ -31,7 +31,7 @@ impl MembersByStation {
                 people.add(person, *station);
             }
         }
-        let mut appointed = Self::default();
+        let mut appointed = Self { warnings: find_stray_rows(&rows), ..Self::default() };
         let mut names: BTreeMap<u32, Vec<String>> = BTreeMap::new();
         for MemberRow { line, station, person } in rows {
             let is_foreign = current.is_some_and(|current| !current.stations.contains_key(&station));
@@ -40,7 +40,7 @@ impl MembersByStation {
             }
             let members = appointed.stations.entry(station).or_default();
             let names = names.entry(station).or_default();
-            let name = same(&person.name);
+            let name = name_key(&person.name);
             let mut namesakes = members.iter().zip(&*names).filter(|(_, other)| **other == name).map(|(one, _)| one);
             let is_sole_role = matches!(person.role, Role::Chair | Role::Secretary);
             if members.len() == MEMBERS_MAX {
@@ -50,6 +50,9 @@ impl MembersByStation {
             } else if is_sole_role && members.iter().any(|other| other.role == person.role) {
                 problems.push((line, TableProblem::RoleTwice { line, station }));
             } else {
+                if is_unusual(&person.name) {
+                    appointed.warnings.push(MemberWarning::UnusualName { line, name: person.name.clone() });
+                }
                 if names.contains(&name) {
                     appointed.warnings.push(MemberWarning::Namesakes { line, station, name: person.name.clone() });
                 }
@@ -72,6 +75,19 @@ impl MembersByStation {
     }
 }
 
+/// Finds single rows that interrupt another station's rows. Their station's number is probably mistyped.
+fn find_stray_rows(rows: &[MemberRow]) -> Vec<MemberWarning> {
+    let groups: Vec<&[MemberRow]> = rows.chunk_by(|one, next| one.station == next.station).collect();
+    let stray = |groups: &[&[MemberRow]]| match groups {
+        // In a table that is sorted by name, most rows are alone, and their neighbours agree only by chance.
+        [above, [row], below] if above[0].station == below[0].station && above.len() + below.len() > 2 => {
+            Some(MemberWarning::StrayRow { line: row.line, station: row.station, other: above[0].station })
+        }
+        _ => None,
+    };
+    groups.windows(3).filter_map(stray).collect()
+}
+
 /// Returns the digits that identify a phone number however it is written, or `None` if it has none.
 fn phone_key(person: &Appointee) -> Option<String> {
     Some(person.phone.chars().rev().filter(char::is_ascii_digit).take(PHONE_DIGITS).collect::<String>())
@@ -84,21 +100,29 @@ fn is_repeated(one: &Appointee, other: &Appointee) -> bool {
     phone_key(one).zip(phone_key(other)).map_or(one.role == other.role, |(one, other)| one == other)
 }
 
-/// For each name, the first station at which it appears with each phone number.
+/// The people who have been listed so far.
 #[derive(Default)]
-struct People(BTreeMap<String, BTreeMap<Option<String>, u32>>);
+struct People {
+    /// For each name, the first station at which it appears with each phone number.
+    by_name: BTreeMap<String, BTreeMap<Option<String>, u32>>,
+    /// The first station with each pair of an abbreviated name and a phone number.
+    by_short_name: BTreeMap<(String, String), u32>,
+}
 
 impl People {
-    /// Adds a person. Returns another station that has a member with this name, unless their phone numbers differ.
+    /// Adds a person. Returns another station that has a member with this name, unless their phone numbers differ. If
+    /// the phone numbers are the same, the name may be abbreviated.
     fn add(&mut self, person: &Appointee, station: u32) -> Option<u32> {
-        let stations = self.0.entry(same(&person.name)).or_default();
+        let stations = self.by_name.entry(name_key(&person.name)).or_default();
         let phone = phone_key(person);
+        let abbreviated = phone.clone().map(|phone| (short_name_key(&person.name), phone));
+        let abbreviated = abbreviated.map(|key| *self.by_short_name.entry(key).or_insert(station));
         let is_other = |other: &&u32| **other != station;
         let other = match phone {
             Some(_) => [&phone, &None].into_iter().filter_map(|key| stations.get(key)).find(is_other).copied(),
             None => stations.values().find(is_other).copied(),
         };
         stations.entry(phone).or_insert(station);
-        other
+        other.or(abbreviated.filter(|other| *other != station))
     }
 }
