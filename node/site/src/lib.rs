@@ -87,6 +87,7 @@ mod hyphens;
 pub mod json;
 mod lang;
 mod lists;
+mod local_time;
 mod map;
 mod moment_files;
 pub mod moments;

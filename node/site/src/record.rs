@@ -12,7 +12,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
 
 use super::frame::{PageContent, not_found, server_error};
-use super::{Response, Scene, assets, check, codes, decisions, find, lists, station, words};
+use super::{Response, Scene, assets, check, codes, decisions, find, lists, local_time, station, words};
 use crate::body;
 use crate::record_index::check_leaf;
 
@@ -204,6 +204,7 @@ fn content(scene: &Scene, record: &Record) -> Markup {
             details {
                 summary { (scene.say("Content")) }
                 pre tabindex="0" { (text) }
+                (local_time::times_in_body(scene, &value))
             }
         }
     }

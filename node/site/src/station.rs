@@ -11,7 +11,7 @@ use tamga_ledger::tally::ConstituencyResult;
 use super::frame::{PageContent, not_found};
 use super::lang::{Lang, Phrase};
 use super::{
-    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, hyphens, lists, race,
+    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, hyphens, lists, local_time, race,
     station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, ProtocolView, Scanner, UnitView};
@@ -256,6 +256,7 @@ fn about(scene: &Scene, station: &Station) -> Markup {
             dd {
                 (scene.lang.clock_text(station.opens_ms)) " – " (scene.lang.clock_text(closes_ms)) " (UTC+6)"
                 @for act in longer { ". " (decisions::effect(scene, &act.effect)) ": " (decisions::citation(scene, act)) }
+                (local_time::hours_abroad(scene, station, closes_ms))
             }
         }
     }

@@ -256,6 +256,10 @@ fn a_station_says_until_when_voting_goes_on() {
     assert!(world.act(1, "7", ActEffect::Extend { until_ms: NOON_MS + 3_600_000 }).is_accepted());
     let longer = page(&world);
     assert!(longer.contains("2025-11-30 15:00 (UTC+6). Voting extended: "), "{longer}");
+
+    let (site, latest) = site_for(&world);
+    let act = read(&site, latest, &format!("records/{}", world.leaves.len() - 1));
+    assert!(act.contains("<code>until_ms ") && act.contains("2025-11-30 15:00:00</time> (UTC+6)"), "{act}");
 }
 
 #[test]

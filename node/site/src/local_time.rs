@@ -1,0 +1,111 @@
+//! Times that the ledger stores in UTC, shown on the clocks by which people live.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use serde_json::Value;
+use tamga_ledger::kinds::Station;
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BishkekTime};
+use tamga_words::say;
+
+use super::Scene;
+
+const ORDINARY: u8 = 0;
+const ABROAD: u8 = 2;
+const MINUTE_MS: i64 = 60_000;
+/// The values of a field in milliseconds that are dates (2001 to 2286), and not durations or "never".
+const DATES_MS: std::ops::Range<u64> = 1_000_000_000_000..10_000_000_000_000;
+/// The maximum number of times listed for one record.
+const TIMES_MAX: usize = 20;
+
+/// Renders the hours of a station abroad in its own time zone. `closes_ms` includes any extension.
+///
+/// The ledger records no time zones, but stations abroad keep the usual hours by their own clocks, which reveals the
+/// zone. The sentence names that zone, so it stays true for a station that was given other hours.
+pub(super) fn hours_abroad(scene: &Scene, station: &Station, closes_ms: u64) -> Markup {
+    let usual = scene.definition.stations().values().find(|other| other.station_kind == ORDINARY);
+    html! {
+        @if let Some([zone, opens, closes]) = usual.and_then(|usual| convert_hours(usual, station, closes_ms)) {
+            br;
+            (say!(scene, "In the time zone {zone}: {opens} – {closes}", zone, opens, closes))
+        }
+    }
+}
+
+/// Returns the time zone in which a station abroad has the same hours as the `usual` one in Bishkek, and its opening
+/// and closing times there. Returns `None` if there is no such zone, or if it is Bishkek's.
+fn convert_hours(usual: &Station, station: &Station, closes_ms: u64) -> Option<[String; 3]> {
+    let difference = |one: u64, other: u64| i64::try_from(i128::from(one) - i128::from(other)).ok();
+    let ahead_ms = difference(usual.opens_ms, station.opens_ms)?;
+    let minutes = BISHKEK_OFFSET_MINUTES + ahead_ms / MINUTE_MS;
+    let is_other_zone = ahead_ms != 0 && ahead_ms % (15 * MINUTE_MS) == 0 && (-12 * 60..=14 * 60).contains(&minutes);
+    if station.station_kind != ABROAD || !is_other_zone || difference(usual.closes_ms, station.closes_ms)? != ahead_ms {
+        return None;
+    }
+    let sign = if minutes < 0 { '−' } else { '+' };
+    let hours = minutes.abs() / 60;
+    let zone = match minutes.abs() % 60 {
+        0 => format!("UTC{sign}{hours}"),
+        rest => format!("UTC{sign}{hours}:{rest}"),
+    };
+    let clock = |ms: u64| BishkekTime::new(ms.saturating_add_signed(ahead_ms)).hour_minute().to_string();
+    Some([zone, clock(station.opens_ms), clock(closes_ms)])
+}
+
+/// Lists the dates in a record's JSON, which are in milliseconds, in Bishkek time.
+pub(super) fn times_in_body(scene: &Scene, body: &Value) -> Markup {
+    let mut times = BTreeSet::new();
+    collect_times(body, &mut times);
+    html! {
+        @if !times.is_empty() {
+            ul {
+                @for (ms, field) in times.into_iter().take(TIMES_MAX) {
+                    li { code { (field) " " (ms) } " = " (scene.lang.time(ms)) " (UTC+6)" }
+                }
+            }
+        }
+    }
+}
+
+fn collect_times<'a>(value: &'a Value, times: &mut BTreeSet<(u64, &'a str)>) {
+    match value {
+        Value::Array(items) => items.iter().for_each(|item| collect_times(item, times)),
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                let ms = field.as_u64().filter(|ms| name.ends_with("_ms") && DATES_MS.contains(ms));
+                times.extend(ms.map(|ms| (ms, name.as_str())));
+                collect_times(field, times);
+            }
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 08:00 in Bishkek on 30 November 2025.
+    const OPENS_MS: u64 = 1_764_468_000_000;
+
+    fn station(station_kind: u8, later_minutes: i64, hours: u64) -> Station {
+        let opens_ms = OPENS_MS.saturating_add_signed(later_minutes * MINUTE_MS);
+        let closes_ms = opens_ms + hours * 3_600_000;
+        Station { number: 1, station_kind, constituency: 0, title: String::new(), opens_ms, closes_ms, units: vec![1] }
+    }
+
+    #[test]
+    fn hours_abroad_are_converted_to_the_zone_in_which_they_are_the_usual_ones() {
+        let convert = |abroad: Station, extension_ms: u64| {
+            convert_hours(&station(ORDINARY, 0, 12), &abroad, abroad.closes_ms + extension_ms).map(|all| all.join(" "))
+        };
+        assert_eq!(convert(station(ABROAD, 60, 12), 0).unwrap(), "UTC+5 08:00 20:00");
+        assert_eq!(convert(station(ABROAD, 30, 12), 3_600_000).unwrap(), "UTC+5:30 08:00 21:00");
+        assert_eq!(convert(station(ABROAD, 11 * 60, 12), 0).unwrap(), "UTC−5 08:00 20:00");
+        for other in
+            [station(ABROAD, 0, 12), station(ABROAD, 60, 10), station(ABROAD, 24 * 60, 12), station(ORDINARY, 60, 12)]
+        {
+            assert_eq!(convert(other, 0), None);
+        }
+    }
+}
