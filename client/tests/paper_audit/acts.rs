@@ -25,8 +25,8 @@ const PAPERS: [[Counts; 4]; 4] = [
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Timing {
     AfterPlan,
-    CancelledAfterPlan,
-    SuspendedAfterPlan,
+    CancelledLater,
+    SuspendedLater,
 }
 
 /// Returns an election of four stations. Those without `counts` have no voters and no protocol.
@@ -108,8 +108,7 @@ fn play_act(reported: &Election, act: usize, timing: Timing, paper: &[Counts]) -
     }
     let act = enact(&mut election, scope, effect);
     let is_planned = audit_in_full(&mut election, paper);
-    let undoing =
-        if timing == Timing::CancelledAfterPlan { ActEffect::Cancel { act } } else { ActEffect::Suspend { act } };
+    let undoing = if timing == Timing::CancelledLater { ActEffect::Cancel { act } } else { ActEffect::Suspend { act } };
     enact(&mut election, Scope::Election, undoing);
     is_planned.then_some(election)
 }
@@ -122,7 +121,7 @@ fn confirmed_outcome_is_the_one_that_true_protocols_give_under_the_same_acts() {
         for paper in &PAPERS {
             let truthful = count_election(rules, paper);
             for (act, (scope, effect)) in list_acts(&truthful).into_iter().enumerate() {
-                for timing in [Timing::AfterPlan, Timing::CancelledAfterPlan, Timing::SuspendedAfterPlan] {
+                for timing in [Timing::AfterPlan, Timing::CancelledLater, Timing::SuspendedLater] {
                     let Some(election) = play_act(&reported, act, timing, paper) else { continue };
                     if status(&election.world.state).is_none_or(|audit| audit.decision != Decision::Confirmed) {
                         continue;
@@ -179,7 +178,7 @@ fn play_cancelled_lot(assert_agrees: fn(&Election, Decision)) {
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn the_python_checker_follows_every_act_and_its_cancellation() {
-    for (rules, timing) in [(4, Timing::CancelledAfterPlan), (5, Timing::AfterPlan)] {
+    for (rules, timing) in [(4, Timing::CancelledLater), (5, Timing::AfterPlan)] {
         let reported = count_election(rules, &REPORTED);
         let elections = (0..list_acts(&reported).len()).filter_map(|act| play_act(&reported, act, timing, &PAPERS[0]));
         for election in elections {
