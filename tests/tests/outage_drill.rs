@@ -29,8 +29,8 @@ fn recovery_schedule() -> Schedule {
 
 fn services_schedule() -> Schedule {
     let episodes = [
-        Episode::Outage(vec![(Registry(1), Fault::Stale), (Registry(2), Fault::Dead), (Node(2), Fault::FastClock)]),
         Episode::Outage(vec![(Node(1), Fault::FullDisk), (Station(1), Fault::FastClock), (Station(3), Fault::CutOff)]),
+        Episode::Outage(vec![(Registry(1), Fault::Stale), (Registry(2), Fault::Dead), (Node(2), Fault::FastClock)]),
     ];
     Schedule::from_episodes(1002, &episodes)
 }

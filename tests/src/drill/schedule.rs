@@ -299,9 +299,12 @@ impl Planner {
             self.add_fault(part, fault);
         }
         self.add_voters(arrivals);
-        if let Some(station) = STATIONS.into_iter().find(|station| !self.health.has_connection(*station))
-            && !std::mem::replace(&mut self.has_had_crowd, true)
-        {
+        let Some(station) = STATIONS.into_iter().find(|station| !self.health.has_connection(*station)) else { return };
+        // An offline desk cannot know that its voter was a visitor elsewhere, so this makes a duplicate.
+        if let Some(&(voter, _)) = self.voted.iter().rfind(|(voter, at)| voter.home == station && *at != station) {
+            self.add_visit(station, voter);
+        }
+        if !std::mem::replace(&mut self.has_had_crowd, true) {
             for _ in 0..CROWD {
                 let voter = self.take_voter(station, &ORDINARY_VOTERS);
                 self.add_visit(station, voter);
