@@ -6,6 +6,7 @@ use std::process::Command;
 use tamga_election_simulator::{
     Coverage, Rules, Symptom, export_seed, play_seed, rediscover, remove_each_guard, shrink,
 };
+use tamga_ledger::irregularities::Guard;
 use tamga_test_election::tools::checker_python;
 
 /// The number of seeds for a release.
@@ -63,13 +64,40 @@ fn failure_of_released_version_4_shrinks_to_a_short_story() {
     assert_eq!(moves, expected);
 }
 
+/// Returns the first seed in which a recovery loses admissions.
+fn find_recovery_seed() -> u64 {
+    let has_recovery = |seed: &u64| play_seed(&Rules::new(5), *seed).1.0["accepted records"].contains_key("Governance");
+    (1..=300).find(has_recovery).unwrap()
+}
+
+#[test]
+fn lost_admissions_are_restored_only_with_their_guard() {
+    let seed = find_recovery_seed();
+    let mut rules = Rules::new(5);
+    assert!(play_seed(&rules, seed).0.is_empty());
+    rules.without.push(Guard::RestoredAdmissions);
+    assert!(play_seed(&rules, seed).0.iter().any(|violation| violation.symptom == Symptom::AdmissionNotRestored));
+}
+
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_with_signed_stories() {
+    // Seed 45 freezes a line that is in doubt, and seed 97 plans one outcome twice.
+    check_signed_stories((1..=10).chain([45, 97]).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))));
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn auditor_and_python_checker_agree_after_a_recovery() {
+    let seed = find_recovery_seed();
+    check_signed_stories([(4, seed), (5, seed)].into_iter());
+}
+
+/// Exports each pair of rules version and seed, and has both the auditor and the Python checker verify it.
+fn check_signed_stories(stories: impl Iterator<Item = (u32, u64)>) {
     let mut python = Command::new(checker_python());
     let mut file = tempfile::NamedTempFile::new().unwrap();
-    // Seed 45 freezes a line that is in doubt, and seed 97 plans one outcome twice.
-    for (rules, seed) in (1..=10).chain([45, 97]).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))) {
+    for (rules, seed) in stories {
         let ledger = export_seed(rules, seed);
         assert_eq!(ledger["findings"], serde_json::json!([0, 0]), "seed {seed}");
         writeln!(file, "{ledger}").unwrap();
