@@ -42,15 +42,17 @@ async function draftPlan(time, signers) {
   await review(signers);
 }
 
-/** Records a plan whose dice are rolled soon, and returns that time. A slow machine may need several attempts. */
+/**
+ * Records a plan whose dice are rolled soon, and returns that time. On a slow machine the time may pass before the plan is
+ * submitted, or before the console sees it in the ledger, so each attempt first asks whether an earlier one has succeeded.
+ */
 async function recordPlan() {
-  for (let delayMs = 12000; delayMs < 200000; delayMs *= 2) {
-    const rollMs = Date.now() + delayMs;
-    await draftPlan(localTime(rollMs), QUORUM.slice(1));
+  for (let delayMs = 15000; delayMs < 500000; delayMs *= 2) {
+    if (!tamga(2, "paper-audit", "status", "demo").includes("no paper audit has been planned")) return readAudit(2).roll_ms;
+    await draftPlan(localTime(Date.now() + delayMs), QUORUM.slice(1));
     if (!central.url().includes("/queue/")) continue;
     await signDraft(central);
     await central.waitForSelector("[data-progress=recorded], [data-progress=rejected], #objection");
-    if (await central.isVisible("[data-progress=recorded]")) return rollMs;
   }
   throw new Error(`the plan was not recorded: ${await central.innerText("main")}`);
 }
