@@ -1,5 +1,7 @@
 //! Runs the election simulator, and checks that it can fail.
 
+#![allow(clippy::unwrap_used, reason = "test code")]
+
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
