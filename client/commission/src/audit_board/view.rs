@@ -1,4 +1,4 @@
-//! What the audit still needs, and which of it this board may count.
+//! Finds the counts that the audit still needs, and those that this board may make.
 
 use super::BoardMember;
 use std::collections::{BTreeMap, BTreeSet};
