@@ -149,6 +149,8 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/author/src/election/second_round/mod.rs", "part of the election's files, in all languages at once"),
     ("client/author/src/registry/roll_file.rs", "column headings in input tables"),
     ("client/commission/src/service/member_table/cells.rs", "column headings and roles in input tables"),
+    ("client/commission/src/service/member_table/names.rs", "words that stand in place of a name in input tables"),
+    ("client/src/bin/tamga/commands/registry/roll/unread_columns.rs", "column headings in input tables"),
     ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),
     ("client/web/src/layout.rs", "names of languages"),
