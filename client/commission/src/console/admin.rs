@@ -12,16 +12,26 @@ impl Console {
     pub fn take_warnings(&self) -> Vec<FolderWarning> {
         self.folder.take_warnings()
     }
+
+    /// Returns whether the first audit of the ledger has neither finished nor failed yet.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_starting(&self) -> bool {
+        let view = self.view();
+        view.trust.is_none() && matches!(view.delay, None | Some(Delay::Reading { .. }))
+    }
 }
 
 #[doc(hidden)]
 impl MonitoredService for Console {
     fn check_readiness(&self) -> Result<(), &'static str> {
         let view = self.view();
-        match view.delay {
-            Some(Delay::Refuted(_)) => Err("audit-failed"),
-            Some(Delay::Reading { .. }) => Err("starting"),
-            Some(Delay::Unreadable(_)) | None => self.folder.check_readiness(view.checked_ms),
+        if matches!(view.delay, Some(Delay::Refuted(_))) {
+            Err("audit-failed")
+        } else if self.is_starting() {
+            Err("starting")
+        } else {
+            self.folder.check_readiness(view.checked_ms)
         }
     }
 

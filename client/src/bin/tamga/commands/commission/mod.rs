@@ -13,6 +13,7 @@ use args::CommissionArgs;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 use tamga_client::device::DeviceOptions;
 use tamga_client::station::pages::kit::LocalServer;
 use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
@@ -25,6 +26,10 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::{open_browser, stop_requested};
 use tamga_words::{Language, Message, say};
+use tokio::time::{sleep, timeout};
+
+/// How long the address is held back for the first audit. Forms cannot be submitted until that audit has finished.
+const FIRST_AUDIT_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Serialize)]
 struct ConsoleInfo {
@@ -65,6 +70,11 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(console)).await?;
     let warn = || print_warnings(&console.take_warnings(), output);
     warn();
+    let mut running = std::pin::pin!(console.run());
+    tokio::select! {
+        never = &mut running => match never {},
+        _ = timeout(FIRST_AUDIT_WITHIN, wait_for_first_audit(console)) => {}
+    }
     let info = ConsoleInfo { address: server.handle().address(), admin };
     let address = &info.address;
     output.print("commission", "serving", &info, || {
@@ -80,9 +90,15 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     }
     tokio::select! {
         served = server.serve() => served.map_err(library_error),
-        never = console.run() => match never {},
+        never = running => match never {},
         never = keep_printing(warn) => match never {},
         () = stop => Ok(()),
+    }
+}
+
+async fn wait_for_first_audit(console: &Console) {
+    while console.is_starting() {
+        sleep(Duration::from_millis(20)).await;
     }
 }
 
