@@ -4,7 +4,8 @@
 //! personal numbers.
 
 use crate::name_table::{SkippedNames, read_name_rows};
-use crate::voter_list::{OfflineVoterList, VoterListBuilder, VoterListError, read_name};
+use crate::voter_list::{OfflineVoterList, VoterListBuilder, read_name};
+use crate::voter_list_error::VoterListError;
 use std::collections::BTreeMap;
 use std::io::Read;
 use tamga_author::registry::{RegistryAdapter, TagKeys, find_optional_name_columns};

@@ -12,6 +12,7 @@
 //! | `server` | [`RegistryServer`]: the service, its limits and its admin port |
 //! | `card` | [`StationCard`]: a device's public details |
 //! | `voter_list` | [`OfflineVoterList`]: a station's own voters, encrypted for one device |
+//! | `voter_list_error` | [`VoterListError`]: why a list cannot be built or opened |
 //! | `voter_list_file` | [`VoterListFile`]: the registry's signature on that list |
 //! | `directory` | [`VoterDirectory`]: every station's list, for downloads and surname checks |
 //! | `name_table` | reads a table of voters' names |
@@ -31,6 +32,7 @@ mod server;
 mod signature;
 mod surname;
 mod voter_list;
+mod voter_list_error;
 mod voter_list_file;
 
 pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, LocalRegistry};
@@ -49,5 +51,6 @@ pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
 #[doc(hidden)]
 pub use surname::SurnameStart;
 pub use surname::{SurnameCheck, SurnameFuture};
-pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListError};
+pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX};
+pub use voter_list_error::VoterListError;
 pub use voter_list_file::VoterListFile;

@@ -1,6 +1,6 @@
 //! Streams a table of voters' names, which may cover the whole country, and accounts for every row in it.
 
-use crate::voter_list::VoterListError;
+use crate::voter_list_error::VoterListError;
 use std::io::Read;
 use std::ops::ControlFlow;
 use tamga_author::election::import::{OmittedView, format_skipped_totals, list_rows};

@@ -14,54 +14,26 @@
 
 use super::card::StationCard;
 use super::name_table::{SkippedNames, read_name_rows};
+use super::voter_list_error::{VOTERS_MAX, VoterListError};
 use ed25519_dalek::SigningKey;
 use std::fmt;
 use std::io::{BufRead, Read};
-use tamga_author::counting::{HolderError, OpeningKey, encrypt_to};
-use tamga_author::registry::{PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, find_name_columns};
+use tamga_author::counting::{OpeningKey, encrypt_to};
+use tamga_author::registry::{PersonalNumber, RollFile, RollLine, TagKeys, find_name_columns};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_tables::read::{Format, Omissions, Row, Table, TableError, plain};
+use tamga_tables::read::{Format, Omissions, Row, Table, plain};
 use zeroize::{Zeroize as _, Zeroizing};
 
 const HEADER: &[u8] = b"tamga station pack v1\n";
 const HEADER_NAMES: &[u8] = b"tamga station pack v2\n";
 const LOOKUP_HASH_BYTES: usize = 16;
 const ENTRY_BYTES: usize = LOOKUP_HASH_BYTES + 32;
-/// Maximum number of voters per station. The largest have about 3,000.
-const VOTERS_MAX: usize = 100_000;
 /// The maximum length of a voter's name, in bytes.
 const NAME_BYTES_MAX: usize = 200;
 /// The maximum size of an offline voter list's file.
 pub const VOTER_LIST_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY_BYTES + NAME_BYTES_MAX + 2) + 4_096) as u64;
-
-/// The reason an offline voter list could not be created or used.
-#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
-#[error_code("voter_list")]
-#[non_exhaustive]
-pub enum VoterListError {
-    /// The table of voters is unreadable or invalid.
-    #[error(transparent)]
-    Table(#[from] RollFileError),
-    /// The table of names is unreadable or invalid.
-    #[error(transparent)]
-    Names(#[from] TableError),
-    /// The encryption key on the device's key card is unusable.
-    #[error(transparent)]
-    Key(#[from] HolderError),
-    /// The table has no voters for this station.
-    #[error("the table has no voters of station {0}")]
-    NoVoters(u32),
-    /// The station has too many voters.
-    #[error("more than {VOTERS_MAX} voters for one station")]
-    TooMany,
-    /// The file is not a list for this election, station and device, or it has been altered.
-    #[error(
-        "this pack is of another election, station or device, or it is damaged; ask the registry for this device's"
-    )]
-    NotOpened,
-}
 
 /// A station's offline voter list, in which the station's device looks up voters' tags.
 pub struct OfflineVoterList {

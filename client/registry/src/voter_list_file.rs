@@ -10,7 +10,7 @@
 //!
 //! The encryption already binds the pack to its station and device.
 
-use super::voter_list::VoterListError;
+use super::voter_list_error::VoterListError;
 use ed25519_dalek::{Signature, VerifyingKey};
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::sign::{Signer, SignerError};
