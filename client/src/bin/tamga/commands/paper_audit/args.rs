@@ -1,14 +1,14 @@
 //! Arguments of `tamga paper-audit`.
 
 use super::forecast_args::ForecastArgs;
-use super::method_args::MethodArgs;
+use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
 use crate::commands::record::signing_args::NumberingArgs;
 use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_client::author::TypedTime;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{AUDIT_DICE, RISK_LIMIT_PPM_MAX};
+use tamga_ledger::kinds::AUDIT_DICE;
 
 #[derive(Debug, Args)]
 pub(crate) struct PaperAuditArgs {
@@ -35,13 +35,6 @@ pub(crate) enum PaperAuditCommand {
     Board(BoardArgs),
     /// Print the audit code that is sealed with a unit's ballots, from the unit's seed file. Works offline.
     Code(CodeArgs),
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct RiskLimitArgs {
-    /// The highest acceptable chance of confirming a wrong outcome, in per cent.
-    #[arg(long = "risk-limit", value_name = "PERCENT", default_value = "5", value_parser = parse_risk_limit)]
-    pub(crate) ppm: u32,
 }
 
 #[derive(Debug, Args)]
@@ -160,29 +153,6 @@ pub(crate) struct CodeArgs {
     pub(crate) unit: u32,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
-}
-
-#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
-#[error_code("paper_audit_argument")]
-pub(super) enum ArgumentError {
-    #[error("write a percentage above 0 and up to {0}, with at most four decimal places")]
-    Percentage(u32),
-    #[error("write one digit for each die, from 20 to 100 digits in all")]
-    Dice,
-    #[error("write a percentage from 50 to 100")]
-    Stake,
-}
-
-fn parse_risk_limit(text: &str) -> Result<u32, ArgumentError> {
-    parse_percentage(text, RISK_LIMIT_PPM_MAX)
-}
-
-/// Converts a percentage such as `5`, `0.5` or `2,5%` to parts per million.
-pub(super) fn parse_percentage(text: &str, max_ppm: u32) -> Result<u32, ArgumentError> {
-    let text = text.trim().trim_end_matches('%').trim_end();
-    let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
-    let ppm = format!("{whole}{fraction:0<4}").parse().ok().filter(|_| fraction.len() <= 4);
-    ppm.filter(|ppm| (1..=max_ppm).contains(ppm)).ok_or(ArgumentError::Percentage(max_ppm / 10_000))
 }
 
 fn parse_dice(text: &str) -> Result<String, ArgumentError> {

@@ -1,7 +1,6 @@
 //! Arguments of `tamga paper-audit forecast`.
 
-use super::args::{ArgumentError, RiskLimitArgs, parse_percentage};
-use super::method_args::{MethodArgs, WHOLE_PPM, parse_share};
+use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs, WHOLE_PPM, parse_percentage, parse_share};
 use clap::Args;
 use std::path::PathBuf;
 
