@@ -1,8 +1,8 @@
 //! Collects the records that the continuing nodes held beyond the published size, for the restoration.
 //!
 //! A verdict needed a majority of the previous voters. So once the nodes that have answered include one of every such
-//! majority, the leader has every record that got a verdict. Otherwise it waits much longer for the others. That wait has
-//! a limit too, or a single node could keep the polls closed.
+//! majority, the leader has every record that got a verdict. Otherwise it waits much longer for the others. That wait
+//! has a limit too, or a single node could keep the polls closed.
 //!
 //! A node can lie about a record's time, but cannot forge a record. The leader prefers its own time, and otherwise
 //! takes the median of the nodes' claims.

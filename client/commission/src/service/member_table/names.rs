@@ -59,7 +59,8 @@ pub(super) fn is_placeholder(text: &str) -> bool {
 /// Returns whether a cell lists full names. A comma may also follow the surname of one person.
 pub(super) fn names_several_people(text: &str) -> bool {
     let parts = text.split([',', ';', '/']).flat_map(|part| part.split(" и ")).flat_map(|part| part.split(" жана "));
-    parts.filter(|part| part.split_whitespace().count() > 1).count() > 1
+    let is_full_name = |part: &&str| part.split_whitespace().count() > 1 && !part.contains(['<', '>', '=']);
+    parts.filter(is_full_name).count() > 1
 }
 
 /// Returns whether a name is possible, but may well be incomplete, include a remark, or be the names of two people.

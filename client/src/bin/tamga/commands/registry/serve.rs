@@ -93,8 +93,8 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     served
 }
 
-/// Keeps comparing this machine's clock with those of the sources that are servers. Each has its own thread, so that one
-/// that hangs delays no other.
+/// Keeps comparing this machine's clock with those of the sources that are servers. Each has its own thread, so that
+/// one that hangs delays no other.
 fn watch_clock(sources: &[Arc<dyn Source>]) -> ClockCheck {
     let check = ClockCheck::default();
     for server in sources.iter().filter_map(|source| HttpSource::new(source.name()).ok()) {
