@@ -8,7 +8,7 @@ use crate::examination::{Conclusion, CurrentAssertion, Examination};
 use crate::population::Population;
 use crate::report::{AssertionStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount};
 use crate::risk::StoppingRule;
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{MILLION, majority_line, saturate};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -120,7 +120,7 @@ impl<'a> Evaluation<'a> {
             }
         }
         let standings = &self.examination.standings;
-        let with_count = (0..standings.len()).filter(|index| !matches!(standings[*index], Standing::Uncounted));
+        let with_count = (0..standings.len()).filter(|index| !matches!(standings[*index], CountsInForce::Uncounted));
         order.extend(with_count.filter(|index| !times.contains_key(index)));
         let describe = |index: usize| self.describe_unit(index, times.get(&index).copied().unwrap_or(0), boards);
         order.into_iter().map(describe).collect()
@@ -136,8 +136,8 @@ impl<'a> Evaluation<'a> {
         let severity =
             |count: &Option<UnitCount>| count.as_ref().map(|one| (one.taint_ppm, one.finding != Finding::Matches));
         let second_stands = match standing {
-            Standing::Second(_) => true,
-            Standing::Worse(..) => severity(&other_count) > severity(&count),
+            CountsInForce::Second(_) => true,
+            CountsInForce::Worse(..) => severity(&other_count) > severity(&count),
             _ => false,
         };
         if second_stands {
@@ -180,7 +180,7 @@ impl<'a> Evaluation<'a> {
             _ if differences.is_empty() && line_difference == 0 => Finding::Matches,
             _ => Finding::Differs,
         };
-        let taint_ppm = population.taint_ppm(index, population.error(index, &Standing::First(observation)));
+        let taint_ppm = population.taint_ppm(index, population.error(index, &CountsInForce::First(observation)));
         let board = boards.get(&count.leaf).cloned().unwrap_or_default();
         UnitCount { leaf: count.leaf, board, finding, differences, line_difference, taint_ppm }
     }
@@ -191,19 +191,19 @@ fn observe<'a>(state: &State, count: &'a RecordedAuditCount, batch: &Batch<'_>, 
     if state.enforces(Guard::ImpossibleCounts) { observation.within(batch) } else { observation }
 }
 
-fn find_standing<'a>(state: &State, audit: &'a PaperAudit, batch: &Batch<'_>, constituency: u32) -> Standing<'a> {
+fn find_standing<'a>(state: &State, audit: &'a PaperAudit, batch: &Batch<'_>, constituency: u32) -> CountsInForce<'a> {
     let mut counts = audit.counts_of(batch.unit, constituency);
-    let Some(first) = counts.next() else { return Standing::Uncounted };
+    let Some(first) = counts.next() else { return CountsInForce::Uncounted };
     let observation = observe(state, first, batch, constituency);
     if audit.method.is_none() {
-        return Standing::First(observation);
+        return CountsInForce::First(observation);
     }
-    let Some(second) = counts.next() else { return Standing::new(observation, None, [false; 2]) };
+    let Some(second) = counts.next() else { return CountsInForce::new(observation, None, [false; 2]) };
     let recount = find_ordered_recount(state, batch.unit, first.leaf);
     let is_upheld = |count: &RecordedAuditCount| {
         recount.is_some_and(|recount| has_same_figures(state, audit, recount, batch, constituency, count))
     };
-    Standing::new(observation, Some(observe(state, second, batch, constituency)), [first, second].map(is_upheld))
+    CountsInForce::new(observation, Some(observe(state, second, batch, constituency)), [first, second].map(is_upheld))
 }
 
 /// Returns the unit's hand protocol, if it is an unblocked recount that an act ordered and that follows entry `leaf`.

@@ -4,7 +4,7 @@ use crate::assertion::{Assertion, Claim};
 use crate::population::Population;
 use crate::report::Decision;
 use crate::risk::{Sample, StoppingRule};
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{MILLION, ONE};
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ pub(crate) struct CurrentAssertion {
 pub(crate) struct Examination<'a> {
     pub(crate) population: Population<'a>,
     /// The counts that stand for each batch of the population.
-    pub(crate) standings: Vec<Standing<'a>>,
+    pub(crate) standings: Vec<CountsInForce<'a>>,
     /// Whether each batch's unit has been annulled since the plan.
     pub(crate) is_annulled: Vec<bool>,
     /// The assertions that imply the outcome. They differ from the population's if the acts in force have changed who
@@ -50,7 +50,7 @@ impl Examination<'_> {
         let errors: Vec<_> = (0..self.standings.len()).map(|index| self.error(index)).collect();
         let mut sample = Sample::new(&self.population, tickets, &errors, self.threshold(), self.rule);
         // An impossible count may be the discovery of omitted ballots, so nothing is final until it has been repeated.
-        let awaits_second_count = self.standings.iter().any(Standing::awaits_second_count);
+        let awaits_second_count = self.standings.iter().any(CountsInForce::awaits_second_count);
         let is_fixed = self.rule.fixed_draws.is_some();
         let (decision, risk_ppm) = match self.find_final_decision(&sample) {
             Some(decided) if !awaits_second_count => decided,
@@ -104,7 +104,7 @@ impl Examination<'_> {
         };
         if self.assertions.iter().all(is_proven) {
             Some((Decision::Confirmed, 0))
-        } else if self.batches_in_force().all(|index| !matches!(self.standings[index], Standing::Uncounted)) {
+        } else if self.batches_in_force().all(|index| !matches!(self.standings[index], CountsInForce::Uncounted)) {
             Some((Decision::NotConfirmed, MILLION))
         } else {
             (sample.is_sufficient && sample.is_counted()).then_some((Decision::Confirmed, sample.risk_ppm))

@@ -2,7 +2,7 @@
 
 use crate::assertion::{Assertion, Contest, Inequality};
 use crate::batch::Batch;
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{MILLION, ONE};
 use std::collections::BTreeMap;
 use tamga_ledger::definition::Definition;
@@ -96,7 +96,7 @@ impl<'a> Population<'a> {
 
     /// Returns the error that the boards' counts revealed in the batch at `index`. The error is on the same scale as
     /// the batch's weight, and is capped at that weight.
-    pub(crate) fn error(&self, index: usize, standing: &Standing<'_>) -> u128 {
+    pub(crate) fn error(&self, index: usize, standing: &CountsInForce<'_>) -> u128 {
         let batch = &self.batches[index];
         if standing.matches(batch) {
             return 0;

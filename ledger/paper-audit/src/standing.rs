@@ -9,7 +9,7 @@ use crate::batch::{Batch, Observation};
 
 /// The counts of a batch that the audit uses.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Standing<'a> {
+pub(crate) enum CountsInForce<'a> {
     Uncounted,
     /// The only count is impossible, so the batch is as good as uncounted until another board has counted it.
     AwaitingSecondCount,
@@ -21,7 +21,7 @@ pub(crate) enum Standing<'a> {
     Worse(Observation<'a>, Observation<'a>),
 }
 
-impl<'a> Standing<'a> {
+impl<'a> CountsInForce<'a> {
     /// Applies the rules of a plan that allows second counts. `is_upheld` says for each count whether an ordered
     /// recount has the same figures.
     pub(crate) const fn new(first: Observation<'a>, second: Option<Observation<'a>>, is_upheld: [bool; 2]) -> Self {

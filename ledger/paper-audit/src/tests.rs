@@ -12,7 +12,7 @@ use crate::batch::{Batch, Observation};
 use crate::draw::tickets;
 use crate::population::Population;
 use crate::risk::{Risk, Sample, StoppingRule};
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{ONE, forecast, format_risk};
 use tamga_ledger::definition::{Base, CancelledLimit, StruckVotes};
 use tamga_ledger::ids::RecordId;
@@ -69,7 +69,7 @@ fn clean_draws(total_weight: u128, limit_ppm: u32) -> Option<u32> {
 
 /// Returns the error of a batch in which one board found `counts`.
 fn error_of(population: &Population<'_>, index: usize, counts: &[u64]) -> u128 {
-    population.error(index, &Standing::First(counted(counts)))
+    population.error(index, &CountsInForce::First(counted(counts)))
 }
 
 fn population<'a>(contest: &Contest<'_>, stations: &Stations<'a>) -> Population<'a> {
@@ -249,7 +249,7 @@ fn hidden_cells_and_omitted_ballots_get_their_full_weight() {
     let population = Population::new(assertions, vec![hidden, omitted]);
     assert_eq!([population.weight(0), population.weight(1)], [ONE / 5, ONE / 2]);
     assert_eq!(error_of(&population, 0, &[]), 0);
-    assert_eq!(population.error(0, &Standing::First(Observation::Unverifiable)), ONE / 5);
+    assert_eq!(population.error(0, &CountsInForce::First(Observation::Unverifiable)), ONE / 5);
     assert_eq!(error_of(&population, 1, &[0, u64::MAX / 2, 0, 0]), ONE / 2);
 }
 

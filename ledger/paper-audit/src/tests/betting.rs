@@ -8,7 +8,7 @@ use crate::examination::{Conclusion, CurrentAssertion, Examination};
 use crate::method::choose_stake;
 use crate::population::Population;
 use crate::risk::{Risk, StoppingRule};
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{Decision, MILLION, ONE, forecast_default_method};
 use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::AuditMethod;
@@ -24,7 +24,7 @@ fn unchanged(assertions: Vec<Assertion>) -> Vec<CurrentAssertion> {
 /// Returns an audit in which nothing has been counted, and no act has changed anything.
 pub(super) fn examine(population: Population<'_>, rule: StoppingRule) -> Examination<'_> {
     Examination {
-        standings: vec![Standing::Uncounted; population.batches.len()],
+        standings: vec![CountsInForce::Uncounted; population.batches.len()],
         is_annulled: vec![false; population.batches.len()],
         assertions: unchanged(population.assertions.clone()),
         other_leaders: Vec::new(),
@@ -47,7 +47,7 @@ pub(super) fn examine_lead(limit_ppm: u32, method: AuditMethod) -> Examination<'
 
 fn count_as_reported(examination: &mut Examination<'_>, draws: &[usize]) {
     for index in draws {
-        examination.standings[*index] = Standing::First(counted(REPORTED));
+        examination.standings[*index] = CountsInForce::First(counted(REPORTED));
     }
 }
 
@@ -91,7 +91,7 @@ fn second_count_replaces_only_an_impossible_first_or_one_that_a_recount_overrule
     let batch = &audit.population.batches[0];
     let inequality = &audit.population.assertions[0].inequality;
     let overstatement = |first: &[u64], second: &[u64], is_upheld| {
-        let standing = Standing::new(counted(first).within(batch), Some(counted(second).within(batch)), is_upheld);
+        let standing = CountsInForce::new(counted(first).within(batch), Some(counted(second).within(batch)), is_upheld);
         standing.overstatement(batch, inequality)
     };
     let fraud: &[u64] = &[35, 65, 0, 0];
@@ -117,9 +117,9 @@ fn omitted_ballots_in_a_unit_that_was_not_drawn_stop_the_confirmation() {
 
     let index = (0..200).find(|index| !draws.contains(index)).unwrap();
     let found = counted(&[55, 2_500, 0, 0]).within(&audit.population.batches[index]);
-    audit.standings[index] = Standing::new(found, None, [false; 2]);
+    audit.standings[index] = CountsInForce::new(found, None, [false; 2]);
     assert_eq!(conclude(&audit, 0).decision, Decision::Counting);
-    audit.standings[index] = Standing::new(found, Some(found), [false; 2]);
+    audit.standings[index] = CountsInForce::new(found, Some(found), [false; 2]);
     assert_eq!(conclude(&audit, 0).decision, Decision::CountEverything);
 }
 
@@ -167,7 +167,7 @@ fn runoff_is_confirmed_if_either_finalist_is_ahead_of_against_all() {
     let cases: [(&[u64], Decision); 2] =
         [(&[30, 34, 5, 31, 0], Decision::Confirmed), (&[30, 31, 5, 34, 0], Decision::NotConfirmed)];
     for (paper, expected) in cases {
-        audit.standings.fill(Standing::First(Observation::Counted { counts: paper, line: 100 }));
+        audit.standings.fill(CountsInForce::First(Observation::Counted { counts: paper, line: 100 }));
         assert_eq!(conclude(&audit, 0).decision, expected, "{paper:?}");
     }
 }

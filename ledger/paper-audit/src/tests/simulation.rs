@@ -9,7 +9,7 @@ use crate::examination::{Conclusion, Examination};
 use crate::method::{choose_stake, method_for_turnout};
 use crate::population::Population;
 use crate::risk::StoppingRule;
-use crate::standing::Standing;
+use crate::standing::CountsInForce;
 use crate::{Decision, MILLION};
 use tamga_ledger::definition::Base;
 use tamga_ledger::ids::RecordId;
@@ -21,7 +21,11 @@ fn roll_for(run: u32, station: usize, range: u128) -> u128 {
 }
 
 /// Counts whatever the audit asks for, until it ends or asks for a full count.
-fn play<'a>(mut audit: Examination<'a>, run: u32, count: impl Fn(usize, &Batch<'a>) -> Standing<'a>) -> Conclusion {
+fn play<'a>(
+    mut audit: Examination<'a>,
+    run: u32,
+    count: impl Fn(usize, &Batch<'a>) -> CountsInForce<'a>,
+) -> Conclusion {
     loop {
         let conclusion = conclude(&audit, run);
         if conclusion.is_inconclusive || !matches!(conclusion.decision, Decision::Counting | Decision::DrawMore) {
@@ -37,7 +41,7 @@ fn play<'a>(mut audit: Examination<'a>, run: u32, count: impl Fn(usize, &Batch<'
 
 /// Returns what stands after boards have counted `paper`. One bag in 200 is unusable, and one first count in ten is an
 /// impossible slip. Every discrepancy gets a second count, whose board fishes for a pass by copying the protocol.
-fn count_with_mishaps<'a>(chance: u128, batch: &Batch<'a>, paper: &'a [u64]) -> Standing<'a> {
+fn count_with_mishaps<'a>(chance: u128, batch: &Batch<'a>, paper: &'a [u64]) -> CountsInForce<'a> {
     let found = counted(paper).within(batch);
     let copied = counted(batch.counts.unwrap());
     let (first, second) = match chance {
@@ -45,7 +49,7 @@ fn count_with_mishaps<'a>(chance: u128, batch: &Batch<'a>, paper: &'a [u64]) -> 
         1..=20 => (counted(&[1_055, 45, 0, 0]).within(batch), found),
         _ => (found, copied),
     };
-    Standing::new(first, Some(second), [false; 2])
+    CountsInForce::new(first, Some(second), [false; 2])
 }
 
 #[test]
@@ -137,8 +141,8 @@ fn one_unusable_bag_in_500_rarely_forces_a_national_recount_at_a_lead_of_two_poi
         let mut full_counts = 0;
         for run in 0..runs {
             let conclusion = play(audit.clone(), run, |station, batch| match roll_for(run, station, 500) {
-                0 => Standing::First(Observation::Unverifiable),
-                _ => Standing::First(counted(batch.counts.unwrap())),
+                0 => CountsInForce::First(Observation::Unverifiable),
+                _ => CountsInForce::First(counted(batch.counts.unwrap())),
             });
             draws += conclusion.draws.len() as u32;
             full_counts += u32::from(conclusion.decision != Decision::Confirmed);
@@ -163,7 +167,7 @@ fn stations_that_leave_out_voters_with_their_ballots_are_drawn_by_their_rolls() 
         let is_confirmed = |run: &u32| {
             let conclusion = play(audit.clone(), *run, |station, batch| {
                 let found = counted(if is_omitting(station) { &[20, 1_020, 0, 0] } else { batch.counts.unwrap() });
-                Standing::new(found.within(batch), Some(found.within(batch)), [false; 2])
+                CountsInForce::new(found.within(batch), Some(found.within(batch)), [false; 2])
             });
             conclusion.decision == Decision::Confirmed
         };
