@@ -27,7 +27,7 @@ pub(crate) struct Batch<'a> {
 }
 
 /// The result of an audit board's count of a batch.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Observation<'a> {
     /// The audit board counted the batch. `line` is the board's figure for the form line that serves as the base for a
     /// majority. `counts` holds the board's vote counts, and is empty if the batch is a hidden cell that matched its

@@ -24,14 +24,17 @@ pub(crate) enum CountsInForce<'a> {
 impl<'a> CountsInForce<'a> {
     /// Applies the rules of a plan that allows second counts. `is_upheld` says for each count whether an ordered
     /// recount has the same figures.
-    pub(crate) const fn new(first: Observation<'a>, second: Option<Observation<'a>>, is_upheld: [bool; 2]) -> Self {
+    pub(crate) fn new(first: Observation<'a>, second: Option<Observation<'a>>, is_upheld: [bool; 2]) -> Self {
         let is_impossible = matches!(first, Observation::Impossible { .. });
         match second {
             None if is_impossible => Self::AwaitingSecondCount,
             None => Self::First(first),
             Some(second) if is_upheld[1] => Self::Second(second.corroborated()),
             Some(_) if is_upheld[0] => Self::First(first.corroborated()),
-            Some(second) if is_impossible => Self::Second(second.corroborated()),
+            Some(second) if is_impossible && second == first => Self::Second(second.corroborated()),
+            // One board's word cannot establish a surplus, and a slip in the first count does not bear it out.
+            Some(Observation::Impossible { .. }) if is_impossible => Self::Second(Observation::Unverifiable),
+            Some(second) if is_impossible => Self::Second(second),
             Some(second) => Self::Worse(first, second),
         }
     }

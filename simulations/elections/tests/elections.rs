@@ -84,8 +84,10 @@ fn lost_admissions_are_restored_only_with_their_guard() {
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_with_signed_stories() {
-    // Seed 45 freezes a line that is in doubt, and seed 97 plans one outcome twice.
-    check_signed_stories((1..=10).chain([45, 97]).map(|seed| (5, seed)).chain((13..=16).map(|seed| (4, seed))));
+    // Seed 45 freezes a line that is in doubt, seed 97 plans one outcome twice, and seed 12175 has two impossible
+    // audit counts that differ.
+    let version_5 = (1..=10).chain([45, 97, 12_175]).map(|seed| (5, seed));
+    check_signed_stories(version_5.chain((13..=16).map(|seed| (4, seed))));
 }
 
 #[test]

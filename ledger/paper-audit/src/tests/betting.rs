@@ -104,6 +104,9 @@ fn second_count_replaces_only_an_impossible_first_or_one_that_a_recount_overrule
     assert_eq!(overstatement(REPORTED, fraud, [true, false]), 0);
     assert_eq!(overstatement(REPORTED, slip, [false; 2]), 110, "a slip in the second count costs one batch at most");
     assert_eq!(overstatement(slip, slip, [false; 2]), 2_000, "two boards found a thousand omitted ballots");
+    let padded: &[u64] = &[55, 50, 0, 0];
+    assert_eq!(overstatement(slip, padded, [false; 2]), 110, "a surplus that only one board reports is unverifiable");
+    assert_eq!(overstatement(padded, slip, [false; 2]), 110);
     let stuffed: &[u64] = &[4_000_000_000, 45, 0, 0];
     assert_eq!(overstatement(stuffed, stuffed, [false; 2]), 0, "surplus ballots never help the winner");
 }

@@ -41,7 +41,8 @@ class Batch:
             most = divide_up(audit.rolls.get(unit[0], 0) * audit.method.turnout_max_ppm, MILLION)
             self.unrecorded = max(most - max(stated, admitted), 0)
         self.recorded = audit.counts_of(unit, constituency)
-        self.standing = self.choose_standing(state)
+        self.upheld = [count for count in self.recorded if len(self.recorded) == 2 and self.is_upheld(state, count)]
+        self.standing = self.choose_standing()
 
     def is_usable(self, count: AuditCount) -> bool:
         return count.condition == INTACT and self.constituency not in count.mismatches
@@ -53,13 +54,19 @@ class Batch:
         ballots = sum(count.counts) if self.counts else 0
         return max(ballots - self.ballots_max, 0), max(count.line - self.line_max, 0)
 
-    def choose_standing(self, state: State) -> list[AuditCount]:
+    def choose_standing(self) -> list[AuditCount]:
         """Returns the counts that stand. If there are two, each assertion takes the worse."""
         if not self.has_method or not self.recorded:
             return self.recorded
         first, *later = self.recorded
-        upheld = [count for count in reversed(self.recorded) if later and self.is_upheld(state, count)]
-        return upheld[:1] or (later if any(self.count_surplus(first)) else self.recorded)
+        return self.upheld[-1:] or (later if any(self.count_surplus(first)) else self.recorded)
+
+    def has_uncorroborated_surplus(self) -> bool:
+        """Whether both counts are impossible, and neither the other board nor a recount has the same figures."""
+        if len(self.recorded) != 2 or self.upheld or not all(any(self.count_surplus(one)) for one in self.recorded):
+            return False
+        first, second = self.recorded
+        return first.line != second.line or (bool(self.counts) and first.counts != second.counts)
 
     def is_upheld(self, state: State, count: AuditCount) -> bool:
         """Whether an ordered recount that followed the first count has the same figures as `count`."""
@@ -96,9 +103,11 @@ class Batch:
 
     def find_overstatement(self, assertion: Assertion) -> int:
         """Returns the overstatement that the boards found, or the largest possible one if no count stands."""
+        bound = self.bound_overstatement(assertion)
+        if self.has_uncorroborated_surplus():
+            return bound
         if len(self.standing) == 1:
             return self.compare(assertion, self.standing[0], is_corroborated=len(self.recorded) == 2)
-        bound = self.bound_overstatement(assertion)
         return min(max((self.compare(assertion, count) for count in self.standing), default=bound), bound)
 
     def describe_count(self, count: AuditCount, taint_ppm: int) -> dict[str, Any]:
