@@ -333,6 +333,21 @@ fn check(report: &serde_json::Value, name: &str) -> (String, String) {
     (found["state"].as_str().unwrap().to_owned(), found.to_string())
 }
 
+/// Waits until a node has every organisation's signature on its newest checkpoint.
+async fn wait_for_all_cosigners(addresses_file: &Path) {
+    let addresses: Addresses = serde_json::from_slice(&std::fs::read(addresses_file).unwrap()).unwrap();
+    let began = Instant::now();
+    loop {
+        let answer = http::get(addresses.admin, "/status").await.unwrap();
+        let status: serde_json::Value = serde_json::from_str(answer.text()).unwrap();
+        if status["missing_cosigners"].as_array().unwrap().is_empty() {
+            return;
+        }
+        assert!(began.elapsed() < GENEROUS, "a cosignature never arrived: {status:#}");
+        sleep(Duration::from_millis(200)).await;
+    }
+}
+
 /// Runs `doctor` with all nodes up, with a peer down, and with the operator's own node stopped.
 async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) {
     let file = one.secret("node/node.toml");
@@ -350,6 +365,8 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
             sleep(Duration::from_millis(200)).await;
         }
     };
+    // The doctor allows a missing cosignature a grace period, so one healthy report does not mean that all have signed.
+    wait_for_all_cosigners(&running[0].1).await;
     until(0, "peers", "well").await;
 
     // Put a secret in the log.
