@@ -101,7 +101,7 @@ fn one_station_can_have_several_observer_copies() {
     assert!(both.protocols.iter().all(|one| one.unit.to_string() == "1/1"));
     assert_eq!(counts(&both), [[10, 5, 1, 0], [10, 4, 1, 0]]);
     // A commission enters each protocol once.
-    assert!(read_protocols(table).unwrap_err().to_string().contains("row 3: station 1 is there twice"));
+    assert!(read_protocols(table).unwrap_err().to_string().contains("row 3: station 1 is listed twice"));
     // The station has a number. It is the unit's number that is missing.
     let error = read_copies(&table.replace("1-участок;;", "1-участок;моб.;")).unwrap_err().to_string();
     assert!(error.contains("row 2: the election has no unit 1/моб."), "{error}");
@@ -118,7 +118,7 @@ fn unreadable_vote_count_is_skipped_and_reported() {
     assert_eq!(output, ["2: К2: not a whole number", "2: Недействительные: a figure is missing"]);
     // A date can be retyped, and a commission has the original protocol.
     let dated = read_copies(&table.replace('?', "01.апр")).unwrap_err().to_string();
-    assert!(dated.contains("row 2: К2: a spreadsheet has made a date of it"), "{dated}");
+    assert!(dated.contains("row 2: К2: a spreadsheet has converted it to a date"), "{dated}");
     assert!(read_protocols(table).unwrap_err().to_string().contains("row 2: К2: not a whole number"));
 }
 

@@ -33,16 +33,16 @@ fn next(earlier: Option<&Part>, text: &str, number: u32, last: bool) -> Result<(
 #[test]
 fn each_error_in_a_counts_file_is_reported_with_its_line() {
     let cases: [(&[u8], &str); 10] = [
-        (b"1,1,0,0,0,0,0\n0,1,0,0,0,0,0\n", "line 2: batches have numbers from 1 to 4096"),
-        (b"4097,1,0,0,0,0,0\n", "line 1: batches have numbers from 1 to 4096"),
-        (b"\n# a\n2,1,0,0,0,0,0\n1,1,0,0,0,0,0\n", "line 4: batch 1 stands behind batch 2"),
-        (b"1,2,0,0,0,0,0\r\n1,2,0,0,0,0,0\r\n", "line 2: constituency 2 stands in batch 1 twice"),
+        (b"1,1,0,0,0,0,0\n0,1,0,0,0,0,0\n", "line 2: batches are numbered from 1 to 4096"),
+        (b"4097,1,0,0,0,0,0\n", "line 1: batches are numbered from 1 to 4096"),
+        (b"\n# a\n2,1,0,0,0,0,0\n1,1,0,0,0,0,0\n", "line 4: batch 1 comes after batch 2"),
+        (b"1,2,0,0,0,0,0\r\n1,2,0,0,0,0,0\r\n", "line 2: constituency 2 appears twice in batch 1"),
         (b"1,1,0,0,0,0\n", "line 1: 4 counts, but the ballot of constituency 1 has 5 positions"),
         (b"1,3,0,0,0,0,0\n", "line 1: the election has no constituency 3"),
         (b"1,1,0,0,0,0,4294967297\n", "line 1: 4294967297 is more than a cell can hold"),
-        (b"1,1,0,0,0,0,-1\n", "line 1: \"-1\" is not a figure"),
-        (b"1\n", "line 1: expected batch, constituency, counts by position"),
-        (b"1,1,0,0,0,0,0\n\n\xff", "line 3: \"я\" is not a figure"),
+        (b"1,1,0,0,0,0,-1\n", "line 1: \"-1\" is not a number"),
+        (b"1\n", "line 1: expected a batch, a constituency and a count for each position"),
+        (b"1,1,0,0,0,0,0\n\n\xff", "line 3: \"я\" is not a number"),
     ];
     for (text, due) in cases {
         let faults = read_counts(text, &KNOWN).unwrap_err();

@@ -115,9 +115,9 @@ fn assert_problem(from: &str, to: &str, at: &str, words: &str) {
 #[test]
 fn rehearsal_cannot_be_mistaken_for_a_real_election() {
     assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"", "origin of a rehearsal");
-    assert_problem("rehearsal = true", "rehearsal = false", "title =", "a real election is not called");
+    assert_problem("rehearsal = true", "rehearsal = false", "title =", "a real election must not begin with");
     assert_problem("\"rehearsal.small", "\"small", "\"small.example\"", "origin of a rehearsal");
-    assert_problem("Учения: малый", "Малый", "title =", "begins with \"Учения:\"");
+    assert_problem("Учения: малый", "Малый", "title =", "must begin with \"Учения:\"");
     assert_problem("rehearsal = true\n", "", "# The", "rehearsal is missing");
 }
 
@@ -126,14 +126,14 @@ fn definition_errors_are_reported_with_their_location() {
     assert_problem("seats = 2", "seats = 9", "9", "9 seats for 3 candidates");
     assert_problem("seats = 2", "seats = \"2\"", "\"2\"", "whole number");
     assert_problem("position = 2", "position = 3", "3, name", "where 2 is due");
-    assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"", "it can be \"man\", \"woman\"");
+    assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"", "allowed values: \"man\", \"woman\"");
     assert_problem(
         "number = 2\nseats",
         "number = 3\nseats",
         "[[constituency]]\nnumber = 3",
         "constituency 2 is missing",
     );
-    assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3", "station 3 is there twice");
+    assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3", "station 3 is listed twice");
     assert_problem(
         "constituency = 1\n",
         "constituency = 7\n",
@@ -154,15 +154,20 @@ fn definition_errors_are_reported_with_their_location() {
         "after the embargo",
     );
     assert_problem("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"", "a date like");
-    assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"", "does not come after");
-    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame", "it can be 1 to 32");
+    assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"", "is not later than");
+    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame", "it must be from 1 to 32");
     assert_problem("same_sex_max = 1", "same_sex_max = 3", "3\nballot", "no constituency has more than 2 seats");
-    assert_problem("retention_months", "retention_month", "retention_month", "unknown here");
+    assert_problem("retention_months", "retention_month", "retention_month", "not recognised here");
     assert_problem("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"", "form.toml is not here");
     assert_problem("title = \"УИК № {number}\"", "title = \"УИК\"", "\"УИК\"", "need {number}");
     assert_problem("opens = \"08:00\"", "opens = \"8 o'clock\"", "\"8 o'clock\"", "time of day");
-    assert_problem("status = \"withdrawn\"", "status = \"withdrawn\", position = 4", "4 }", "only who is registered");
-    assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "unknown here");
+    assert_problem(
+        "status = \"withdrawn\"",
+        "status = \"withdrawn\", position = 4",
+        "4 }",
+        "only registered candidates",
+    );
+    assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "not recognised here");
     assert_problem("mobile_units = 1", "mobile_units = 1.5", "1.5", "whole number");
     assert_problem("[decree]", "[decree", "\nnumber = \"ex", "");
     // If a file is not valid TOML, only that error is reported.

@@ -134,12 +134,12 @@ fn every_mapping_error_is_reported_with_line_and_column() {
     let problems = Mapping::parse("m", text, &form().form).unwrap_err();
     let printed: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
     for expected in [
-        "m:1:16: form ru-20fz-12 version 1 has no line 77",
-        "m:3:12: file.encoding is \"koi8-r\"; it can be \"utf-8\", \"windows-1251\"",
-        "m:5:1: file.typo is unknown here",
+        "m:1:16: form ru-20fz-12 version 1 does not have line 77",
+        "m:3:12: file.encoding is \"koi8-r\"; allowed values: \"utf-8\", \"windows-1251\"",
+        "m:5:1: file.typo is not recognised here",
         "m:6:1: precinct is missing",
         "m:9:5: columns are numbered 1 to 4096",
-        "m:10:1: form ru-20fz-12 version 1 has no line 13",
+        "m:10:1: form ru-20fz-12 version 1 does not have line 13",
     ] {
         assert!(printed.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{printed:#?}");
     }
@@ -157,11 +157,11 @@ fn every_form_error_is_reported_with_line_and_column() {
     let problems = FormFile::parse("f", text).unwrap_err();
     let printed: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
     for expected in [
-        "f:8:8: line 1 is there twice",
+        "f:8:8: line 1 is listed twice",
         "f:9:9: line[2].title.en is missing",
         "f:11:20: 2 alone is no line",
         "f:13:1: hard is missing",
-        "f:14:14: the form has no line 9",
+        "f:14:14: the form does not have line 9",
     ] {
         assert!(printed.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{printed:#?}");
     }
@@ -277,10 +277,10 @@ fn unusable_table_or_mapping_gives_a_one_line_error() {
     refused(MAPPING, HEADING, "no protocols below its heading");
     let stated = MAPPING.replace("[identify]", "header_rows = 1\n[identify]");
     let rows = clean(3).split_once('\n').unwrap().1.to_owned();
-    refused(&stated, &rows, "line 1 has only figures: is it a protocol? write header_rows = 0");
+    refused(&stated, &rows, "line 1 contains only numbers; if it is a protocol, set header_rows = 0");
     let named = stated.replace("1 = 2\n", "1 = \"Voters\"\n");
     let titled = format!("Title{0}\n{1}", ";".repeat(14), clean(3).replacen("uik;1;", "uik;VOTERS;", 1));
-    refused(&named, &titled, "stand in line 2: write header_rows = 2");
+    refused(&named, &titled, "are in line 2: set header_rows = 2");
     refused(
         &named.replace("2 = 3", "2 = \"Ballots\""),
         "pin;station\n1;2\n",

@@ -40,12 +40,12 @@ fn every_faulty_line_is_reported_and_nothing_is_imported() {
     let (lines, total) = faults(text);
     assert_eq!(total, 7);
     let expected = [
-        "line 3: the personal number is not 14 decimal digits",
+        "line 3: the personal number does not have 14 digits",
         "line 4: expected two fields: personal number, station",
-        "line 5: the station is not a number above zero",
-        "line 6: the station is not a number above zero",
+        "line 5: the station is not a positive number",
+        "line 6: the station is not a positive number",
         "line 7: more than two fields",
-        "line 8: the personal number is not 14 decimal digits",
+        "line 8: the personal number does not have 14 digits",
         "line 9: the same voter as in line 2: on the rolls of stations 1, 2",
     ];
     assert_eq!(lines, expected);
@@ -97,12 +97,12 @@ fn unusable_register_table_gives_a_single_error() {
         b"no,pin,name,station\n1,2,3,4\n",
     ] {
         let (lines, total) = faults(table);
-        assert!(total == 1 && lines[0].contains("two are wanted and no others: pin,station"), "{lines:?}");
+        assert!(total == 1 && lines[0].contains("it must have exactly two: pin,station"), "{lines:?}");
     }
     for (rows, cause) in [
-        ("9E+13,1\n9.00E+13,1\n", "has cut the number's digits off"),
-        ("123456,1\n1234567,1\n", "drops zeros in front"),
-        ("10000000000001,01.апр\n10000000000002,02.апр\n", "has made a date"),
+        ("9E+13,1\n9.00E+13,1\n", "has truncated the number's digits"),
+        ("123456,1\n1234567,1\n", "drop leading zeros"),
+        ("10000000000001,01.апр\n10000000000002,02.апр\n", "to a date"),
     ] {
         let (lines, total) = faults(format!("pin,station\n{rows}").as_bytes());
         assert!(lines.len() == 1 && total == 2 && lines[0].contains(cause), "{lines:?}");
@@ -170,7 +170,10 @@ mod import {
         assert_eq!((both.voters(), both.stations().len()), (4, 3));
         assert_eq!(both, import(&more, None).unwrap());
         let moved = import(b"pin,station\n10000000000005,3\n10000000000001,3\n", Some(first)).unwrap_err().to_string();
-        assert!(moved.contains("line 3: the voter, at station 3 here, was imported at station 1 earlier"), "{moved}");
+        assert!(
+            moved.contains("line 3: the voter is listed here at station 3, but was already imported at station 1"),
+            "{moved}"
+        );
         assert!(!moved.contains("10000000000001"), "{moved}");
     }
 
@@ -196,7 +199,7 @@ mod import {
             let (roll, read) = import(pin, station).unwrap();
             assert_eq!((&roll, read.pin, read.first_line, read.last_line), (&due, (2, "ПИН".to_owned()), 3, 5));
         }
-        assert!(import("ПИН", "Адрес").unwrap_err().to_string().contains("does not have the columns"));
+        assert!(import("ПИН", "Адрес").unwrap_err().to_string().contains("must appear exactly once"));
         let error = import("1", "5").unwrap_err().to_string();
         assert!(error.contains("fewer than 14 digits") && !error.contains("1000000"), "{error}");
     }

@@ -196,10 +196,10 @@ pub enum BatchError {
     #[error("the batch belongs to election {0}")]
     OtherElection(ElectionId),
     /// The proposer is not a registered node.
-    #[error("node {0} is not one of the election's")]
+    #[error("node {0} does not belong to this election")]
     UnknownProposer(u32),
     /// The proposer had already been removed from the cluster.
-    #[error("node {node} was removed by leaf {leaf}; what it proposes after that is void")]
+    #[error("node {node} was removed by entry {leaf}; its later proposals are void")]
     RemovedProposer {
         /// The id of the removed node that proposed the batch.
         node: u32,

@@ -97,21 +97,22 @@ pub enum InquiryError {
     #[error("the inquiry is not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The inquiry's format version is unknown, or it has more than one proof of the voter's presence.
-    #[error("the inquiry has an unknown version, or content that cannot be")]
+    #[error("the inquiry has an unknown version, or invalid content")]
     Content,
     /// The inquiry is addressed to another election or node.
     #[error("the inquiry is for another election or another node")]
     NotForHere,
     /// The timestamp is too far in the past or the future.
     #[error(
-        "the inquiry's time is {off_ms} ms away from this node's clock; {INQUIRY_VALIDITY_MS} are allowed: check the clock and ask anew"
+        "the inquiry's time differs from this node's clock by {off_ms} ms, and the limit is {INQUIRY_VALIDITY_MS}: \
+         check the clock and try again"
     )]
     Stale {
         /// The difference between the inquiry's timestamp and the node's clock, in milliseconds.
         off_ms: u64,
     },
     /// The key is not authorised to make inquiries.
-    #[error("the key is not registered, not valid now, or is neither a registry's nor a device's")]
+    #[error("the key is not registered, is not currently valid, or is neither a registry key nor a device key")]
     Key,
     /// The signature is invalid.
     #[error("the signature on the inquiry does not verify")]
@@ -253,10 +254,10 @@ pub enum AnswerError {
     #[error("the answer is not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The version is unknown, or the fields are out of range or inconsistent.
-    #[error("the answer has an unknown version, or content that cannot be")]
+    #[error("the answer has an unknown version, or invalid content")]
     Content,
     /// The answer is for a different inquiry, election or node.
-    #[error("the answer is to another inquiry, or of another node")]
+    #[error("the answer is for another inquiry or from another node")]
     OtherInquiry,
     /// The node's signature is invalid.
     #[error("the node's signature on the answer does not verify")]

@@ -118,7 +118,7 @@ fn invalid_trust_policy_is_refused() {
     );
     let parted = objection(&mut world, &all, &epoch(1, &usual(2, &[1, 2])));
     assert!(
-        parted.contains("{org1, org2} satisfies the new policy, {") && parted.contains("the one before it"),
+        parted.contains("{org1, org2} satisfies the new policy, {") && parted.contains("the previous one"),
         "{parted}"
     );
     assert_eq!(world.govern(&all, &epoch(1, &usual(4, &all))), clean());

@@ -146,7 +146,8 @@ async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("wrong_server_key")]
 #[error(
-    "another server answers at this address: its key is not the node's. Name the node's own address; a proxy in between has to pass TLS through"
+    "another server answers at this address: its key is not the node's key. Use the node's direct address; any proxy \
+     in between must pass TLS through"
 )]
 struct WrongServerKey;
 

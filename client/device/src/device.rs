@@ -93,10 +93,10 @@ pub enum DeliveryError {
     #[error(transparent)]
     Nodes(#[from] DeviceError),
     /// Another process is using the device's folder. Two processes would issue the same sequence numbers.
-    #[error("another program uses {0}; stop it first")]
+    #[error("another program is using {0}; stop it first")]
     InUse(PathBuf),
     /// The device's folder cannot be locked.
-    #[error("lock {path}: {error}")]
+    #[error("failed to lock {path}: {error}")]
     Lock {
         /// The lock file.
         path: PathBuf,

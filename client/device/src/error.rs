@@ -28,7 +28,7 @@ pub enum DeviceError {
     #[error("no node is configured")]
     NoNodes,
     /// The node is unknown or has been removed.
-    #[error("node {0} is not one of the election's")]
+    #[error("node {0} does not belong to this election")]
     UnknownNode(u32),
     /// TLS cannot be set up.
     #[error("TLS for node {node}: {what}")]
@@ -39,7 +39,7 @@ pub enum DeviceError {
         what: String,
     },
     /// A node's address is not in `host:port` form.
-    #[error("the address {address:?} of node {node} is not host:port")]
+    #[error("the address {address:?} of node {node} is not in the form host:port")]
     Address {
         /// The node's id.
         node: u32,
@@ -47,7 +47,7 @@ pub enum DeviceError {
         address: String,
     },
     /// No node gave a usable answer in time.
-    #[error("no node gave an answer that can be relied on within {waited_ms} ms; keep the record and submit it again; {}",
+    #[error("no node gave a reliable answer within {waited_ms} ms; keep the record and submit it again; {}",
             join_attempts(.attempts))]
     Deadline {
         /// How long the device kept trying.
@@ -56,10 +56,10 @@ pub enum DeviceError {
         attempts: Vec<Attempt>,
     },
     /// A node says that there is no such record.
-    #[error("no node knows record {0}; submit it (again)")]
+    #[error("no node has record {0}; submit it (again)")]
     UnknownRecord(RecordId),
     /// The submission is too long to be sent.
-    #[error("the submission has {bytes} bytes, more than the {max} that nodes take")]
+    #[error("the submission is {bytes} bytes long; nodes accept at most {max}")]
     TooLong {
         /// The submission's size in bytes.
         bytes: usize,

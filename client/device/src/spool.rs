@@ -40,7 +40,7 @@ const FORGOTTEN: u8 = 2;
 #[non_exhaustive]
 pub enum SpoolError {
     /// The disk failed. The spool accepts no more writes, because the file's state is unknown.
-    #[error("{what} {path}: {error}; stop, and open the spool again")]
+    #[error("{what} {path}: {error}; stop and reopen the spool")]
     Io {
         /// The operation that failed.
         what: &'static str,
@@ -50,7 +50,10 @@ pub enum SpoolError {
         error: io::Error,
     },
     /// Data that was already synced to disk is corrupt.
-    #[error("{path} is damaged at byte {offset}: {what}; copy the file away, and submit what can be read from it")]
+    #[error(
+        "{path} is damaged at byte {offset}: {what}; keep a copy of the file, and submit the records that are still \
+         readable"
+    )]
     Damaged {
         /// The spool file.
         path: PathBuf,
@@ -68,10 +71,10 @@ pub enum SpoolError {
         found: ElectionId,
     },
     /// The spool has reached its maximum size.
-    #[error("the spool has reached {SPOOL_BYTES_MAX} bytes; deliver what waits before more is kept")]
+    #[error("the spool has reached {SPOOL_BYTES_MAX} bytes; deliver the queued records before adding more")]
     Full,
     /// The submission exceeds the size limit of its kind, so no node would take it.
-    #[error("the submission has {bytes} bytes, more than the {max} that nodes take")]
+    #[error("the submission is {bytes} bytes long; nodes accept at most {max}")]
     TooLong {
         /// The submission's size in bytes.
         bytes: usize,
@@ -79,7 +82,7 @@ pub enum SpoolError {
         max: usize,
     },
     /// An earlier write failed, so the spool accepts no more writes.
-    #[error("an earlier write failed; open the spool again")]
+    #[error("an earlier write failed; reopen the spool")]
     Failed,
 }
 

@@ -251,7 +251,7 @@ async fn tls_connects_only_to_the_pinned_key() {
     let wrong = client(&world.trust, &[&node], Transport::Tls);
     let error = timeout(Duration::from_secs(8), wrong.submit(&record)).await.unwrap().unwrap_err();
     assert!(matches!(error, DeviceError::Deadline { .. }));
-    assert!(error.to_string().contains("a proxy in between has to pass TLS through"), "{error}");
+    assert!(error.to_string().contains("any proxy in between must pass TLS through"), "{error}");
     assert_eq!(node.seen(&record.signed.id()), 1, "nothing was sent to a server that is not the node");
 }
 

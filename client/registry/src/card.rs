@@ -35,7 +35,7 @@ pub struct StationCard {
 /// The error for a file that is not a validly signed card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("station_card")]
-#[error("this is no device's card, or it was altered; make it again with tamga station card")]
+#[error("this is not a device card, or it was altered; create it again with tamga station card")]
 pub struct CardInvalid;
 
 impl StationCard {

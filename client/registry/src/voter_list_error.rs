@@ -29,7 +29,8 @@ pub enum VoterListError {
     TooMany,
     /// The file is not a list for this election, station and device, or it has been altered.
     #[error(
-        "this pack is of another election, station or device, or it is damaged; ask the registry for this device's"
+        "this offline voter list is damaged, or is for another election, station or device; ask the registry for this \
+         device's list"
     )]
     NotOpened,
 }

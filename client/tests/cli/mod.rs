@@ -133,7 +133,7 @@ fn starting_node(folder: PathBuf, refusals: usize) -> String {
             let (status, body) = match std::fs::read(folder.join(path)) {
                 Ok(_) if path == "checkpoint" && refusals > 0 => {
                     refusals -= 1;
-                    (503, br#"{"detail": "No checkpoint has been published yet: ask again soon."}"#.to_vec())
+                    (503, br#"{"type": "urn:tamga:problem:nothing-published"}"#.to_vec())
                 }
                 Ok(body) => (200, body),
                 Err(_) => (404, Vec::new()),

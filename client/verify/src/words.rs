@@ -337,7 +337,7 @@ pub const fn case_category_word(category: u8, language: Language) -> &'static st
 pub fn case_state_word(state: u8, language: Language) -> &'static str {
     match CaseState::from_number(state) {
         Some(state) => tamga_labels::case_state(state, language),
-        None => language.localize("a state that this program does not know"),
+        None => language.localize("a state unknown to this program"),
     }
 }
 
@@ -345,10 +345,10 @@ pub fn case_state_word(state: u8, language: Language) -> &'static str {
 #[must_use]
 pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("seal of the voters' roll"),
-        Stage::Voting => language.say("seal of the voting"),
-        Stage::Results => language.say("seal of the results"),
-        Stage::Archive => language.say("seal of the archive"),
+        Stage::Roll => language.say("Roll seal"),
+        Stage::Voting => language.say("Voting seal"),
+        Stage::Results => language.say("Results seal"),
+        Stage::Archive => language.say("Archive seal"),
     }
 }
 
@@ -356,11 +356,11 @@ pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
 #[must_use]
 pub const fn sealed_in_words(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("after it no voter is struck off or moved"),
+        Stage::Roll => language.say("after this, no voter can be removed or moved"),
         Stage::Voting => language
             .say("after it nobody votes anywhere, and the pseudonyms of those who voted are published, but no names"),
-        Stage::Results => language.say("after it no protocol, no total and no table is taken"),
-        Stage::Archive => language.say("after it no act and no complaint is taken"),
+        Stage::Results => language.say("after this, no protocols, totals or tables are accepted"),
+        Stage::Archive => language.say("after this, no legal acts or complaints are accepted"),
     }
 }
 
@@ -404,9 +404,9 @@ fn keys(body: &KeyRegistration, wording: TextOptions) -> String {
 #[must_use]
 pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -> &'static str {
     match reason {
-        Some(RotationReason::Routine) => language.say("in good order"),
-        Some(RotationReason::Lost) => language.say("a key or its memory is lost"),
-        Some(RotationReason::Compromised) => language.say("a key may be in other hands"),
-        None => language.say("for no reason that is known here"),
+        Some(RotationReason::Routine) => language.say("planned replacement"),
+        Some(RotationReason::Lost) => language.say("a key or its last-signed state is lost"),
+        Some(RotationReason::Compromised) => language.say("a key may be compromised"),
+        None => language.say("for an unknown reason"),
     }
 }

@@ -26,7 +26,7 @@ const P256_HEAD: [u8; 26] = [
 #[non_exhaustive]
 pub enum CardError {
     /// The file is not a card, or uses a newer format.
-    #[error("it is not a card of this version: its format is {0:?}")]
+    #[error("this card has an unsupported format: {0:?}")]
     Format(String),
     /// A field has an invalid value.
     #[error("{0}")]

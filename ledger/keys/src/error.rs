@@ -24,7 +24,8 @@ pub enum KeyFileError {
     },
     /// The key file's permissions would let other users on this machine read the secret key.
     #[error(
-        "{path} has mode {mode:04o}: others on this machine could read it; run chmod 600 on it, and replace the key if they may have"
+        "{path} has mode {mode:04o}: other users of this machine can read it; run chmod 600 on it, and replace the key \
+         if anyone may have read it"
     )]
     Mode {
         /// The key file.
@@ -59,7 +60,7 @@ pub enum KeyFileError {
         path: PathBuf,
     },
     /// The key was created for a different purpose.
-    #[error("{path} holds a {found} key where a {} key belongs; one key never has two purposes", .expected.name())]
+    #[error("{path} holds a {found} key, but a {} key is needed; each key has only one purpose", .expected.name())]
     OtherPurpose {
         /// The key file.
         path: PathBuf,
@@ -86,7 +87,8 @@ pub enum KeyFileError {
     },
     /// The secret key does not match the public key stated in the file.
     #[error(
-        "{path}: the secret in it is not that of the public key in its first line; the file was altered: restore it"
+        "{path}: the secret key does not match the public key in the first line; the file was altered: restore it from \
+         a backup"
     )]
     OtherKey {
         /// The key file.

@@ -43,11 +43,12 @@ pub enum PassphraseError {
     },
     /// The new passphrase is too short to be secure.
     #[error(
-        "the new passphrase is too short: {PASSPHRASE_CHARACTERS_MIN} characters at least; six random words are good"
+        "the new passphrase is too short: use at least {PASSPHRASE_CHARACTERS_MIN} characters; six random words work \
+         well"
     )]
     Short,
     /// The two passphrases typed at the terminal do not match.
-    #[error("the two passphrases differ")]
+    #[error("the passphrases do not match")]
     Different,
 }
 

@@ -48,15 +48,13 @@ pub enum EncryptError {
     #[error("it is not a PKCS #8 key in PEM")]
     Malformed,
     /// The key is encrypted with an unsupported algorithm.
-    #[error(
-        "it is encrypted in a way this software does not read; use PBES2 with scrypt or PBKDF2, and AES in CBC mode"
-    )]
+    #[error("it is encrypted with an unsupported method; use PBES2 with scrypt or PBKDF2, and AES in CBC mode")]
     Algorithm,
     /// Key derivation would take too much memory or time.
-    #[error("opening it would cost more memory or time than this software spends on one file")]
+    #[error("decrypting it would take more memory or time than this software allows for one file")]
     Cost,
     /// Decryption failed, most likely because the passphrase is wrong.
-    #[error("the passphrase does not open it")]
+    #[error("wrong passphrase")]
     Passphrase,
     /// The key is not an Ed25519 key.
     #[error("it does not hold an Ed25519 key")]

@@ -12,9 +12,7 @@ const URI_BYTES_MAX: usize = 1_024;
 /// Why a string is not a supported PKCS #11 URI.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("pkcs11_uri")]
-#[error(
-    "not a PKCS #11 URI that can be used: {0}; expected pkcs11:token=LABEL;object=LABEL?module-path=/path/of/module.so"
-)]
+#[error("invalid PKCS #11 URI: {0}; expected pkcs11:token=LABEL;object=LABEL?module-path=/path/of/module.so")]
 pub struct UriError(&'static str);
 
 /// A PKCS #11 URI, which identifies a key on a hardware token.

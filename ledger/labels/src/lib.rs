@@ -216,7 +216,7 @@ pub const fn correction_reason(explanation: u32, language: Language) -> &'static
 pub fn case_state(state: CaseState, language: Language) -> &'static str {
     match state {
         CaseState::Filed => language.say_as("act", "filed"),
-        CaseState::Examined => language.localize("examined"),
+        CaseState::Examined => language.localize("under review"),
         CaseState::Granted => language.say_as("act", "granted"),
         CaseState::Dismissed => language.say_as("act", "dismissed"),
         CaseState::Withdrawn => language.say_as("act", "withdrawn"),

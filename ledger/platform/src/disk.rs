@@ -88,7 +88,7 @@ pub trait Disk: Debug + Send + Sync + 'static {
         let file = self.open(path, Open::Read)?;
         let len = file.len()?;
         if len > max {
-            let message = format!("{} has {len} bytes, more than the {max} allowed", path.display());
+            let message = format!("{} is {len} bytes long; the limit is {max}", path.display());
             return Err(io::Error::new(io::ErrorKind::InvalidData, message));
         }
         let mut bytes = vec![0; usize::try_from(len).map_err(io::Error::other)?];

@@ -23,10 +23,10 @@ pub const INTEGER_MAX: u64 = (1 << 53) - 1;
 #[non_exhaustive]
 pub enum CodecError {
     /// The input ends in the middle of an item.
-    #[error("the bytes end inside the item at offset {0}")]
+    #[error("the data ends inside the item at offset {0}")]
     Truncated(usize),
     /// There is trailing data after the outermost item.
-    #[error("bytes follow the item, from offset {0}")]
+    #[error("trailing data after the item, at offset {0}")]
     Trailing(usize),
     /// The item has a CBOR type other than unsigned integer, byte string, text or array.
     #[error(
@@ -46,7 +46,7 @@ pub enum CodecError {
     #[error("the text at offset {0} is not UTF-8")]
     NotUtf8(usize),
     /// The input is canonical CBOR but does not match the expected type.
-    #[error("not the expected shape: {0}")]
+    #[error("unexpected structure: {0}")]
     Shape(String),
     /// The input exceeds the size limit for this structure.
     #[error("{actual} bytes, more than the {max} allowed")]

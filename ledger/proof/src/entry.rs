@@ -138,12 +138,12 @@ pub enum EntryError {
     #[error("the entry is not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The entry has an unsupported format version.
-    #[error("entry version {0} is not known here; this software reads version {ENTRY_VERSION}")]
+    #[error("entry version {0} is not supported; this software reads version {ENTRY_VERSION}")]
     Version(u64),
     /// The verdict number, code and flags do not form a valid verdict.
-    #[error("the verdict, its code and its flags do not fit together, or a code is not known here")]
+    #[error("the verdict, its code and its flags are inconsistent, or a code is unknown")]
     Verdict,
     /// The entry's payload is neither a full record nor a stub, or its type is not allowed with the entry's verdict.
-    #[error("form {0} does not exist or is not allowed with this verdict (a stub is always refused)")]
+    #[error("form {0} does not exist or is not allowed with this verdict (a stub is always rejected)")]
     Form(u8),
 }

@@ -204,22 +204,22 @@ impl NodeRegistration {
 #[non_exhaustive]
 pub enum GenesisError {
     /// This software does not support the rules version.
-    #[error("rules version {0} is not known here; this software has versions 1 to {RULES_VERSION}")]
+    #[error("rules version {0} is not supported; this software supports versions 1 to {RULES_VERSION}")]
     RulesVersion(u32),
     /// The prefix of the log's name is invalid, or would let a rehearsal be mistaken for a real election or vice versa.
-    #[error("origin prefix {0:?}: a rehearsal's starts with \"rehearsal.\" and a real election's does not")]
+    #[error("origin prefix {0:?}: it must start with \"rehearsal.\" in a rehearsal, and must not in a real election")]
     Origin(String),
     /// There are no organisations or too many, or one of them has no nodes.
-    #[error("there are 1 to 16 organisations, each with at least one node")]
+    #[error("there must be 1 to 16 organisations, each with at least one node")]
     Organisations,
     /// An organisation's name is invalid or duplicated.
-    #[error("{0:?} is not a name of letters, digits and hyphens, or is there twice")]
+    #[error("{0:?} is listed twice, or has characters other than letters, digits and hyphens")]
     Name(String),
     /// A key is used for two roles, or is not an acceptable public key.
     #[error("public key {0} has two roles, or is not acceptable (canonical, on the curve, not of small order)")]
     Key(PublicKey),
     /// A node id is zero or duplicated.
-    #[error("node id {0} is zero or there twice")]
+    #[error("node id {0} is zero or is used twice")]
     NodeId(u32),
     /// The trust policy does not parse, its quorums do not intersect, or its keys differ from the organisations' keys.
     #[error("trust policy: {0}")]
@@ -229,7 +229,7 @@ pub enum GenesisError {
     Parameter(&'static str),
     /// The genesis record lacks an organisation's signature, has an extra signer, or has the wrong election id or
     /// scope.
-    #[error("the genesis record is signed by every organisation's record key and by no other")]
+    #[error("the genesis record must be signed by every organisation's record key and by no other")]
     Signers,
 }
 

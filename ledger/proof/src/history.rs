@@ -66,14 +66,14 @@ pub enum HistoryError {
     #[error("a step of the history: {0}")]
     Receipt(#[from] ReceiptError),
     /// A receipt in the history is out of order, is not for an accepted governance decision, or changes nothing.
-    #[error("leaf {leaf} of the history is not the next accepted decision")]
+    #[error("entry {leaf} of the history is not the next accepted decision")]
     NotNext {
         /// The leaf index of the offending receipt.
         leaf: u64,
     },
     /// The checkpoint in a decision's receipt must satisfy both the old and the new trust policy, but fails one of
     /// them.
-    #[error("the checkpoint that covers the decision at leaf {leaf}, by the policy {which}: {error}")]
+    #[error("the checkpoint that covers the decision in entry {leaf}, under the policy {which}: {error}")]
     Checkpoint {
         /// The leaf index of the governance decision.
         leaf: u64,
@@ -84,7 +84,7 @@ pub enum HistoryError {
         error: CheckpointVerifyError,
     },
     /// The inclusion proof in one of the history's receipts is invalid.
-    #[error("the decision at leaf {leaf}: {error}")]
+    #[error("the decision in entry {leaf}: {error}")]
     Proof {
         /// The leaf index of the receipt whose proof is invalid.
         leaf: u64,
@@ -92,7 +92,7 @@ pub enum HistoryError {
         error: TwinProofError,
     },
     /// The entry in one of the history's receipts cannot be decoded.
-    #[error("the decision at leaf {leaf}: {error}")]
+    #[error("the decision in entry {leaf}: {error}")]
     Entry {
         /// The leaf index of the entry that cannot be decoded.
         leaf: u64,
@@ -100,7 +100,7 @@ pub enum HistoryError {
         error: EntryError,
     },
     /// A decision in the history sets a trust policy that the rules would have rejected.
-    #[error("the policy of leaf {leaf}: {error}")]
+    #[error("the policy in entry {leaf}: {error}")]
     Policy {
         /// The leaf index of the decision with the invalid policy.
         leaf: u64,

@@ -6,9 +6,7 @@ use std::str::FromStr;
 /// An error from parsing a hexadecimal identifier.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("parse_id")]
-#[error(
-    "expected {expected_digits} hexadecimal digits (in quotation marks if there are blanks between them), got {got:?}"
-)]
+#[error("expected {expected_digits} hexadecimal digits (in quotation marks if they contain spaces), got {got:?}")]
 pub struct ParseIdError {
     expected_digits: usize,
     got: String,

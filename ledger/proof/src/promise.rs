@@ -256,10 +256,10 @@ pub enum PromiseError {
     #[error("not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The leaf index, the verdict or the position in a batch of promises is invalid.
-    #[error("a verdict or leaf in it does not exist")]
+    #[error("it has an invalid verdict or entry number")]
     Content,
     /// The named node is not registered in this election.
-    #[error("node {0} is not one of the election's")]
+    #[error("node {0} does not belong to this election")]
     UnknownNode(u32),
     /// The signature does not verify under any of the node's keys.
     #[error("the signature of node {0} does not verify")]

@@ -251,7 +251,7 @@ pub enum ReceiptError {
     #[error("the receipt is not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The receipt has an unknown version, an impossible leaf index or a proof that is too long.
-    #[error("the receipt has an unknown version, an impossible leaf index or a proof that is too long")]
+    #[error("the receipt has an unknown version, an invalid entry number or a proof that is too long")]
     Content,
     /// The checkpoint does not satisfy the trust policy.
     #[error("checkpoint: {0}")]

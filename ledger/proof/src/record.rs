@@ -246,7 +246,7 @@ impl Record {
 /// The keys supplied for signing do not match the signers that the record lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("sign")]
-#[error("the keys given are not exactly the signers the record names")]
+#[error("the given keys do not match the record's signers")]
 pub struct SignError;
 
 /// An encoded record with its unverified signatures, as transmitted and stored.
@@ -340,19 +340,19 @@ pub enum RecordError {
     #[error("the record is not canonical: {0}")]
     Codec(#[from] CodecError),
     /// The header version is unsupported.
-    #[error("record format {0} is not known here; this software reads format {RECORD_FORMAT}")]
+    #[error("record format {0} is not supported; this software reads format {RECORD_FORMAT}")]
     Format(u64),
     /// There are no signers, or too many.
-    #[error("{0} signers; a record has 1 to {SIGNERS_MAX}")]
+    #[error("{0} signers; a record must have 1 to {SIGNERS_MAX}")]
     SignerCount(usize),
     /// The signers are out of order or contain a duplicate.
-    #[error("the signers are not in ascending order, each once")]
+    #[error("the signers are out of order or repeated")]
     SignerOrder,
     /// The index that identifies the record's author is outside the list of signers.
     #[error("the author is not one of the signers")]
     Author,
     /// The number of signatures differs from the number of signers.
-    #[error("{signers} signers but {signatures} signatures; all must sign, and no other")]
+    #[error("{signers} signers but {signatures} signatures; every signer must sign, and no one else")]
     SignatureCount {
         /// The number of signers in the header.
         signers: usize,

@@ -105,7 +105,7 @@ pub trait Signer: Send + Sync + std::fmt::Debug {
 /// The device that holds a key failed to sign.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("signer")]
-#[error("the device that holds the key does not sign: {0}")]
+#[error("the device that holds the key failed to sign: {0}")]
 pub struct SignerError(pub String);
 
 impl Signer for SigningKey {

@@ -91,10 +91,10 @@ pub enum Rejection {
     #[error("the record belongs to election {0}, not to this one")]
     WrongElection(ElectionId),
     /// This software does not support the record's kind.
-    #[error("record kind {0} is not known here")]
+    #[error("record kind {0} is not supported")]
     UnknownKind(u16),
     /// This software does not support this version of the record's kind.
-    #[error("version {version} of record kind {kind} is not known here")]
+    #[error("version {version} of record kind {kind} is not supported")]
     UnknownKindVersion {
         /// The record's kind, as a number.
         kind: u16,
@@ -111,7 +111,9 @@ pub enum Rejection {
     #[error("the confidential body is missing, unexpected, or does not match the digest in the header")]
     ConfidentialDigest,
     /// A confidential value appears in the public part of the record.
-    #[error("a confidential value (voter tag or salt) stands in the public part of the record; it was not recorded")]
+    #[error(
+        "the public part of the record contains a confidential value (voter tag or salt); the record was not stored"
+    )]
     SecretInClear,
 }
 

@@ -62,12 +62,13 @@ codes! {
         KeyNotValidNow = 101, "key-not-valid-now", "A signing key is not valid at this time.";
         SequenceUsed = 102, "sequence-used", "The author has used this sequence number for another record.";
         SequenceTooOld = 103, "sequence-too-old", "The sequence number lies too far behind the author's newest one.";
-        Expired = 104, "expired", "The record arrived after the time its author set as its last.";
+        Expired = 104, "expired", "The record arrived after the deadline that its author set.";
         StageClosed = 105, "stage-closed", "A seal has closed this kind of record.";
         ScopeInvalid = 106, "scope-invalid", "The record's scope is not one this kind can have, or names a place that does not exist.";
         ContentInvalid = 107, "content-invalid", "The body breaks a rule of its kind.";
         NotReady = 108, "not-ready", "The election's definition is not complete yet.";
-        SupersedesInvalid = 109, "supersedes-invalid", "The record corrects something that is not there or may not be corrected so.";
+        SupersedesInvalid = 109, "supersedes-invalid",
+            "The record corrects something that does not exist or may not be corrected this way.";
         DefinitionOrder = 110, "definition-order", "The definition part is not the next one.";
         DefinitionDigest = 111, "definition-digest", "The definition part differs from the digest in the genesis record.";
         GenesisInvalid = 112, "genesis-invalid", "The genesis record breaks a rule.";
@@ -77,7 +78,8 @@ codes! {
         KeyRevoked = 123, "key-revoked", "A signing key has been revoked or replaced.";
         KeyUnknown = 124, "key-unknown", "A key to be revoked is not registered, or is revoked already.";
         RollOrder = 130, "roll-order", "The roll chunk is not the next one of its station, or its leaves are not ascending.";
-        RollLeafMisplaced = 131, "roll-leaf-misplaced", "A voter to be struck off is not on this roll, or one to be added stands on a roll already.";
+        RollLeafMisplaced = 131, "roll-leaf-misplaced",
+            "A voter to be struck off is not on this roll, or one to be added is already on a roll.";
         PhaseInvalid = 140, "phase-invalid", "The unit cannot go to this phase from the one it is in.";
         QuorumMissing = 141, "quorum-missing", "Fewer members of the unit signed than the quorum.";
         RollNotSealed = 142, "roll-not-sealed", "No unit opens before the roll is sealed.";
@@ -94,7 +96,7 @@ codes! {
         CellsInvalid = 160, "cells-invalid", "The cells are not exactly one per constituency in order, or a commitment is not a canonical group element.";
         BatchAfterLast = 161, "batch-after-last", "The unit's last batch has been recorded.";
         Embargo = 170, "embargo", "Counts may not appear in the clear before the embargo ends.";
-        SmallCell = 171, "small-cell", "The counts of so few papers may not be shown.";
+        SmallCell = 171, "small-cell", "Counts may not be shown for so few ballots.";
         CoverageIncomplete = 172, "coverage-incomplete", "Not every unit's cell is in yet.";
         OpeningInvalid = 173, "opening-invalid", "The counts and blinding do not open the sum of the commitments.";
         OpeningExists = 174, "opening-exists", "This total has been opened already.";
@@ -115,12 +117,15 @@ codes! {
         NodeRoleUnchanged = 206, "node-role-unchanged", "The node has this role already.";
         LastVoter = 207, "last-voter", "No voting node would be left.";
         TooManyNodes = 208, "too-many-nodes", "The cluster has, or had, as many nodes or keys of nodes as it may.";
-        KeysUnchanged = 209, "keys-unchanged", "Nothing would be another key, or the batch key would be.";
+        KeysUnchanged = 209, "keys-unchanged", "No key would change, or the batch key would change.";
         PolicyEpochOrder = 210, "policy-epoch-order", "The policy epoch is not the next one.";
         PolicyInvalid = 211, "policy-invalid", "The trust policy cannot be read, or names an organisation or a cosigner that the ledger does not.";
-        PolicySplits = 212, "policy-splits", "Two quorums of the trust policy, or one of it and one of the policy before, share too few organisations.";
+        PolicySplits = 212, "policy-splits",
+            "Two quorums of the trust policy, or one of its quorums and one of the previous policy's, share too few \
+             organisations.";
         ClusterEpochOrder = 213, "cluster-epoch-order", "The cluster epoch is not the next one.";
-        ClusterEpochPlace = 214, "cluster-epoch-place", "The cluster epoch's size and roots are not those of the ledger before this leaf.";
+        ClusterEpochPlace = 214, "cluster-epoch-place",
+            "The cluster epoch's size and roots are not those of the ledger before this entry.";
         ActUnknown = 220, "act-unknown", "The act that this record is about is not in the ledger.";
         TooManyActs = 221, "too-many-acts", "The ledger has as many such records as it may, or as many by this author.";
         CaseUnknown = 222, "case-unknown", "The case was not opened by any record.";
@@ -146,7 +151,7 @@ codes! {
         TooManyProtocols = 262, "too-many-protocols", "The unit has filed eight hand protocols, plus one for each recount order.";
         VotingNotOver = 263, "voting-not-over", "Voting has not ended in every unit.";
         AdmissionsDiffer = 264, "admissions-differ", "The table differs from the voters whom the units admitted.";
-        StepBackUnknown = 265, "step-back-unknown", "This leaf is not the latest step back in the ledger's time.";
+        StepBackUnknown = 265, "step-back-unknown", "This entry is not the latest step back in the ledger's time.";
         SecondSignatureMissing = 280, "second-signature-missing", "A second organisation must also sign this record.";
         RevokedInFirstRound = 281, "revoked-in-first-round", "The key was revoked in the first round and cannot be registered again.";
         FirstRoundReceiptInvalid = 282, "first-round-receipt-invalid", "The receipt does not prove a revocation in this election's first round.";
@@ -164,53 +169,63 @@ codes! {
         CountersNotZero = 2, "counters-not-zero", "The zero report has a counter above zero.";
         BalanceBroken = 3, "balance-broken", "Identified voters differ from printed ballots less spoiled ones.";
         BatchNumberGap = 4, "batch-number-gap", "The batch's number does not follow the previous one's.";
-        PapersAboveIdentified = 5, "papers-above-identified", "More papers were counted than voters identified.";
+        PapersAboveIdentified = 5, "papers-above-identified", "More ballots were counted than voters were identified.";
         HardRelationBroken = 6, "hard-relation-broken", "A hard control relation does not hold (detail: its number).";
         SoftRelationBroken = 7, "soft-relation-broken", "A soft control relation does not hold (detail: its number).";
         OutsideHours = 8, "outside-hours", "Outside the station's hours.";
         OfflineNotDeclared = 9, "offline-not-declared", "Identified offline outside a declared offline phase.";
-        OfflineCollision = 10, "offline-collision", "Identified offline although admitted before (detail: leaf of the first admission).";
+        OfflineCollision = 10, "offline-collision",
+            "Identified offline although admitted before (detail: entry number of the first admission).";
         OfflineForeignVoter = 11, "offline-foreign-voter", "Identified offline although not on this station's own roll.";
         CounterGap = 12, "counter-gap", "The device's counter does not follow its previous one.";
         ClosingDigestMismatch = 13, "closing-digest-mismatch", "The machine protocol is not the one whose digest the closing record carried.";
         UnitNotOpen = 14, "unit-not-open", "The unit is not open.";
-        CountersDiffer = 15, "counters-differ", "The closing counters differ from what the ledger holds of this unit.";
+        CountersDiffer = 15, "counters-differ", "The closing counters differ from the ledger's figures for this unit.";
         LateIdentification = 16, "late-identification", "More offline identifications than the cap allows.";
-        PapersDiffer = 17, "papers-differ", "The protocol's papers differ from those in the unit's ballot batches.";
+        PapersDiffer = 17, "papers-differ", "The protocol's ballots differ from those in the unit's ballot batches.";
         OpeningDiffers = 18, "opening-differs", "The machine protocol's counts differ from the opened total.";
-        Dissent = 19, "dissent", "Members who hold another opinion are named.";
-        Correction = 20, "correction", "This protocol replaces an earlier one (detail: its leaf).";
-        ActNumberUsed = 21, "act-number-used", "The issuer has given this number to another act (detail: its leaf).";
-        IssuerBelowTarget = 22, "issuer-below-target", "The act sets aside one of a higher issuer (detail: its leaf).";
+        Dissent = 19, "dissent", "The protocol names dissenting members.";
+        Correction = 20, "correction", "This protocol replaces an earlier one (detail: its entry number).";
+        ActNumberUsed = 21, "act-number-used",
+            "The issuer has given this number to another act (detail: its entry number).";
+        IssuerBelowTarget = 22, "issuer-below-target",
+            "The act sets aside an act of a higher authority (detail: its entry number).";
         SeatsDiffer = 23, "seats-differ", "Those declared elected are not those whom the ledger computes.";
         LotNotDue = 24, "lot-not-due", "No tie between these candidates decides a seat.";
-        SuccessionDiffers = 25, "succession-differs", "The vacant seat goes to another candidate than the seat rule says.";
+        SuccessionDiffers = 25, "succession-differs",
+            "The vacant seat goes to a different candidate from the one that the seat rule selects.";
         DeadlinePassed = 26, "deadline-passed", "The case was decided after its deadline (detail: the deadline, ms).";
         CasesOpen = 27, "cases-open", "Results are sealed while cases are undecided (detail: how many).";
-        RemoteTotalReopened = 28, "remote-total-reopened", "This total replaces an earlier one, after units were annulled or reinstated (detail: the earlier one's leaf).";
+        RemoteTotalReopened = 28, "remote-total-reopened",
+            "This total replaces an earlier one, after units were annulled or reinstated (detail: the earlier one's \
+             entry number).";
         CountersFell = 29, "counters-fell", "A counter is below what the unit reported before.";
         BoxNotBack = 30, "box-not-back", "Voting is closed while the mobile box has not been reported back.";
         SealsDiffer = 31, "seals-differ", "The seals are not those with which the box left, or with which voting was suspended.";
-        EquipmentUnknown = 32, "equipment-unknown", "What is replaced was not among the unit's equipment.";
-        CopyOfOtherVersion = 33, "copy-of-other-version", "The protocol spoken of is not one that is in force in this unit.";
+        EquipmentUnknown = 32, "equipment-unknown", "The replaced item was not among the unit's equipment.";
+        CopyOfOtherVersion = 33, "copy-of-other-version", "The protocol referred to is not in force in this unit.";
         CopyDiffers = 34, "copy-differs", "Figures on the copy are not those of the protocol in force (detail: how many).";
         Transcribed = 35, "transcribed", "Typed in from a paper protocol.";
-        RecountNotOrdered = 36, "recount-not-ordered", "No act in force orders the papers of this unit to be counted again.";
+        RecountNotOrdered = 36, "recount-not-ordered", "No act in force orders a recount of this unit's ballots.";
         CorrectionUnexplained = 37, "correction-unexplained", "The correction gives no reason.";
         SourceVoid = 38, "source-void", "The table sums records that are not in force, do not belong to it or are there twice (detail: how many).";
         SummaryDiffers = 39, "summary-differs", "Figures of the table are not the sums of what it names (detail: how many).";
         SummaryIncomplete = 40, "summary-incomplete", "The table does not cover every unit (detail: how many are missing).";
-        NotTheHolder = 41, "not-the-holder", "Nobody signed who answers for this piece of equipment (detail: leaf of its last event).";
-        CustodyOrder = 42, "custody-order", "This cannot have happened to the piece after what happened last (detail: leaf of that).";
-        ReadinessIncomplete = 43, "readiness-incomplete", "Points of the readiness checklist do not hold or were not checked (detail: how many).";
+        NotTheHolder = 41, "not-the-holder",
+            "Nobody responsible for this piece of equipment signed (detail: entry number of its last event).";
+        CustodyOrder = 42, "custody-order",
+            "This event cannot follow the equipment's previous event (detail: that event's entry number).";
+        ReadinessIncomplete = 43, "readiness-incomplete",
+            "Items on the readiness checklist failed or were not checked (detail: how many).";
         LostKeyValid = 44, "lost-key-valid", "The key in a lost device is still valid.";
         EquipmentNotDeployed = 45, "equipment-not-deployed", "The inventory does not have this equipment in this unit (detail: how many pieces).";
         LateAddition = 46, "late-addition", "Voters came onto the roll after it was sealed (detail: how many).";
         OnSeveralRolls = 47, "on-several-rolls", "Voters are on the rolls of several stations (detail: how many).";
         ClosedByCommission = 48, "closed-by-commission", "The commission closed the unit (detail: the reason's number).";
-        Reopened = 49, "reopened", "Voting goes on in a unit that was closed.";
+        Reopened = 49, "reopened", "Voting resumed in a unit that was closed.";
         UnitsNeverOpened = 50, "units-never-opened", "Units never opened (detail: how many).";
-        ShareInvalid = 51, "share-invalid", "A unit gave a holder an invalid share (detail: leaf of the cell proof).";
+        ShareInvalid = 51, "share-invalid",
+            "A unit gave a holder an invalid share (detail: entry number of the cell proof).";
         SecondRelease = 52, "second-release", "Totals are released for the second time (detail: how many).";
         CellDiffers = 57, "cell-differs", "The protocol's ballots for a constituency differ from the scanner's (detail: the first such constituency).";
         BallotsAboveAdmitted = 58, "ballots-above-admitted", "The protocol has more ballots for a constituency than the unit admitted voters from it (detail: the first such constituency).";

@@ -203,31 +203,39 @@ impl NotProven {
     pub const fn text(self) -> &'static str {
         match self {
             Self::Papers => {
-                "That people marked the ballots that were counted: paper and the hand count remain the arbiter."
+                "That people marked the ballots that were counted: the paper ballots and the hand count remain \
+                 decisive."
             }
             Self::Devices => {
-                "That the devices and the population register told the truth about who stood in the polling station."
+                "That the devices and the population register told the truth about who was present at the polling \
+                 station."
             }
             Self::ClosedCells => {
                 "That counts inside cells that are never opened are not negative: only their sums are opened."
             }
             Self::Collusion => {
-                "That no complete quorum of organisations colluded: outside witnesses and kept receipts speak to that."
+                "That a full quorum of organisations did not collude: outside witnesses and saved receipts provide \
+                 evidence of that."
             }
             Self::Weightless => {
-                "That nothing that carries no weight was altered, for example signature lines beyond those that the quorum needs."
+                "That nothing irrelevant to verification was altered, for example signature lines beyond those that \
+                 the quorum needs."
             }
             Self::Withheld => {
-                "Anything about identifications whose confidential body is withheld, beyond their signatures and their place; nor, without them, the Voting seal's root over admitted voters."
+                "Anything about identifications whose confidential body is withheld, beyond their signatures and entry \
+                 numbers; nor, without those bodies, the root hash of admitted voters in the Voting seal."
             }
             Self::Stubs => {
-                "That the records of which only a stub is shown were refused for the reason stated: their content must not become public."
+                "That records shown only as stubs were rejected for the stated reason: their content must not become \
+                 public."
             }
             Self::Archive => {
-                "That each earlier checkpoint was cosigned as it had to be: this copy shows no archive of them, only the latest and those under which trust changed."
+                "That each earlier checkpoint was properly cosigned: this copy has no archive of them, only the latest \
+                 and those at which the trust policy changed."
             }
             Self::EarlierRun => {
-                "That the copy still has the entries that an earlier run read: they were not read again, but what they hash to is what today's checkpoint continues."
+                "That the copy still has the entries that an earlier run read: they were not read again, but the \
+                 current checkpoint extends the tree that they form."
             }
             Self::Unpublished => {
                 "Anything about entries after the last published checkpoint: nobody has cosigned them yet."

@@ -80,16 +80,16 @@ pub struct CourtBundle {
 #[non_exhaustive]
 pub enum CourtFileError {
     /// The encoding is not canonical.
-    #[error("not a court's bundle: {0}")]
+    #[error("not a court bundle: {0}")]
     Codec(#[from] CodecError),
     /// The file has a newer version, or is not a court bundle.
-    #[error("not a court's bundle of a version that is known here (tamga/court/v1)")]
+    #[error("not a court bundle of a supported version (tamga/court/v1)")]
     Version,
     /// A number or length is out of range.
-    #[error("the court's bundle has {0} out of range")]
+    #[error("a value in the court bundle is out of range: {0}")]
     Range(&'static str),
     /// The governance history is malformed.
-    #[error("the history in the court's bundle: {0}")]
+    #[error("the history in the court bundle: {0}")]
     History(#[from] HistoryError),
 }
 

@@ -73,7 +73,7 @@ pub enum CourtError {
         error: CheckpointVerifyError,
     },
     /// A checkpoint does not extend the previous one.
-    #[error("checkpoint {number} of the bundle does not extend the one before: {error}")]
+    #[error("checkpoint {number} of the bundle does not extend the previous one: {error}")]
     NotExtended {
         /// The checkpoint's position in the bundle, starting at 1.
         number: usize,
@@ -104,19 +104,20 @@ pub enum CourtError {
         error: Rejection,
     },
     /// A confidential body is included without a court order.
-    #[error("entry {0} comes with its confidential body, but the bundle names no court's order for it")]
+    #[error("entry {0} includes its confidential body, but the bundle cites no court order for it")]
     NoOrder(u64),
     /// An entry is wrongly marked as concerning, or not concerning, the bundle's subject.
-    #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
+    #[error("entry {0} is wrongly marked as related or unrelated to the bundle's subject")]
     OtherSubject(u64),
     /// An entry is unrelated to the bundle's subject and does not qualify as a supporting entry. Supporting entries
     /// must be of certain record kinds, and must not include a confidential body.
     #[error(
-        "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
+        "entry {0} is unrelated to the bundle's subject and must not be in it: apart from its subject, a bundle may \
+         only include keys, the definition, equipment, decisions and stage seals, without confidential bodies"
     )]
     NoPlace(u64),
     /// The bundle has no entries about its subject, or lacks some of the records that it lists.
-    #[error("the bundle has nothing about its subject, or not all the records that it names")]
+    #[error("the bundle has no entries on its subject, or lacks some of the records that it names")]
     Incomplete,
 }
 

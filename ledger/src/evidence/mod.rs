@@ -178,10 +178,10 @@ pub enum EvidenceError {
     #[error(transparent)]
     Trust(#[from] TrustError),
     /// A governance decision in the file is invalid.
-    #[error("a decision in the file does not hold: {0}")]
+    #[error("a decision in the file is invalid: {0}")]
     History(#[from] HistoryError),
     /// A receipt in the file is invalid.
-    #[error("a receipt in the file does not hold: {0}")]
+    #[error("a receipt in the file is invalid: {0}")]
     Receipt(#[from] ReceiptError),
     /// A signed note in the evidence is not a checkpoint of this ledger, or could not be verified.
     #[error("a checkpoint in the file: {0}")]
@@ -194,7 +194,7 @@ pub enum EvidenceError {
     NoLink,
     /// The consistency proof that was supplied to show that two checkpoints contradict each other is invalid. An
     /// invalid proof is not evidence, because anyone can make one up.
-    #[error("the consistency proof fails, and a failing proof proves nothing: {0}")]
+    #[error("the consistency proof is invalid, so it proves nothing: {0}")]
     Proof(ProofError),
     /// The two signed statements in the evidence do not contradict each other.
     #[error("no contradiction: {0}")]
@@ -206,18 +206,18 @@ pub enum EvidenceError {
     #[error("the batch has no item {0}")]
     NoItem(u64),
     /// The evidence claims that a submission in a batch fails authentication, but that submission is authentic.
-    #[error("the item is authentic: its proposer did what it should")]
+    #[error("the item is authentic: its proposer acted correctly")]
     Authentic,
     /// The evidence file does not contain enough to decide whether the disputed batch item is authentic.
-    #[error("the file does not show that the item is unauthentic: {0}")]
+    #[error("the file does not show that the item is not authentic: {0}")]
     Undecided(String),
     /// The promise is malformed or is not validly signed.
     #[error("the promise: {0}")]
     Promise(#[from] PromiseError),
     /// The checkpoint does not show that the promise's deadline has passed.
     #[error(
-        "the checkpoint does not show that the deadline has passed: it takes cosignatures of a quorum, the promising \
-         organisation {organisation} among them, dated after {deadline_ms} ms"
+        "the checkpoint does not show that the deadline has passed: that requires cosignatures from a quorum, \
+         including the promising organisation {organisation}, dated after {deadline_ms} ms"
     )]
     NotDue {
         /// The organisation that made the promise.
@@ -226,16 +226,16 @@ pub enum EvidenceError {
         deadline_ms: u64,
     },
     /// The promise was kept: the record is in the ledger.
-    #[error("the promise was kept: the record is leaf {0}")]
+    #[error("the promise was kept: the record is entry {0}")]
     Kept(LeafIndex),
     /// The promise does not state a leaf index or a verdict, so there is nothing to compare with the ledger.
-    #[error("the promise names no leaf and no verdict")]
+    #[error("the promise has no entry number or verdict")]
     NothingPromised,
     /// The receipt shows that the ledger contains exactly what the node promised.
-    #[error("the ledger has at leaf {0} what was promised")]
+    #[error("entry {0} of the ledger is what was promised")]
     AsPromised(LeafIndex),
     /// The receipt is for a different leaf than the one promised.
-    #[error("the receipt is of leaf {found}, but leaf {promised} was promised")]
+    #[error("the receipt is for entry {found}, but entry {promised} was promised")]
     OtherLeaf {
         /// The leaf index that the receipt proves.
         found: LeafIndex,
@@ -258,13 +258,13 @@ pub enum EvidenceError {
     #[error("the signature does not verify: it binds nobody")]
     Signature,
     /// The evidence does not show who owns the key.
-    #[error("nothing in the file shows whose the key is")]
+    #[error("the file does not show who owns the key")]
     UnknownKey,
     /// The signed message does not start with a prefix that identifies its purpose.
-    #[error("the message begins with no known purpose")]
+    #[error("the message does not begin with a known purpose")]
     UnknownPurpose,
     /// The evidence alleges that a key was misused, but the key was used for its intended purpose.
-    #[error("the key was used for what it is for")]
+    #[error("the key was used for its intended purpose")]
     RightfulUse,
 }
 

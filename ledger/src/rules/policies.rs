@@ -33,14 +33,15 @@ pub enum EpochObjection {
     Text(#[from] PolicyError),
     /// The policy text contains `log` lines, which declare log keys. These lines are not allowed, because log keys are
     /// taken from the ledger's list of nodes.
-    #[error("log lines follow from the registry of nodes and do not stand in a policy epoch")]
+    #[error("log lines are derived from the list of nodes and must not appear in a policy epoch")]
     LogLines,
     /// The policy names an organisation that is not in the genesis record.
-    #[error("the quorum counts {0}, which is not an organisation of this election")]
+    #[error("the quorum includes {0}, which is not an organisation of this election")]
     Organisation(String),
     /// The trust policy lists a witness key under an organisation that does not own that key.
     #[error(
-        "witness {witness} in group {organisation} is no cosigner key of a node of that organisation, nor its standby key"
+        "witness {witness} in group {organisation} is neither a cosigner key of that organisation's nodes nor its \
+         standby key"
     )]
     Witness {
         /// The organisation under which the trust policy lists the witness key.

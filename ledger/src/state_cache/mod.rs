@@ -286,7 +286,9 @@ pub enum SavedError {
         found: u32,
     },
     /// The saved state uses a rules version that this software does not support.
-    #[error("the saved state was judged by rules version {found}; this software has versions 1 to {RULES_VERSION}")]
+    #[error(
+        "the saved state was computed under rules version {found}; this software supports versions 1 to {RULES_VERSION}"
+    )]
     Rules {
         /// The rules version that the saved state uses.
         found: u32,
@@ -315,7 +317,7 @@ pub enum SavedError {
     #[error("the saved state contradicts itself: {0}")]
     Shape(String),
     /// A file of the on-disk index is missing or damaged.
-    #[error("the saved state has a shelf: {0}")]
+    #[error("part of the saved state is in an on-disk index: {0}")]
     Shelf(String),
     /// Reading failed.
     #[error("the saved state cannot be read: {0}")]

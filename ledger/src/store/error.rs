@@ -23,11 +23,12 @@ pub enum StoreError {
     },
     /// Data that was already synced to disk is corrupt. The failed operation modified nothing.
     #[error(
-        "damaged: {0}; the node must not serve from this ledger: `tamga-node repair --config FILE` repairs it from its peers"
+        "damaged: {0}; the node must not serve from this ledger: `tamga-node repair --config FILE` can repair it from \
+         its peers"
     )]
     Damaged(Fault),
     /// An earlier write or sync failed, so the state of the disk is unknown until the store is reopened.
-    #[error("the ledger takes no more writes since an earlier one failed ({first}); restart the node")]
+    #[error("the ledger no longer accepts writes because an earlier one failed ({first}); restart the node")]
     Poisoned {
         /// A description of the write or sync that failed first.
         first: String,
@@ -42,7 +43,8 @@ pub enum StoreError {
     },
     /// A confidential body is too long or has an invalid class.
     #[error(
-        "the confidential body of entry {place} of the batch cannot be kept: class {class} (1 to 15), {length} bytes (at most 262144)"
+        "the confidential body of entry {place} of the batch cannot be stored: class {class} (1 to 15), {length} bytes \
+         (at most 262144)"
     )]
     BadConfidential {
         /// The entry's zero-based index in the batch.
@@ -61,7 +63,7 @@ pub enum StoreError {
         bytes: usize,
     },
     /// The requested leaf is beyond the end of the ledger.
-    #[error("leaf {leaf} is not in this ledger of size {size}")]
+    #[error("entry {leaf} is not in this ledger of size {size}")]
     NoSuchLeaf {
         /// The requested leaf.
         leaf: u64,
@@ -100,7 +102,7 @@ pub enum StoreError {
     #[error("a checkpoint note of {0} bytes is too long to be archived; at most 65536")]
     NoteTooLong(usize),
     /// The configured segment size is out of range.
-    #[error("segments of {0} bytes cannot be: choose 4096 to 134217728")]
+    #[error("segments cannot be {0} bytes long: choose 4096 to 134217728")]
     BadSegmentBytes(u32),
     /// The ledger is full (2⁵³ − 1 entries).
     #[error(transparent)]

@@ -373,7 +373,7 @@ fn a_small_file_that_unpacks_to_a_large_one_is_refused_quickly() {
         let error = read_records(bytes, &COLUMNS).unwrap_err();
         assert!(matches!(error, TableError::TooLarge { .. }) && error.to_string().contains(what), "{error}");
     };
-    refused(&bomb, "512 MiB when it is unpacked");
+    refused(&bomb, "512 MiB when unpacked");
     let wide = ["x"; 5_000].join(";") + "\n";
     assert!(matches!(read_records(wide.as_bytes(), &COLUMNS), Err(TableError::TooLong { line: 1 })));
     // One cell that is repeated a billion times.

@@ -1,7 +1,6 @@
 //! The tables that `build.rs` generates from the PO files, and the choice of a plural form.
 
-use crate::Language;
-use std::cell::Cell;
+use crate::{Language, frozen};
 use std::fmt::Display;
 
 /// A message and its translations.
@@ -9,6 +8,8 @@ pub(crate) struct Entry {
     pub(crate) context: &'static str,
     /// The message's English text, as written in the source code.
     pub(crate) english: &'static str,
+    /// The original English text, if the source code has been reworded since (`frozen.po`).
+    pub(crate) frozen: Option<&'static str>,
     /// The placeholder whose value selects the plural form, or empty if there is none.
     count: &'static str,
     /// The plural forms for each language, in the order of [`Language::ALL`]. The list is empty for a language without
@@ -21,28 +22,6 @@ pub(crate) static ENTRIES: &[Entry] = include!(concat!(env!("OUT_DIR"), "/entrie
 
 /// The error codes in sorted order, each with its index in [`ENTRIES`].
 pub(crate) static CODES: &[(&str, usize)] = include!(concat!(env!("OUT_DIR"), "/codes.rs"));
-
-thread_local! {
-    static USES_SOURCE_ENGLISH: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Builds a message using the English text exactly as it appears in the source code, ignoring the overrides in
-/// `po/en.po`. Use this for JSON fields that programs compare.
-pub fn source_english<T>(build: impl FnOnce(Language) -> T) -> T {
-    /// A guard that restores the previous setting for English overrides (`po/en.po`), even if `build` panics.
-    struct Restore(bool);
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            USES_SOURCE_ENGLISH.set(self.0);
-        }
-    }
-    let _restore = Restore(USES_SOURCE_ENGLISH.replace(true));
-    build(Language::En)
-}
-
-pub(crate) fn keeps_source(language: Language) -> bool {
-    language == Language::En && USES_SOURCE_ENGLISH.get()
-}
 
 impl Entry {
     pub(crate) const fn find(context: &str, english: &str) -> Option<&'static Self> {
@@ -65,6 +44,12 @@ impl Entry {
         Some(&ENTRIES[CODES[found].1])
     }
 
+    /// Finds a message that has no context by its current text, or by the original one that programs send and store.
+    pub(crate) fn find_by_any_wording(english: &str) -> Option<&'static Self> {
+        let is_original = |entry: &&Self| entry.context.is_empty() && entry.frozen == Some(english);
+        Self::find("", english).or_else(|| ENTRIES.iter().find(is_original))
+    }
+
     /// Returns the translation (its last plural form, if it has several), or `None` if it is missing.
     pub(crate) const fn text(&self, language: Language) -> Option<&'static str> {
         match (self.forms[language as usize].last(), language) {
@@ -77,8 +62,8 @@ impl Entry {
     /// Selects the plural form for `values` and fills in its placeholders. A missing translation falls back to English.
     pub(crate) fn format(&self, language: Language, values: &[(&str, &dyn Display)]) -> String {
         let language = if self.text(language).is_some() { language } else { Language::En };
-        if keeps_source(language) {
-            return crate::fill(self.english, values);
+        if frozen::is_requested(language) {
+            return crate::fill(self.frozen.unwrap_or(self.english), values);
         }
         let forms = self.forms[language as usize];
         let count = values.iter().find(|(name, _)| *name == self.count).and_then(|(_, value)| parse_count(value));
@@ -131,10 +116,12 @@ const fn compare(left: &str, right: &str, equal: i8) -> i8 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::source_english;
 
     const VOTES: Entry = Entry {
         context: "",
         english: "{n} votes",
+        frozen: Some("{n} voices"),
         count: "n",
         forms: [&[], &["{n} голос", "{n} голоса", "{n} голосов"], &["{n} vote", "{n} votes"]],
     };
@@ -159,7 +146,7 @@ mod tests {
 
     #[test]
     fn source_english_formats_the_original_text_without_plural_forms() {
-        assert_eq!(source_english(|english| VOTES.format(english, &[("n", &1)])), "1 votes");
+        assert_eq!(source_english(|english| VOTES.format(english, &[("n", &1)])), "1 voices");
         assert_eq!(VOTES.format(Language::En, &[("n", &1)]), "1 vote");
     }
 }

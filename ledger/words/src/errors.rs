@@ -1,7 +1,8 @@
 //! Looks up error messages by their code.
 //!
 //! Some errors exist only as formatted English: those of the operating system or another process, and those in the
-//! `String` fields of public types. Their code is first recovered by matching the text against the catalogue.
+//! `String` fields of public types. Their code is first recovered by matching the text against the catalogue, in both
+//! the current and the original wording. The match only selects a wording and the code that is printed beside it.
 
 use crate::Language;
 use crate::catalogue::{CODES, ENTRIES, Entry};
@@ -20,7 +21,7 @@ const DEPTH_MAX: usize = 8;
 /// The translatable messages from the operating system and `tamga_platform::disk`. Other system messages stay in
 /// English.
 pub const SYSTEM: &[&str] = &[
-    "{path} has {len} bytes, more than the {max} allowed",
+    "{path} is {len} bytes long; the limit is {max}",
     "No such file or directory (os error {number})",
     "Permission denied (os error {number})",
     "File exists (os error {number})",
@@ -130,7 +131,11 @@ struct Pattern {
 
 /// The message patterns of all errors. Those with the most literal text come first, because they are the most specific.
 static PATTERNS: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
-    let mut patterns: Vec<_> = CODES.iter().map(|(code, index)| Pattern::new(code, ENTRIES[*index].english)).collect();
+    let mut patterns = Vec::new();
+    for (code, index) in CODES {
+        let entry = &ENTRIES[*index];
+        patterns.extend(entry.frozen.into_iter().chain([entry.english]).map(|template| Pattern::new(code, template)));
+    }
     patterns.sort_by_key(|pattern| std::cmp::Reverse(pattern.pieces.iter().map(|piece| piece.len()).sum::<usize>()));
     patterns
 });

@@ -4,8 +4,8 @@
 //! their code, and other messages by their English text. A missing or fuzzy translation is shown in English, and the
 //! `complete` test reports it.
 //!
-//! `po/en.po` has the English plural forms. It also rewords messages whose text in the source code cannot change,
-//! because it appears in JSON that programs compare.
+//! English is shown as written in the source code; `po/en.po` adds only error codes and plural forms. Output that
+//! programs compare keeps its original wording, which [`frozen`] provides.
 //!
 //! ```
 //! use tamga_words::{Language, say};
@@ -19,10 +19,11 @@ pub mod arguments;
 mod catalogue;
 mod compat;
 mod errors;
+pub mod frozen;
 pub mod results;
 
-pub use catalogue::source_english;
 pub use errors::{SYSTEM, error_code};
+pub use frozen::{frozen_text, source_english};
 pub use tamga_message::template::{check, fill};
 pub use tamga_message::{Message, ToMessage, message};
 
@@ -76,8 +77,7 @@ impl Language {
         }
     }
 
-    /// Translates an English text, or returns it unchanged if it has no translation. The English overrides in
-    /// `po/en.po` are not applied.
+    /// Translates an English text, or returns it unchanged if it has no translation.
     #[must_use]
     pub const fn say(self, english: &str) -> &str {
         self.say_as("", english)
@@ -102,12 +102,12 @@ impl Language {
         }
     }
 
-    /// Translates a text like [`say`](Self::say), but also applies the English overrides in `po/en.po`. Use this to
-    /// display a text that is also part of the JSON output.
+    /// Translates a text like [`say`](Self::say), but also accepts its original wording, and returns that inside
+    /// [`source_english`]. Use this for a text that is also part of the JSON output.
     #[must_use]
     pub fn localize(self, english: &str) -> &str {
-        let entry = Entry::find("", english).filter(|_| !catalogue::keeps_source(self));
-        entry.and_then(|entry| entry.text(self)).unwrap_or(english)
+        let text = |entry: &Entry| if frozen::is_requested(self) { entry.frozen } else { entry.text(self) };
+        Entry::find_by_any_wording(english).and_then(text).unwrap_or(english)
     }
 
     /// Implements [`say!`], which also checks the placeholders at compile time.

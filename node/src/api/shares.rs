@@ -7,6 +7,7 @@ use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
 use tamga_ledger::store::{Confidential, StoreError};
 use tamga_ledger::tree::TreeSize;
+use tamga_words::frozen_text;
 use tonic::{Request, Response, Status};
 
 use super::Site;
@@ -52,8 +53,10 @@ impl Shares for SharesService {
 
 fn refusal(error: &ShareRequestError) -> Status {
     match error {
-        ShareRequestError::Codec(_) | ShareRequestError::Content => Status::invalid_argument(error.to_string()),
-        _ => Status::permission_denied(error.to_string()),
+        ShareRequestError::Codec(_) | ShareRequestError::Content => {
+            Status::invalid_argument(frozen_text(&error.to_string()))
+        }
+        _ => Status::permission_denied(frozen_text(&error.to_string())),
     }
 }
 

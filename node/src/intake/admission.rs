@@ -33,6 +33,7 @@ use tamga_ledger::submission::{
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
+use tamga_words::frozen_text;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -329,7 +330,8 @@ impl Intake {
         let evidence = Arc::clone(&self.evidence);
         let submission = bytes.clone();
         self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
-        let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
+        let text =
+            format!("{} The record was not taken, so that it does not become public.", frozen_text(refusal.text()));
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
@@ -441,7 +443,7 @@ impl Intake {
                 Err((refusal, why)) => AdmissionResult::Refused {
                     author: authentic.record().author_key(),
                     code: refusal.slug(),
-                    text: format!("{} {why}", refusal.text()),
+                    text: format!("{} {why}", frozen_text(refusal.text())),
                 },
             },
             Err(rejection) => {
@@ -589,5 +591,5 @@ fn advice(rejection: &Rejection) -> String {
         "secret-in-clear" => "put voter tags and salts into the confidential body only, and make a new record",
         _ => "correct the record and sign it again",
     };
-    format!("{rejection}; {remedy}")
+    format!("{}; {remedy}", frozen_text(rejection))
 }

@@ -55,11 +55,11 @@ pub(crate) struct NewEpoch {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("cluster_epoch")]
 pub(crate) enum NotAnEpoch {
-    #[error("it is no signed record")]
+    #[error("it is not a signed record")]
     Unreadable,
-    #[error("it is a record of another election")]
+    #[error("the record belongs to another election")]
     OtherElection,
-    #[error("it is a record, but no decision about a cluster epoch")]
+    #[error("the record is not a decision about a cluster epoch")]
     OtherRecord,
     #[error(
         "the organisations that signed it do not satisfy the trust policy in force, or a signature does not verify"

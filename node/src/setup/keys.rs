@@ -57,8 +57,8 @@ pub enum KeyError {
     },
     /// A key is unencrypted although the election is a real one.
     #[error(
-        "{path} is in the clear, and this election is a real one: encrypt it with `tamga-node protect-keys {}`; keys in the \
-         clear are for tests and rehearsals", .path.parent().unwrap_or(.path).display()
+        "{path} is unencrypted, but this is a real election: encrypt it with `tamga-node protect-keys {}`; unencrypted \
+         keys are only for tests and rehearsals", .path.parent().unwrap_or(.path).display()
     )]
     Clear {
         /// The unencrypted file.
@@ -555,7 +555,7 @@ mod tests {
         assert!(error.contains("log.key"), "{error}");
         let read = || read_key(&disk, folder, Purpose::Batch, &Passphrases::nowhere()).unwrap_err().to_string();
         let error = read();
-        assert!(error.contains("holds a log key where a batch key belongs"), "{error}");
+        assert!(error.contains("holds a log key, but a batch key is needed"), "{error}");
         disk.replace(&folder.join("batch.key"), b"secret").unwrap();
         let error = read();
         assert!(error.contains("not a key file") && !error.contains("secret"), "{error}");

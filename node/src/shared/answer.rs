@@ -51,7 +51,7 @@ pub struct MissingCosigner {
 #[non_exhaustive]
 pub enum ReceiptError {
     /// No published checkpoint covers the leaf yet.
-    #[error("leaf {leaf} is not covered by a published checkpoint yet (the latest has size {published}); ask again")]
+    #[error("entry {leaf} is not covered by a published checkpoint yet (the latest has size {published}); try again")]
     NotYet {
         /// The requested leaf.
         leaf: LeafIndex,
@@ -98,8 +98,8 @@ pub enum CoreError {
     /// This node id has taken part in the cluster before, but the data folder no longer records the Raft votes that it
     /// cast or the entries that it acknowledged.
     #[error(
-        "node {node} has lived before: {what}. It must not take part under this id again: the organisations replace it by a \
-         node with a new id (docs/OPERATIONS.md, \"A disk is lost\")"
+        "node {node} has run before: {what}. It must not take part under this id again: the organisations must replace \
+         it with a node with a new id (docs/guides/operations.md, \"A disk is lost\")"
     )]
     LivedBefore {
         /// The node's id.
@@ -141,8 +141,8 @@ pub enum CoreError {
     Store(#[from] StoreError),
     /// A stored entry differs from the result of judging it again.
     #[error(
-        "ledger entry {leaf}: {what}; the ledger in this folder is not the one this node judged: \
-         `tamga-node repair --config FILE` compares it with what is published"
+        "ledger entry {leaf}: {what}; the ledger in this folder is not the one this node validated: `tamga-node repair \
+         --config FILE` compares it with what is published"
     )]
     Replay {
         /// The entry's leaf index.

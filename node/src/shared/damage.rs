@@ -39,6 +39,7 @@ pub struct LedgerDamage {
     /// The first affected leaf, if known.
     pub leaf: Option<u64>,
     /// A description of the damage.
+    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub what: String,
     /// Instructions for repairing the damage.
     pub repair: String,

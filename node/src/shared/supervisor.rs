@@ -89,6 +89,7 @@ pub struct FailedTask {
     /// How many times the task has failed.
     pub failures: u64,
     /// The most recent error.
+    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub last_failure: String,
     /// Milliseconds since the most recent failure.
     pub failed_ms: u64,

@@ -158,11 +158,7 @@ fn every_option_in_a_message_belongs_to_its_command() {
             &std::fs::read_to_string(repository().join(format!("ledger/words/po/{language}.po"))).unwrap(),
         )
     });
-    // The source text is shown unless `en.po` has another wording.
-    let reworded: BTreeSet<&String> =
-        en.iter().filter(|(.., forms)| !forms.is_empty()).map(|(_, source, _)| source).collect();
-    let sources =
-        ru.iter().filter(|(_, source, _)| !reworded.contains(source)).map(|(files, source, _)| (files, source));
+    let sources = ru.iter().map(|(files, source, _)| (files, source));
     let forms =
         ky.iter().chain(&ru).chain(&en).flat_map(|(files, _, forms)| forms.iter().map(move |form| (files, form)));
     let mut checked = 0;

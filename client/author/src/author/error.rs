@@ -12,31 +12,31 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, SIGNERS_MAX};
 #[non_exhaustive]
 pub enum AuthorError {
     /// The record exceeds the size limit.
-    #[error("the record has {bytes} bytes; at most {RECORD_BYTES_MAX} fit: split it")]
+    #[error("the record is {bytes} bytes long, and the limit is {RECORD_BYTES_MAX}: split it")]
     TooLong {
         /// The record's size in bytes.
         bytes: usize,
     },
     /// The bytes are not a valid draft.
-    #[error("this is not the draft of a record: {0}")]
+    #[error("this is not a record draft: {0}")]
     Malformed(String),
     /// The record has no signers, or too many.
-    #[error("{0} signers; a record has 1 to {SIGNERS_MAX}")]
+    #[error("{0} signers; a record must have 1 to {SIGNERS_MAX}")]
     SignerCount(usize),
     /// A key is listed twice as a signer.
-    #[error("key {0} is named twice among the signers")]
+    #[error("key {0} is listed twice among the signers")]
     SignerTwice(KeyId),
     /// The key is not one of the record's signers.
-    #[error("key {0} is not one of the record's signers; remove its share")]
+    #[error("key {0} is not one of the record's signers; remove its signature share")]
     NotASigner(KeyId),
     /// A signer has not signed yet.
     #[error("key {0} has not signed yet")]
     ShareMissing(KeyId),
     /// A signer's signature does not verify.
-    #[error("the signature of key {0} does not verify over this record; it may be of an earlier draft")]
+    #[error("the signature of key {0} does not match this record; it may be for an earlier draft")]
     ShareInvalid(KeyId),
     /// A single item of the definition, such as a constituency, is too large to fit in one record.
-    #[error("one {what} alone has {bytes} bytes, more than a definition part holds")]
+    #[error("a single {what} takes {bytes} bytes, more than fits in a definition part")]
     PartItem {
         /// The kind of item that is too large.
         what: &'static str,
@@ -53,7 +53,7 @@ pub enum AuthorError {
     #[error("trust policy: {0}")]
     Policy(String),
     /// A voter is listed more than once on one roll.
-    #[error("a voter is {times} times on the roll of station {station}")]
+    #[error("a voter appears {times} times on the roll of station {station}")]
     RollDuplicate {
         /// The number of the station whose roll has the duplicate.
         station: u32,
@@ -61,7 +61,7 @@ pub enum AuthorError {
         times: usize,
     },
     /// Too many voters for one station.
-    #[error("the roll of station {station} has {voters} voters, more than can be written")]
+    #[error("the roll of station {station} has {voters} voters, more than can be recorded")]
     RollTooLong {
         /// The number of the station whose roll is too long.
         station: u32,
@@ -77,7 +77,7 @@ pub enum AuthorError {
         form: String,
     },
     /// The protocol's lines do not match the form's.
-    #[error("line {place} of the protocol is {found:?} where form line {due:?} is due")]
+    #[error("line {place} of the protocol is {found:?}, but the form requires line {due:?}")]
     Line {
         /// The position of the mismatched form line, starting at 1.
         place: usize,
@@ -97,6 +97,6 @@ pub enum AuthorError {
     #[error("a set of drafts needs at least one record, and the same election and signers in all of them")]
     MixedSet,
     /// The protocol violates hard control relations, the mandatory arithmetic checks of its form.
-    #[error("not to be signed: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
+    #[error("do not sign: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     RelationsBroken(Vec<BrokenRelation>),
 }

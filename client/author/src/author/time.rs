@@ -27,11 +27,12 @@ pub enum TypedTime {
 pub enum TimeError {
     /// The text matches none of the accepted formats.
     #[error(
-        "a time is written 20:45, 2026-12-18 20:45 or 2026-12-18T20:45+06:00, by the clock of Bishkek unless it says otherwise"
+        "write the time as 20:45, 2026-12-18 20:45 or 2026-12-18T20:45+06:00; without an offset, Bishkek time is \
+         assumed"
     )]
     Form,
     /// The input is a number, but it is too small or too large to be a plausible timestamp.
-    #[error("{0} would be {at}: write the time as 20:45 or 2026-12-18 20:45", at = time_in_words(*.0))]
+    #[error("{0} would mean {at}: write the time as 20:45 or 2026-12-18 20:45", at = time_in_words(*.0))]
     Implausible(u64),
 }
 

@@ -54,7 +54,10 @@ pub fn read_counts(
 ) -> Result<BTreeMap<u32, CountsByConstituency>, Vec<CountsFault>> {
     let fault = |line, what: String| CountsFault { line, what };
     if bytes.len() > COUNTS_BYTES_MAX {
-        return Err(vec![fault(1, format!("{} bytes; a file of counts has at most {COUNTS_BYTES_MAX}", bytes.len()))]);
+        return Err(vec![fault(
+            1,
+            format!("{} bytes; a file of counts may have at most {COUNTS_BYTES_MAX}", bytes.len()),
+        )]);
     }
     let table = Table::open(bytes, &Format::default()).map_err(TableError::without_sheet_option);
     let mut table = table.map_err(|error| vec![fault(1, error.to_string())])?;
@@ -168,7 +171,7 @@ impl CountsReader {
         let width = (0..row.width()).rposition(|index| !row.text(index).is_empty()).map_or(0, |last| last + 1);
         let figure = |index: usize| {
             let field = row.text(index);
-            row.figure(index).map_err(|_| format!("{field:?} is not a figure"))
+            row.figure(index).map_err(|_| format!("{field:?} is not a number"))
         };
         let keys = (0..width.min(KEY_COLUMNS)).map(figure).collect::<Result<Vec<u64>, String>>()?;
         let count = |index: usize| if row.is_blank(index) { Ok(None) } else { figure(index).map(Some) };
@@ -176,12 +179,12 @@ impl CountsReader {
         let (batch, number) = match keys[..] {
             [number, batch] if self.heading.constituency_first => (batch, number),
             [batch, number] => (batch, number),
-            _ => return Err("expected batch, constituency, counts by position".to_owned()),
+            _ => return Err("expected a batch, a constituency and a count for each position".to_owned()),
         };
         let batch = u32::try_from(batch).ok().filter(|batch| (1..=BATCHES_MAX).contains(batch));
-        let batch = batch.ok_or_else(|| format!("batches have numbers from 1 to {BATCHES_MAX}"))?;
+        let batch = batch.ok_or_else(|| format!("batches are numbered from 1 to {BATCHES_MAX}"))?;
         if let Some(last) = self.batches.keys().next_back().filter(|last| **last > batch) {
-            return Err(format!("batch {batch} stands behind batch {last}"));
+            return Err(format!("batch {batch} comes after batch {last}"));
         }
         let known = u32::try_from(number).ok().and_then(|number| definition.constituency(number));
         let known = known.ok_or_else(|| format!("the election has no constituency {number}"))?;
@@ -190,7 +193,7 @@ impl CountsReader {
             return Err(format!("{count} is more than a cell can hold"));
         }
         if self.batches.entry(batch).or_default().insert(known.number, counts).is_some() {
-            return Err(format!("constituency {number} stands in batch {batch} twice"));
+            return Err(format!("constituency {number} appears twice in batch {batch}"));
         }
         let figures: Vec<Option<u64>> = cells.iter().map(|cell| cell.or(Some(0))).collect();
         for constituency in [None, Some(number)] {

@@ -45,10 +45,10 @@ pub enum HolderError {
     #[error("{0} did not sign this: it was altered, or made with another key")]
     Signature(String),
     /// Decryption failed: the key is wrong or the data was altered.
-    #[error("this key does not open it")]
+    #[error("this key cannot decrypt it")]
     NotOpened,
     /// The key does not belong to any of the holders.
-    #[error("this is the key of none of the holders: {0}")]
+    #[error("this key does not belong to any of the holders: {0}")]
     Stranger(String),
     /// The same holder appears twice.
     #[error("{0} is named twice; two different holders are needed")]

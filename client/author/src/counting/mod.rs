@@ -110,10 +110,10 @@ pub enum CountingError {
         error: CountsError,
     },
     /// The number of ballots exceeds the maximum that one cell can hold.
-    #[error("constituency {0}: more papers than a cell can state")]
+    #[error("constituency {0}: more ballots than a cell can hold")]
     Papers(u32),
     /// The unit's last batch has already been built.
-    #[error("the unit's last batch has been made already")]
+    #[error("the unit's last batch has already been created")]
     AfterLast,
     /// The counts belong to different constituencies, or mix the machine and the hand count, so they cannot be added.
     #[error("an opening of constituency {found} ({found_basis:?}) cannot be added to one of {due} ({due_basis:?})")]

@@ -48,12 +48,13 @@ pub struct Part {
 #[non_exhaustive]
 pub enum PartError {
     /// The file does not hold valid secret counts for this unit.
-    #[error("this is not the part of a unit: {0}")]
+    #[error("this is not a unit's part: {0}")]
     Malformed(String),
     /// The counts of an already committed batch have changed.
     #[error(
-        "the counts of batches 1 to {batches} are not those that were committed (constituency {constituency} differs): two \
-         commitments under one blinding would show the difference; restore the counts, or correct them in the hand count"
+        "the counts of batches 1 to {batches} differ from the committed ones (in constituency {constituency}), and two \
+         commitments with the same blinding would reveal the difference; restore the counts, or correct them in the \
+         hand count"
     )]
     Changed {
         /// The number of batches already committed.
@@ -62,7 +63,7 @@ pub enum PartError {
         constituency: u32,
     },
     /// A ballot batch was requested out of order.
-    #[error("batch {asked} is not to be made now: the part has {batches}; make them one after the other, from 1")]
+    #[error("cannot create batch {asked} now: the part has {batches}; create batches in order, starting from 1")]
     OutOfTurn {
         /// The number of the ballot batch that was requested.
         asked: u32,
@@ -71,8 +72,8 @@ pub enum PartError {
     },
     /// The secret counts do not match one of the unit's commitments in the ledger.
     #[error(
-        "it does not open what unit {unit} has committed for constituency {constituency}: make it again from the unit's seed and \
-         counts, or count the papers again"
+        "it does not open the commitment of unit {unit} for constituency {constituency}: create it again from the \
+         unit's seed and counts, or recount the ballots"
     )]
     Unopened {
         /// The unit whose commitment does not match.

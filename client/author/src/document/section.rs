@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 use toml::value::{Date, Datetime, Offset, Time};
 
 /// The message for curly quotes, which word processors substitute for plain ones.
-const TYPOGRAPHIC: &str = "typographic quotation marks: write plain ones, like \"08:00\"";
+const TYPOGRAPHIC: &str = "typographic quotation marks: use straight ones, like \"08:00\"";
 
 /// The message for a Windows path in double quotes, where TOML reads each backslash as the start of an escape.
 const BACKSLASH: &str = "a backslash in double quotation marks starts an escape: put the path in single quotation marks, \
@@ -181,7 +181,7 @@ impl<'d, 't> Section<'d, 't> {
 
     fn report_wrong_type(&self, key: &str, value: &Spanned<DeValue<'_>>, expected: &str) {
         let found = value.get_ref().type_str();
-        self.problem(&value.span(), format!("{} is {expected}, not a value of type {found}", self.key_path(key)));
+        self.problem(&value.span(), format!("{} must be {expected}, not a value of type {found}", self.key_path(key)));
     }
 
     /// Returns whether the key is present.
@@ -209,7 +209,7 @@ impl<'d, 't> Section<'d, 't> {
         match value.get_ref().as_str() {
             Some(text) => Some(WithSpan { value: text.to_owned(), span: value.span() }),
             None => {
-                self.report_wrong_type(key, value, "a text in quotation marks");
+                self.report_wrong_type(key, value, "a quoted string");
                 None
             }
         }
@@ -238,7 +238,7 @@ impl<'d, 't> Section<'d, 't> {
             Some(number) => Some(WithSpan { value: number, span: value.span() }),
             None => {
                 let what =
-                    format!("{} is {number}; it can be {} to {}", self.key_path(key), range.start(), range.end());
+                    format!("{} is {number}; it must be from {} to {}", self.key_path(key), range.start(), range.end());
                 self.problem(&value.span(), what);
                 None
             }
@@ -292,7 +292,7 @@ impl<'d, 't> Section<'d, 't> {
     /// Reads an optional timestamp such as `2025-12-01T10:00:00+06:00`, as its date, time and UTC offset in minutes.
     #[must_use]
     pub fn instant(&self, key: &str) -> Option<WithSpan<(Date, Time, i64)>> {
-        const EXPECTED: &str = "an instant like 2025-12-01T10:00:00+06:00, without quotation marks";
+        const EXPECTED: &str = "a date and time like 2025-12-01T10:00:00+06:00, without quotation marks";
         let found = self.datetime(key, EXPECTED)?;
         let Datetime { date: Some(date), time: Some(time), offset: Some(offset) } = found.value else {
             self.problem(&found.span, format!("{} is {EXPECTED}", self.key_path(key)));
@@ -313,7 +313,10 @@ impl<'d, 't> Section<'d, 't> {
             Some((_, value)) => Some(WithSpan { value: *value, span: text.span }),
             None => {
                 let known = words.iter().map(|(word, _)| format!("{word:?}")).collect::<Vec<_>>().join(", ");
-                self.problem(&text.span, format!("{} is {:?}; it can be {known}", self.key_path(key), text.value));
+                self.problem(
+                    &text.span,
+                    format!("{} is {:?}; allowed values: {known}", self.key_path(key), text.value),
+                );
                 None
             }
         }
@@ -331,7 +334,7 @@ impl<'d, 't> Section<'d, 't> {
         let value = self.take(key)?;
         let item = item_of(value);
         if item.is_none() {
-            self.report_wrong_type(key, value, "a text or a whole number");
+            self.report_wrong_type(key, value, "a string or a whole number");
         }
         item
     }
@@ -358,7 +361,7 @@ impl<'d, 't> Section<'d, 't> {
         };
         let read = list.iter().map(|value| {
             item_of(value).or_else(|| {
-                self.report_wrong_type(key, value, "a list of texts or whole numbers");
+                self.report_wrong_type(key, value, "a list of strings or whole numbers");
                 None
             })
         });
@@ -444,7 +447,11 @@ impl<'d, 't> Section<'d, 't> {
                 let mut known: Vec<&str> = read_keys.iter().map(String::as_str).collect();
                 known.sort_unstable();
                 known.dedup();
-                let what = format!("{} is unknown here; known are {}", self.key_path(&key.value), known.join(", "));
+                let what = format!(
+                    "{} is not recognised here; expected one of {}",
+                    self.key_path(&key.value),
+                    known.join(", ")
+                );
                 self.problem(&key.span, what);
             }
         }

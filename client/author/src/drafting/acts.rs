@@ -81,7 +81,9 @@ pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Re
 /// The error for a malformed act number. Unlike the ledger's rejection, it says what is allowed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("act_number")]
-#[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
+#[error(
+    "an act number must be at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the characters - / . №"
+)]
 #[non_exhaustive]
 pub struct ActNumberError;
 

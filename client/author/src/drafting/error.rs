@@ -8,7 +8,7 @@ use tamga_ledger::kinds::Title;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::Refusal;
 use tamga_verify::verify::VerifyError;
-use tamga_words::{Language, error_code, say, source_english};
+use tamga_words::{Language, error_code, say};
 
 /// The reason why a record should not be drafted. `Display` gives the English message.
 #[derive(Debug)]
@@ -200,20 +200,21 @@ impl DraftError {
             Self::Record(error) => translate(error),
             Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
             Self::DefinitionMissing => {
-                language.localize("the ledger does not have the election's whole definition").to_owned()
+                language.localize("the ledger does not have the complete election definition").to_owned()
             }
             Self::Embargo { ends_ms } => {
                 say!(language, "counts are not shown before the embargo ends: {ends}", ends = time(ends_ms))
             }
             Self::LastBatchRecorded => language
                 .localize(
-                    "the unit's last batch is in the ledger already: nothing was drafted, only the part was made again",
+                    "the unit's last batch is already in the ledger: nothing was drafted, and only the part was \
+                     recreated",
                 )
                 .to_owned(),
             Self::BatchRecorded { number, next } => say!(
                 language,
-                "batch {number} of this unit is in the ledger already, and its papers would count twice: nothing was \
-                 drafted, only the part was made again. Papers that were counted since are batch {next}",
+                "batch {number} of this unit is already in the ledger, and its ballots would be counted twice: nothing \
+                 was drafted, and only the part was recreated. Ballots counted since then belong in batch {next}",
                 number,
                 next
             ),
@@ -221,7 +222,7 @@ impl DraftError {
             Self::PartsMissing { units } => {
                 say!(language, "the parts of these units are missing: {units}", units = join(units))
             }
-            Self::NothingToSum => language.localize("no unit has a cell that is to be summed").to_owned(),
+            Self::NothingToSum => language.localize("no unit has a cell to add to the total").to_owned(),
             Self::UnknownLine { code } => say!(language, "the form has no line \"{code}\"", code = translate(code)),
             Self::RepeatedLine { code } => say!(language, "line \"{code}\" is given twice", code = translate(code)),
             Self::MissingLine { code, title } => say!(
@@ -231,23 +232,27 @@ impl DraftError {
                 title = language.select(&title.ky, &title.ru, &title.en)
             ),
             Self::RepeatedConstituency { number } => {
-                say!(language, "votes for constituency {number} are given twice, and would count once", number)
+                say!(
+                    language,
+                    "votes for constituency {number} are given twice, but would only be counted once",
+                    number
+                )
             }
             Self::TooFewBallots { ballots, minimum, constituency } => say!(
                 language,
-                "counts of {papers} papers may not be shown, only of {least} or more: give --remote {own}=… for \
-                 --counts, and 0 in the lines that tell how papers were filled in",
+                "too few ballots to show the counts ({papers}; the minimum is {least}): use --remote {own}=… instead \
+                 of --counts, and enter 0 in the lines that reveal how ballots were marked",
                 papers = ballots,
                 least = minimum,
                 own = constituency
             ),
             Self::RepeatedMember { key } => say!(language, "member {key} is named twice", key),
             Self::RepeatedRole { name } => {
-                say!(language, "a unit has one {name}: --role {name} is given twice", name = translate(name))
+                say!(language, "a unit has only one {name}, but --role {name} is given twice", name = translate(name))
             }
             Self::ActRecorded { number, leaf, id } => say!(
                 language,
-                "act {number} is already in the ledger at leaf {leaf} (record {id}). To record it again on purpose, \
+                "act {number} is already in the ledger as entry {leaf} (record {id}). To record it again on purpose, \
                  add --allow-duplicate",
                 number = translate(number),
                 leaf,
@@ -256,20 +261,23 @@ impl DraftError {
             Self::UnknownStation { number } => say!(language, "there is no station {number}", number),
             Self::ExtensionOutOfRange { station, closes_ms, until_ms } => say!(
                 language,
-                "station {number} closes at {closes}: voting can be extended to a later time, by a week at most, not to \
-                 {until}",
+                "station {number} closes at {closes}: voting cannot be extended to {until}, because the new time must \
+                 be later, by at most a week",
                 number = station,
                 closes = time(closes_ms),
                 until = time(until_ms)
             ),
             Self::ImplausibleDate { effective_ms, voting_ends_ms } => say!(
                 language,
-                "the act would hold from {at}, and voting ends at {voting}: check the date",
+                "the act would take effect at {at}, but voting ends at {voting}: check the date",
                 at = time(effective_ms),
                 voting = time(voting_ends_ms)
             ),
             Self::HoldersMissing => language
-                .localize("the Roll seal needs holders: name them with tamga record draft holders (docs/HOLDERS.md)")
+                .localize(
+                    "the Roll seal needs holders: appoint them with tamga record draft holders \
+                     (docs/guides/holders.md)",
+                )
                 .to_owned(),
             Self::HoldersUntested { organisations } => say!(
                 language,
@@ -277,12 +285,12 @@ impl DraftError {
                 names = translate(&abbreviate(organisations))
             ),
             Self::QuorumTooEarly { deadline_ms } => {
-                say!(language, "a quorum can only seal without the commission from {time} on", time = time(deadline_ms))
+                say!(language, "a quorum cannot seal without the commission before {time}", time = time(deadline_ms))
             }
             Self::VoterOnTwoRolls { station, other } => say!(
                 language,
-                "a voter to be added at station {station} stands on the roll of station {other}, and has to be struck \
-                 off there first",
+                "a voter to be added at station {station} is on the roll of station {other}, and must be removed from \
+                 it first",
                 station,
                 other
             ),
@@ -292,7 +300,7 @@ impl DraftError {
 
 impl Display for DraftError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&source_english(|english| self.message(english)))
+        formatter.write_str(&self.message(Language::En))
     }
 }
 
@@ -333,12 +341,16 @@ impl PartProblem {
         match self {
             Self::Incomplete(summary) => say!(
                 language,
-                "{path}: it is not the part of this unit's batches with the last one: {part}",
+                "{path}: this is not this unit's complete part, including the last batch: {part}",
                 path,
                 part = language.translate_error(summary)
             ),
             Self::OtherBasis => {
-                say!(language, "{file}: it is of the other count: machine and hand are summed apart", file = path)
+                say!(
+                    language,
+                    "{file}: the file belongs to the other count: machine and hand counts are added up separately",
+                    file = path
+                )
             }
             Self::CellNotRecorded(unit) => {
                 say!(language, "{file}: unit {unit} has no cell in the ledger", file = path, unit)
@@ -346,8 +358,8 @@ impl PartProblem {
             Self::CellMissing(number) => say!(language, "{path}: no cell {number}", path, number),
             Self::Mismatch { constituency, recorded, found } => say!(
                 language,
-                "{path}: it does not open what the ledger holds of constituency {number} ({papers} papers in the \
-                 ledger, {here} here)",
+                "{path}: the file does not open the ledger's commitments for constituency {number} (ballots in the \
+                 ledger: {papers}, in the file: {here})",
                 path,
                 number = constituency,
                 papers = recorded,
@@ -363,7 +375,7 @@ impl PartProblem {
 fn describe_rejection(refusal: Refusal, waiting_for: &[UnitId], language: Language) -> String {
     let code = refusal.slug();
     let text = language.localize(refusal.text());
-    let message = say!(language, "the ledger would refuse it ({code}): {text}", code, text);
+    let message = say!(language, "the ledger would reject the record ({code}): {text}", code, text);
     if waiting_for.is_empty() {
         return message;
     }

@@ -89,6 +89,6 @@ mod tests {
         // One of them is not struck off at station 8.
         changes.entry(8).or_default().removed.pop();
         let message = check_voters_on_one_roll(&changes, &recorded).unwrap_err().to_string();
-        assert!(message.contains("station 7 stands on the roll of station 8"), "{message}");
+        assert!(message.contains("station 7 is on the roll of station 8"), "{message}");
     }
 }

@@ -81,14 +81,14 @@ pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
     match lack {
         Lack::Stage { due } => {
             let seal = language.localize(stage_word(*due, Language::En));
-            say!(language, "the {seal} comes first", seal)
+            say!(language, "the {seal} must come first", seal)
         }
         Lack::RollParts { stations } => {
-            let what = language.localize("stations whose roll lacks parts").to_owned();
+            let what = language.localize("stations with an incomplete roll").to_owned();
             format!("{what}: {}", abbreviate(stations))
         }
         Lack::Hours { until_ms } => {
-            format!("{} {}", language.say_as("seal", "voting goes on until").to_owned(), time_in_words(*until_ms))
+            format!("{} {}", say!(language, "seal" => "polls are open until"), time_in_words(*until_ms))
         }
         Lack::Open { units } => {
             format!("{}: {}", language.say("units that are not closed").to_owned(), abbreviate(units))
@@ -105,14 +105,14 @@ pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
             format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate(units))
         }
         Lack::Protocols { units } => {
-            let what = language.localize("units without a protocol of the count by hand").to_owned();
+            let what = language.localize("units without a hand protocol").to_owned();
             format!("{what}: {}", abbreviate(units))
         }
         Lack::Recounts { units } => {
-            format!("{}: {}", language.localize("units that wait for a recount").to_owned(), abbreviate(units))
+            format!("{}: {}", language.localize("units awaiting a recount").to_owned(), abbreviate(units))
         }
         Lack::Totals { constituencies } => {
-            let what = language.localize("constituencies whose votes cast elsewhere are not opened").to_owned();
+            let what = language.localize("constituencies whose remote ballots have not been opened").to_owned();
             format!("{what}: {}", abbreviate(constituencies))
         }
         Lack::Cases { open } => {

@@ -15,10 +15,13 @@ pub(super) fn check(main_file: &MainFile, lists: &mut Lists, problems: &mut Prob
     check_constituencies(lists, problems);
     check_stations(lists, main_file.embargo.as_ref(), problems);
     if lists.constituencies.is_empty() && !lists.lacks_constituencies {
-        problems.add(main_file.start.problem("no constituency: write [[constituency]], or include a file that does"));
+        problems.add(
+            main_file.start.problem("no constituency is defined: add [[constituency]], or include a file that has one"),
+        );
     }
     if lists.stations.is_empty() && !lists.lacks_stations {
-        problems.add(main_file.start.problem("no station: write [[stations]], or include a file that does"));
+        problems
+            .add(main_file.start.problem("no station is defined: add [[stations]], or include a file that has them"));
     }
     if !lists.lacks_constituencies {
         check_rules(main_file, &lists.constituencies, problems);
@@ -33,7 +36,7 @@ fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency
         && rule.same_sex_max > seats
     {
         let what = format!(
-            "same_sex_max is {} and no constituency has more than {seats} seats: 0 is no rule",
+            "same_sex_max is {}, but no constituency has more than {seats} seats: use 0 to disable the rule",
             rule.same_sex_max
         );
         problems.add(at.problem(&what));
@@ -41,11 +44,12 @@ fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency
     let Some(at) = &main_file.majority else { return };
     if let Some(several) = constituencies.iter().find(|one| one.value.seats != 1) {
         let Constituency { number, seats, .. } = several.value;
-        let what = format!("a majority is for one seat, and constituency {number} has {seats} ({})", several.at);
+        let what =
+            format!("a majority rule needs a single seat, but constituency {number} has {seats} ({})", several.at);
         problems.add(at.problem(&what));
     }
     if main_file.follows.is_some() && !main_file.needs_majority() {
-        problems.add(at.problem("a second round needs no majority: who has more votes is elected"));
+        problems.add(at.problem("a second round needs no majority: the candidate with more votes is elected"));
     }
 }
 
@@ -83,10 +87,11 @@ fn check_constituencies(lists: &Lists, problems: &mut Problems) {
     for one in &lists.constituencies {
         let number = one.value.number;
         if number < due {
-            problems.add(one.at.problem(&format!("constituency {number} is there twice")));
+            problems.add(one.at.problem(&format!("constituency {number} is listed twice")));
         } else if number > due && !lists.lacks_constituencies {
-            problems
-                .add(one.at.problem(&format!("constituency {due} is missing: they are numbered from 1 without gaps")));
+            problems.add(one.at.problem(&format!(
+                "constituency {due} is missing: constituencies must be numbered from 1 without gaps"
+            )));
         }
         due = number.max(due - 1) + 1;
         if !stations.is_empty()
@@ -107,7 +112,7 @@ fn check_stations(lists: &Lists, embargo: Option<&WithLocation<u64>>, problems: 
     for one in &lists.stations {
         let Station { number, constituency, closes_ms, .. } = one.value;
         if let Some(other) = first.insert(number, &one.at) {
-            problems.add(one.at.problem(&format!("station {number} is there twice: also in {other}")));
+            problems.add(one.at.problem(&format!("station {number} is listed twice: also in {other}")));
         }
         // Report a group of stations only once.
         if constituency != 0
@@ -123,7 +128,8 @@ fn check_stations(lists: &Lists, embargo: Option<&WithLocation<u64>>, problems: 
         {
             reported_late.push(&one.at);
             let what = format!(
-                "station {number} closes after the embargo has ended ({}): counts would be shown while it votes",
+                "station {number} closes after the embargo has ended ({}): counts would be published while its polls \
+                 are open",
                 embargo.at
             );
             problems.add(one.at.problem(&what));

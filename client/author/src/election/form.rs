@@ -86,11 +86,11 @@ fn lines(file: &Section<'_, '_>) -> Vec<WithSpan<FormLine>> {
         if parse_relation(&format!("L{} = 0", code.value)).is_err() {
             section.problem(
                 &code.span,
-                format!("{:?} is no code: 1 to 16 bytes of letters, digits, full stops", code.value),
+                format!("{:?} is not a valid code: use 1 to 16 bytes of letters, digits and full stops", code.value),
             );
         }
         if seen.insert(code.value.clone(), code.span.clone()).is_some() {
-            section.problem(&code.span, format!("line {} is there twice", code.value));
+            section.problem(&code.span, format!("line {} is listed twice", code.value));
         }
         if let Some(title) = title {
             let line = FormLine { code: code.value, title, discloses: u8::from(discloses) };
@@ -124,7 +124,7 @@ fn relations(file: &Section<'_, '_>, lines: &[WithSpan<FormLine>]) -> (Vec<Relat
             break;
         }
         if named.iter().any(|other| other.code == code.value) {
-            section.problem(&code.span, format!("relation {} is there twice", code.value));
+            section.problem(&code.span, format!("relation {} is listed twice", code.value));
         }
         let Some(expression) = expression else { continue };
         // A missing `hard` has already been reported.
@@ -133,7 +133,7 @@ fn relations(file: &Section<'_, '_>, lines: &[WithSpan<FormLine>]) -> (Vec<Relat
             Err(error) => section.problem_inside(&expression.span, error.at, error.what),
             Ok(parsed) => {
                 for code in parsed.lines().filter(|code| !lines.iter().any(|line| line.value.code == **code)) {
-                    section.problem(&expression.span, format!("the form has no line {code}"));
+                    section.problem(&expression.span, format!("the form does not have line {code}"));
                 }
                 relations.push(parsed.into_relation(hard));
                 named.push(NamedRelation { code: code.value, expression: expression.value, hard });

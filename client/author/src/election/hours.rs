@@ -42,7 +42,10 @@ impl Hours {
         if let Some((opens, closes)) = read.opens.zip(read.closes)
             && opens >= closes
         {
-            file.problem(&file.text("closes").map_or_else(|| file.span(), |text| text.span), "closes before it opens");
+            file.problem(
+                &file.text("closes").map_or_else(|| file.span(), |text| text.span),
+                "the closing time must be after the opening time",
+            );
             read.closes = None;
         }
         for key in ["utc_offset", "opens", "closes"] {
@@ -56,14 +59,14 @@ impl Hours {
             let text = section.text(key)?;
             let time = time_of_day(&text.value);
             if time.is_none() {
-                section.problem(&text.span, format!("{key} is a time of day like \"08:00\""));
+                section.problem(&text.span, format!("{key} must be a time of day such as \"08:00\""));
             }
             time
         };
         let offset = section.text("utc_offset").and_then(|text| {
             let minutes = offset_minutes(&text.value);
             if minutes.is_none() {
-                section.problem(&text.span, "utc_offset is like \"+06:00\"");
+                section.problem(&text.span, "utc_offset must look like \"+06:00\"");
             }
             minutes
         });
@@ -82,7 +85,7 @@ impl Hours {
         let opens_ms = instant_ms(day, opens, offset)?;
         let closes_ms = instant_ms(day, closes, offset)?;
         if opens_ms >= closes_ms {
-            section.problem(&section.span(), "closes before it opens");
+            section.problem(&section.span(), "the closing time must be after the opening time");
             return None;
         }
         Some(PollingHours { opens_ms, closes_ms, offset_minutes: offset, stations: 0 })

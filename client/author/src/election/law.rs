@@ -157,7 +157,7 @@ fn line_error(base: &Base, constituencies: usize, forms: &[FormFile]) -> Option<
     forms.iter().find_map(|file| {
         let form = &file.form.code;
         match file.form.lines.iter().find(|line| line.code == *code) {
-            None => Some(format!("form {form} has no line {code}")),
+            None => Some(format!("form {form} does not have line {code}")),
             Some(line) if line.discloses != 0 => {
                 Some(format!("line {code} of form {form} is hidden in small units, so it cannot be a base"))
             }

@@ -75,7 +75,7 @@ impl Lists {
             self.read_station_group(&section, hours);
             self.lacks_stations |= self.stations.len() == before || self.stations.len() > STATIONS_MAX;
             if self.stations.len() > STATIONS_MAX {
-                section.problem(&section.span(), format!("an election has at most {STATIONS_MAX} stations"));
+                section.problem(&section.span(), format!("an election can have at most {STATIONS_MAX} stations"));
             }
             section.finish();
         }
@@ -95,7 +95,7 @@ impl Lists {
             one.finish();
         }
         if candidates.len() > CANDIDATES_MAX || candidates.is_empty() {
-            let what = format!("{} candidates on the ballot; 1 to {CANDIDATES_MAX} are possible", candidates.len());
+            let what = format!("{} candidates on the ballot; there must be 1 to {CANDIDATES_MAX}", candidates.len());
             section.problem(&section.span(), what);
         } else if let Some(seats) = seats.as_ref().filter(|seats| seats.value > candidates.len() as u64) {
             section.problem(&seats.span, format!("{} seats for {} candidates", seats.value, candidates.len()));
@@ -136,8 +136,8 @@ impl Lists {
         });
         if let Some(status) = status {
             if let Some(position) = section.number("position", 0..=u64::MAX) {
-                let what =
-                    "only who is registered has a position; a withdrawal after the ballots are printed is a legal act";
+                let what = "only registered candidates have a position; a withdrawal after the ballots are printed is \
+                            recorded as a legal act";
                 section.problem(&position.span, what);
             }
             let name_ru = name.map_or_else(String::new, |(_, ru)| ru);
@@ -150,8 +150,10 @@ impl Lists {
         let due = candidates.len() as u64 + 1;
         let position = section.number_due("position", 1..=CANDIDATES_MAX as u64);
         if let Some(position) = position.filter(|position| position.value != due) {
-            let what =
-                format!("position {} where {due} is due: candidates stand in the order of the ballot", position.value);
+            let what = format!(
+                "found position {} where {due} was expected: list the candidates in ballot order",
+                position.value
+            );
             section.problem(&position.span, what);
         }
         // An invalid candidate keeps their position, so that the next one is not reported as out of order.
@@ -177,7 +179,7 @@ impl Lists {
         if here.len() > 1 && !title.value.contains("{number}") {
             section.problem(
                 &title.span,
-                "stations of one group need {number} in their title, or they are all called the same",
+                "stations in a group need {number} in their title; otherwise they all get the same name",
             );
         }
         let (Some(kind), Some(voting)) = (kind, voting) else { return };
@@ -245,7 +247,7 @@ fn constituencies_of(section: &Section<'_, '_>, kind: Option<u8>) -> Vec<u32> {
         (Some(0), None) if !section.has("constituency") && !section.has("constituencies") => {
             section.problem(
                 &section.span(),
-                "ordinary stations need constituency = 5, or constituencies = \"1-30\" to take in turn",
+                "ordinary stations need constituency = 5, or constituencies = \"1-30\" to assign them in rotation",
             );
         }
         (Some(1 | 2), Some(span)) => {

@@ -116,7 +116,7 @@ impl MainFile {
 
     pub(super) fn forms(&self, files: &dyn DefinitionSource, problems: &mut Problems) -> Vec<FormFile> {
         if self.forms.is_empty() {
-            problems.add(self.start.problem("forms is missing: codes of forms that come with the program, or files"));
+            problems.add(self.start.problem("forms is missing: list the codes of built-in forms, or files"));
         }
         let mut forms: Vec<FormFile> = Vec::new();
         for (name, at) in &self.forms {
@@ -128,7 +128,7 @@ impl MainFile {
             match FormFile::parse(name, &text) {
                 Ok(form) if forms.iter().any(|one| is_same_form(one, &form)) => {
                     problems.add(
-                        at.problem(&format!("form {} version {} is there twice", form.form.code, form.form.version)),
+                        at.problem(&format!("form {} version {} is listed twice", form.form.code, form.form.version)),
                     );
                 }
                 Ok(form) => forms.push(form),
@@ -151,10 +151,13 @@ fn read_title(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<Title> 
     for (text, mark) in [&title.ky, &title.ru, &title.en].into_iter().zip(REHEARSAL_TITLES) {
         match rehearsal {
             Some(true) if !has_rehearsal_mark(text, mark) => {
-                file.problem(&place, format!("the title of a rehearsal begins with {mark:?}: {text:?} does not"));
+                file.problem(
+                    &place,
+                    format!("the title of a rehearsal must begin with {mark:?}, but {text:?} does not"),
+                );
             }
             Some(false) if has_rehearsal_mark(text, mark) => {
-                file.problem(&place, format!("a real election is not called {mark:?}"));
+                file.problem(&place, format!("the title of a real election must not begin with {mark:?}"));
             }
             _ => {}
         }
@@ -165,12 +168,13 @@ fn read_title(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<Title> 
 fn read_origin(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<String> {
     let origin = file.text_due("origin")?;
     if KeyName::new(&origin.value).is_err() {
-        file.problem(&origin.span, "an origin is like \"elections.example/2025\": no blanks, no plus");
+        file.problem(&origin.span, "origin must look like \"elections.example/2025\", without spaces or plus signs");
     }
     let marked = origin.value.starts_with(REHEARSAL_ORIGIN);
     if rehearsal.is_some_and(|rehearsal| rehearsal != marked) {
-        let what =
-            format!("the origin of a rehearsal begins with {REHEARSAL_ORIGIN:?} and that of a real election does not");
+        let what = format!(
+            "the origin of a rehearsal must begin with {REHEARSAL_ORIGIN:?}, and that of a real election must not"
+        );
         file.problem(&origin.span, what);
     }
     if is_unofficial_origin(&origin.value) != file.has("parallel") {
@@ -198,12 +202,13 @@ fn read_decree(section: &Section<'_, '_>, files: &dyn DefinitionSource) -> Optio
         (None, None) if section.has("file") || section.has("text") => None,
         _ => {
             section
-                .problem(&section.span(), "give either file or text: the act whose digests the genesis record carries");
+                .problem(&section.span(), "give either file or text: the act whose digests go into the genesis record");
             None
         }
     };
     if text.as_ref().is_some_and(|text| text.trim_ascii().is_empty()) {
-        section.problem(&section.span(), "the act's text is empty: everybody would sign the digest of nothing");
+        section
+            .problem(&section.span(), "the act's text is empty: the founders would sign the digest of an empty text");
     }
     section.finish();
     let text = text?;
@@ -220,7 +225,7 @@ fn read_embargo(file: &Section<'_, '_>) -> Option<WithLocation<u64>> {
     if embargo.is_none() && !file.has("embargo") {
         file.problem(
             &file.span(),
-            "embargo is missing: when the last station abroad closes, like 2025-12-01T10:00:00+06:00",
+            "embargo is missing: give the time when the last station abroad closes, like 2025-12-01T10:00:00+06:00",
         );
     }
     let (date, time, offset_minutes) = embargo.as_ref()?.value;
@@ -236,13 +241,13 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
     let mut official: Vec<OfficialHour> = Vec::new();
     for text in file.texts("official_hours") {
         let Some(time) = time_of_day(&text.value) else {
-            file.problem(&text.span, format!("{:?} is no time of day like \"10:00\"", text.value));
+            file.problem(&text.span, format!("{:?} is not a time of day such as \"10:00\"", text.value));
             continue;
         };
         // A missing date has already been reported.
         let Some(at_ms) = hours.at(time) else { continue };
         if official.last().is_some_and(|last| last.at_ms >= at_ms) {
-            file.problem(&text.span, format!("{} does not come after the hour before it", text.value));
+            file.problem(&text.span, format!("{} is not later than the previous hour", text.value));
         }
         if official.len() == HOURS_MAX {
             file.problem(&text.span, format!("more than {HOURS_MAX} official hours"));

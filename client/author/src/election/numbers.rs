@@ -18,7 +18,7 @@ pub(super) fn numbers(text: &str, max: u32, count_max: usize) -> Result<Vec<u32>
             None => (number(part)?, number(part)?),
         };
         if first > last {
-            return Err(format!("{first} to {last} goes backwards"));
+            return Err(format!("the range {first} to {last} is reversed"));
         }
         if all.len() + (last - first) as usize >= count_max {
             return Err(format!("more than {count_max} numbers"));

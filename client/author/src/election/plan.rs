@@ -86,7 +86,7 @@ impl ElectionPlan {
         let Some(election) = shipped_election(code) else {
             let mut problems = Problems::default();
             let nowhere = FileLocation { file: code.to_owned(), line: 1, column: 1 };
-            problems.add(nowhere.problem("no election with this code comes with the program"));
+            problems.add(nowhere.problem("there is no built-in election with this code"));
             return Err(problems);
         };
         Self::read(&election, ELECTION_FILE)
@@ -166,7 +166,8 @@ fn finish(
     let (parts, whole) = split.map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
     if parts.len() > PARTS_MAX {
         let count = parts.len();
-        let what = format!("the definition takes {count} records and a genesis record lists {PARTS_MAX}: shorten it");
+        let what =
+            format!("the definition takes {count} records, but a genesis record can list only {PARTS_MAX}: shorten it");
         problems.add(start.problem(&what));
         return None;
     }
@@ -185,7 +186,7 @@ fn finish(
         parts: parts.len(),
     };
     if let Some(what) = refusal(&file, &parts, rules_version) {
-        problems.add(start.problem(&format!("the ledger would refuse this: {what}")));
+        problems.add(start.problem(&format!("the ledger would reject this: {what}")));
     }
     Some(ElectionPlan { file, parts, definition: whole, follows: main_file.follows, notices, voting, rules_version })
 }

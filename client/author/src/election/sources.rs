@@ -41,7 +41,7 @@ impl DefinitionSource for DefinitionFolder<'_> {
 impl DefinitionSource for ShippedElection {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         let file = self.files.iter().find(|(file, _)| *file == name);
-        file.map(|(_, bytes)| bytes.to_vec()).ok_or_else(|| format!("{name} does not come with the program"))
+        file.map(|(_, bytes)| bytes.to_vec()).ok_or_else(|| format!("{name} is not built into the program"))
     }
 }
 

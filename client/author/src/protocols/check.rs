@@ -45,7 +45,7 @@ pub enum CheckError {
         error: io::Error,
     },
     /// Writing a finding to the output failed.
-    #[error("findings cannot be written: {0}")]
+    #[error("cannot write the findings: {0}")]
     Write(io::Error),
     /// The column mapping names columns that the table does not have.
     #[error(transparent)]

@@ -150,13 +150,13 @@ impl Finder<'_> {
                 let last = to.as_ref().map_or(end, |to| self.find(to));
                 let (Some(first), Some(last)) = (self.find(from), last) else { return Vec::new() };
                 if first > last {
-                    self.document.problem(&from.span, format!("column {} lies behind column {}", first + 1, last + 1));
+                    self.document.problem(&from.span, format!("column {} comes after column {}", first + 1, last + 1));
                 }
                 (first..=last).collect()
             }
             Candidates::Matching(named) => {
                 let ColumnRef::Header(pattern) = &named.column else {
-                    self.document.problem(&named.span, "matching is a text with *");
+                    self.document.problem(&named.span, "matching must be a string that contains *");
                     return Vec::new();
                 };
                 let found = places_of(self.names, &[pattern.as_str()]);

@@ -23,9 +23,9 @@ pub(super) enum MappingMismatch {
     TooLong { line: u64, max: usize },
     #[error("line {line}: the header is not {encoding}")]
     Encoding { line: u64, encoding: &'static str },
-    #[error("line {line}: the header is not UTF-8; tables of older Windows programs are \"windows-1251\"")]
+    #[error("line {line}: the header is not UTF-8; tables from older Windows programs use \"windows-1251\"")]
     NotUtf8 { line: u64 },
-    #[error("line {line} has only figures: is it a protocol? write header_rows = 0")]
+    #[error("line {line} contains only numbers; if it is a protocol, set header_rows = 0")]
     NoHeading { line: u64 },
     #[error(
         "with separator \"{said}\" the rows have {said_cells} cells, with \"{other}\" they have {cells}: write separator = \"{right}\""
@@ -33,7 +33,7 @@ pub(super) enum MappingMismatch {
     Separator { said: String, said_cells: usize, other: String, cells: usize, right: String },
     #[error("the table has none of the columns that the mapping names; line {line} is {there}")]
     OtherTable { line: u64, there: String },
-    #[error("the names of the columns stand in line {line}: write header_rows = {rows}")]
+    #[error("the column names are in line {line}: set header_rows = {rows}")]
     Lower { line: u64, rows: usize },
     #[error(
         "line {line}, column {column}: {text} may be {small} or {large}: write decimal = \"{mark}\" or thousands = \"{same}\" under [file]"

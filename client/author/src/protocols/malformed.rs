@@ -81,33 +81,33 @@ impl MalformedReason {
             }
             Self::Width { cells, due, lines } => say!(
                 language,
-                "{cells} cells where the header has {due}; the row takes {lines} lines: is a quotation mark never \
-                 closed?",
+                "{cells} cells where the header has {due}; the row spans {lines} lines: check for an unclosed \
+                 quotation mark",
                 cells,
                 due,
                 lines
             ),
             Self::TooLong { lines } => say!(
                 language,
-                "longer than {max} bytes or wider than a table may be; it takes {lines} lines: is a quotation mark \
-                 never closed? (quote = \"none\" turns them off)",
+                "longer than {max} bytes or has too many columns; it spans {lines} lines: check for an unclosed \
+                 quotation mark (quote = \"none\" disables quoting)",
                 max = ROW_BYTES_MAX,
                 lines
             ),
             Self::Undecodable { byte, encoding } => {
-                say!(language, "byte {byte} is no letter in {encoding}", byte = format_args!("{byte:#04x}"), encoding)
+                say!(language, "byte {byte} is not valid in {encoding}", byte = format_args!("{byte:#04x}"), encoding)
             }
             Self::Row(defect) => language.translate_error(&defect),
             Self::Empty => language.say("a figure is missing").to_owned(),
             Self::Blank => language.say("no figure above zero: the protocol is not filled in").to_owned(),
-            Self::Negative(text) => say!(language, "{text} is below zero", text),
+            Self::Negative(text) => say!(language, "{text} is negative", text),
             Self::NotANumber(text) => say!(language, "{text} is not a whole number", text = format_args!("{text:?}")),
-            Self::TooLarge => say!(language, "larger than {max}, the largest figure of a line", max = u32::MAX),
-            Self::NoPrecinct => language.localize("the polling station is not named").to_owned(),
+            Self::TooLarge => say!(language, "larger than {max}, the maximum for a form line", max = u32::MAX),
+            Self::NoPrecinct => language.localize("the polling station is missing").to_owned(),
             Self::DuplicatePrecinct { first } => say!(
                 language,
-                "the same polling station as in line {first}; zeros in front, case and look-alike letters do not \
-                 tell two apart",
+                "the same polling station as in line {first}; the comparison ignores leading zeros, case and \
+                 look-alike letters",
                 first
             ),
         }
@@ -116,13 +116,13 @@ impl MalformedReason {
 
 impl fmt::Display for MalformedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&tamga_words::source_english(|english| self.in_words(english)))
+        f.write_str(&self.in_words(Language::En))
     }
 }
 
-/// Serialises as the English message, regardless of the output language.
+/// Serialises as the original English message, regardless of the output language.
 impl Serialize for MalformedReason {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
+        serializer.serialize_str(&tamga_words::source_english(|english| self.in_words(english)))
     }
 }

@@ -157,14 +157,14 @@ impl Mapping {
             // If only `names_row` is given, it is the last header row.
             let rows = *self.header_rows.get_or_insert(row.value);
             if row.value > rows {
-                file.problem(&row.span, format!("names_row lies below the {rows} header rows"));
+                file.problem(&row.span, format!("names_row points past the header rows ({rows})"));
             }
         }
         if let Some(thousands) = file.text("thousands") {
             if thousands.value.chars().any(|letter| letter.is_ascii_alphanumeric() || letter == '-') {
                 file.problem(
                     &thousands.span,
-                    "thousands are letters that may stand inside a figure, for example a blank",
+                    "thousands must list the characters that may appear inside a number, such as a space",
                 );
             }
             self.thousands = thousands.value.chars().collect();
@@ -180,7 +180,8 @@ impl Mapping {
             self.unique[index] = self.identity[index].is_some();
         }
         if !identify.has("precinct") {
-            identify.problem(&identify.span(), "precinct is missing: which column names the polling station?");
+            identify
+                .problem(&identify.span(), "precinct is missing: name the column that identifies the polling station");
         }
         if identify.has("unique") {
             self.unique = [false; 4];
@@ -188,8 +189,10 @@ impl Mapping {
         for name in identify.texts("unique") {
             match IDENTITY.iter().position(|key| *key == name.value) {
                 Some(index) if self.identity[index].is_some() => self.unique[index] = true,
-                Some(_) => identify.problem(&name.span, format!("{} is mapped to no column above", name.value)),
-                None => identify.problem(&name.span, format!("{:?} is none of {}", name.value, IDENTITY.join(", "))),
+                Some(_) => identify.problem(&name.span, format!("{} is not mapped to a column above", name.value)),
+                None => {
+                    identify.problem(&name.span, format!("{:?} matches none of {}", name.value, IDENTITY.join(", ")))
+                }
             }
         }
         identify.finish();
@@ -209,12 +212,12 @@ impl Mapping {
                 lines.problem(&lines.span(), what);
             }
             if lines.has(&line.code) && is_absent {
-                lines.problem(&lines.span(), format!("line {} is mapped and listed in `absent`", line.code));
+                lines.problem(&lines.span(), format!("line {} is both mapped and listed in `absent`", line.code));
             }
             self.lines.push(column);
         }
         let known = |code: &str| form.lines.iter().any(|line| line.code == code);
-        let unknown = |code: &str| format!("form {} version {} has no line {code}", form.code, form.version);
+        let unknown = |code: &str| format!("form {} version {} does not have line {code}", form.code, form.version);
         for key in lines.keys().into_iter().chain(absent).filter(|key| !known(&key.value)) {
             lines.problem(&key.span, unknown(&key.value));
         }
@@ -247,7 +250,8 @@ impl Mapping {
             (Some(from), None) => Some(Candidates::Range { from, to }),
             (None, Some(matching)) if to.is_none() => Some(Candidates::Matching(matching)),
             _ => {
-                range.problem(&range.span(), "candidates are { from = …, to = … }, { matching = \"…*\" } or a list");
+                range
+                    .problem(&range.span(), "candidates must be { from = …, to = … }, { matching = \"…*\" } or a list");
                 None
             }
         }
@@ -262,7 +266,7 @@ impl Mapping {
         if equals.is_empty() {
             skip.problem(
                 &skip.span(),
-                "equals is missing: the texts by which such rows are known, \"*\" for any letters",
+                "equals is missing: list the texts that identify such rows (\"*\" matches any characters)",
             );
         }
         skip.finish();
@@ -305,7 +309,7 @@ impl Mapping {
                 return None;
             }
             TextOrNumber::Text(_) if self.header_rows == Some(0) => {
-                section.problem(&span, "without header rows columns have numbers, no names");
+                section.problem(&span, "without header rows, refer to columns by number, not by name");
                 return None;
             }
             TextOrNumber::Text(text) => ColumnRef::Header(text.trim().to_owned()),

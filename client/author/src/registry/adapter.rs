@@ -28,10 +28,10 @@ pub enum RegistryError {
     #[error(transparent)]
     RollFile(#[from] RollFileError),
     /// The registry behind the adapter is temporarily unavailable.
-    #[error("the registry does not answer: {0}; ask again")]
+    #[error("the registry is not responding: {0}; try again")]
     Unavailable(String),
     /// The registry refused this device.
-    #[error("the registry refuses this device: compare station, unit and key with the device's card")]
+    #[error("the registry refuses this device: check the station, unit and key against the device's card")]
     Refused,
     /// The ledger has revoked this device's key.
     #[error("the registry refuses this device because its key has been revoked; tell the commission")]

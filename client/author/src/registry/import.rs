@@ -32,10 +32,10 @@ pub enum ImportedRollError {
     #[error("the imported roll cannot be read: {0}")]
     Io(#[from] io::Error),
     /// The file is damaged, or is not an imported roll.
-    #[error("this is no imported roll, or it is damaged: {0}; import again")]
+    #[error("this is not an imported roll, or it is damaged: {0}; import the roll again")]
     Damaged(&'static str),
     /// The roll belongs to another election.
-    #[error("the imported roll is of election {found}, not of {asked}")]
+    #[error("the imported roll belongs to election {found}, not {asked}")]
     OtherElection {
         /// The id of the election that the imported roll belongs to.
         found: ElectionId,

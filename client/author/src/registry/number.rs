@@ -7,7 +7,7 @@ use zeroize::{Zeroize as _, Zeroizing};
 /// The error for text that is not a personal number. It omits the text, because error messages end up in logs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("personal_number")]
-#[error("a personal number is 14 decimal digits")]
+#[error("a personal number must have 14 digits")]
 pub struct NumberError;
 
 /// A 14-digit personal number. It is zeroed on drop and never printed.

@@ -78,14 +78,14 @@ impl RollFaultKind {
             Self::NotUtf8 => language.say("not UTF-8").to_owned(),
             Self::OneField => language.say("expected two fields: personal number, station").to_owned(),
             Self::MoreFields => language.say("more than two fields").to_owned(),
-            Self::Number => language.localize("the personal number is not 14 decimal digits").to_owned(),
-            Self::Station => language.localize("the station is not a number above zero").to_owned(),
+            Self::Number => language.localize("the personal number does not have 14 digits").to_owned(),
+            Self::Station => language.localize("the station is not a positive number").to_owned(),
             Self::UnknownStation(station) => {
                 say!(language, "station {station} has no roll in the definition", station)
             }
             Self::TwoRolls { first: 0, before, station } => say!(
                 language,
-                "the voter, at station {station} here, was imported at station {before} earlier",
+                "the voter is listed here at station {station}, but was already imported at station {before}",
                 station,
                 before
             ),
@@ -97,24 +97,24 @@ impl RollFaultKind {
             Self::NoVoters => language.say("there are no voters below the heading").to_owned(),
             Self::OtherTable => say!(
                 language,
-                "the table has other columns; two are wanted and no others: {HEADER} (personal number, number of the \
-                 station). Or say which two they are: --pin-column and --station-column",
+                "the table has unexpected columns; it must have exactly two: {HEADER} (personal number, station \
+                 number). Or choose the two with --pin-column and --station-column",
                 HEADER
             ),
             Self::NoColumns => {
-                language.localize("the heading does not have the columns that were named, each once").to_owned()
+                language.localize("each of the specified columns must appear exactly once in the heading").to_owned()
             }
             Self::Short => language
                 .localize(
-                    "the personal number has fewer than 14 digits: a spreadsheet drops zeros in front. The original \
-                     table is needed, with the numbers as text",
+                    "the personal number has fewer than 14 digits: spreadsheets drop leading zeros. Use the original \
+                     table, with the numbers stored as text",
                 )
                 .to_owned(),
-            Self::Date => language.localize("a spreadsheet has made a date of the station's number").to_owned(),
+            Self::Date => language.localize("a spreadsheet has converted the station number to a date").to_owned(),
             Self::Rounded => language
                 .localize(
-                    "a spreadsheet has cut the number's digits off: the original table is needed, with the numbers as \
-                     text",
+                    "a spreadsheet has truncated the number's digits: use the original table, with the numbers stored \
+                     as text",
                 )
                 .to_owned(),
             Self::Row(defect) => language.translate_error(&defect),
@@ -135,6 +135,6 @@ impl RollFault {
 
 impl fmt::Display for RollFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&tamga_words::source_english(|english| self.in_words(english)))
+        f.write_str(&self.in_words(Language::En))
     }
 }

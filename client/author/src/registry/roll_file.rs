@@ -50,7 +50,7 @@ pub enum RollFileError {
         error: io::Error,
     },
     /// Some lines are invalid.
-    #[error("{total} lines of the roll file are wrong, nothing was imported; {}", format_faults(.faults))]
+    #[error("nothing was imported, because the roll file has invalid lines ({total}); {}", format_faults(.faults))]
     Faults {
         /// The first [`FAULTS_LISTED_MAX`] errors, in line order.
         faults: Vec<RollFault>,

@@ -48,7 +48,10 @@ pub enum TableProblem {
     Role { line: u64, text: String },
     #[error("row {line}: the phone number is too long")]
     Phone { line: u64 },
-    #[error("row {line}: station {station} already has a member with this name")]
+    #[error(
+        "row {line}: station {station} already has a member with this name; delete a repeated row, or give namesakes \
+         their own phone numbers"
+    )]
     NameTwice { line: u64, station: u32 },
     #[error("row {line}: station {station} already has a chair or a secretary in an earlier row")]
     RoleTwice { line: u64, station: u32 },

@@ -120,14 +120,14 @@ fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failur
         [only] => Ok(only),
         [] => Err(usage_error!(
             "cli.election_missing",
-            "which election? Give --genesis with the digest from the gazette, or pin it once: tamga trust add NAME \
-             DIGEST URL"
+            "no election was given: pass --genesis with the digest from the gazette, or pin it once: tamga trust add \
+             NAME DIGEST URL"
         )),
         _ => {
             let names = pins.0.keys().cloned().collect::<Vec<_>>().join(", ");
             Err(usage_error!(
                 "cli.election_ambiguous",
-                "several elections are pinned: {names}. Say which one with --genesis NAME",
+                "several elections are pinned: {names}. Choose one with --genesis NAME",
                 names
             ))
         }

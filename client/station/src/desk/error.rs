@@ -18,7 +18,7 @@ pub enum DeskError {
     #[error(transparent)]
     Device(#[from] DeliveryError),
     /// The station journal could not be read or written.
-    #[error("the station's book: {0}")]
+    #[error("station journal: {0}")]
     Book(#[from] io::Error),
     /// The record could not be built.
     #[error(transparent)]

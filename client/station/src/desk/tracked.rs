@@ -12,6 +12,7 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_words::frozen_text;
 
 impl Desk {
     /// Signs a record about this unit. The caller must save it in the annex, the part of the station journal that holds
@@ -52,7 +53,7 @@ impl Desk {
         self.update_tracked(id, |record| {
             // A cluster recovery can reverse a verdict that has no receipt yet.
             record.leaf = None;
-            record.rejection = Some(reason);
+            record.rejection = Some(frozen_text(&reason));
         })
     }
 

@@ -111,7 +111,7 @@ pub enum EnrolmentError {
         path: PathBuf,
     },
     /// Another process holds the folder's lock.
-    #[error("another program uses {0}; stop it first")]
+    #[error("another program is using {0}; stop it first")]
     InUse(PathBuf),
     /// A file could not be read or written.
     #[error("{path}: {error}")]

@@ -47,9 +47,10 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
         (form.render_errors(language))
         @if let Some(scan) = desk.current_scan() {
             @match &scan.record.rejection {
-                Some(reason) => (error_notice(
-                    &say!(language, "The scan was rejected: {reason}", reason = language.translate_error(reason))
-                )),
+                Some(reason) => {
+                    @let reason = language.translate_error(language.localize(reason));
+                    (error_notice(&say!(language, "The scan was rejected: {reason}", reason)))
+                },
                 None if scan.is_stored => (notice(language.say("The scan has been published."))),
                 None => (notice(language.say("The scan is saved. It will be sent automatically after the protocol."))),
             }

@@ -83,7 +83,11 @@ pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup
 }
 
 pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
-    say!(language, "The scanner's counts were rejected: {reason}", reason = language.translate_error(reason))
+    say!(
+        language,
+        "The scanner's counts were rejected: {reason}",
+        reason = language.translate_error(language.localize(reason))
+    )
 }
 
 /// Renders the scanner counts that were entered, with a warning wherever they exceed the number of ballots issued.

@@ -14,6 +14,7 @@ use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
+use tamga_words::frozen_text;
 
 /// The maximum number of times that a protocol notice or cell proof is sent if nodes keep rejecting it. Retrying can
 /// help, because a node that has not yet applied a protocol rejects its cell proofs.
@@ -223,7 +224,7 @@ impl Count {
                 // A cluster recovery can reverse a verdict that has no receipt yet.
                 attachment.is_accepted = false;
                 attachment.rejections = REJECTIONS_MAX;
-                refusal.text().clone_into(&mut attachment.reason);
+                attachment.reason = frozen_text(refusal.text());
             }
         }
         attachment.record = Vec::new();

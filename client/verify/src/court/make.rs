@@ -46,13 +46,13 @@ pub enum MakeError {
     #[error(transparent)]
     Verify(#[from] VerifyError),
     /// The assembled bundle does not verify, so the source served false data. No bundle is returned.
-    #[error("what the source shows does not make a bundle that holds: {0}")]
+    #[error("cannot build a valid bundle from the source's data: {0}")]
     Court(#[from] CourtError),
     /// The published ledger has no entries about the requested station, constituency or records.
-    #[error("the published checkpoint covers nothing about that")]
+    #[error("the published checkpoint covers no entries on this subject")]
     Nothing,
     /// The request matches too many entries for one court bundle.
-    #[error("more than {ITEMS_MAX} entries are about that; ask for a station or for records")]
+    #[error("more than {ITEMS_MAX} entries concern this subject; request one station or specific records")]
     TooMany,
 }
 

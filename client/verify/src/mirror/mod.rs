@@ -76,16 +76,19 @@ pub enum MirrorError {
     #[error(transparent)]
     Verify(#[from] VerifyError),
     /// The audit found violations, so the source's data was not published.
-    #[error("the audit found {} things that do not hold; the mirror stays as it was. The first: {}", .0.findings_total, first_finding(.0))]
+    #[error(
+        "the audit found discrepancies ({}), so the mirror was not updated. The first: {}",
+        .0.findings_total, first_finding(.0)
+    )]
     Refuted(Box<Report>),
     /// Some of the source's files are missing or have extra data, but nothing contradicts what was signed.
-    #[error("not all could be checked, the mirror stays as it was. The first: {}", first_finding(.0))]
+    #[error("some checks could not be completed, so the mirror was not updated. The first: {}", first_finding(.0))]
     Incomplete(Box<Report>),
     /// A file from the source contradicts the version that the mirror has already published.
-    #[error("{0} of the source does not begin with what is published; the mirror stays as it was")]
+    #[error("the source's {0} does not extend what is already published; the mirror was not updated")]
     Rewritten(String),
     /// The source has fewer entries than the mirror.
-    #[error("the source has {there} entries, the mirror {here}: the source lags, nothing was changed")]
+    #[error("the source has {there} entries and the mirror has {here}: the source is behind, so nothing was changed")]
     Behind {
         /// The number of entries that the mirror has published.
         here: TreeSize,

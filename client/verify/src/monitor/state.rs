@@ -26,7 +26,7 @@ const HISTORY_FILE: &str = "history";
 #[non_exhaustive]
 pub enum MonitorError {
     /// One of the monitor's own files cannot be read or written.
-    #[error("{path}: {error}; the monitor's memory is not replaced by itself")]
+    #[error("{path}: {error}; the monitor's saved state is never replaced automatically")]
     Disk {
         /// The file involved.
         path: PathBuf,
@@ -34,7 +34,7 @@ pub enum MonitorError {
         error: io::Error,
     },
     /// A saved file is invalid.
-    #[error("{path}: {what}; keep the file, and begin in another folder only if you know why it is damaged")]
+    #[error("{path}: {what}; keep the file, and start again in another folder only if you know why it is damaged")]
     State {
         /// The invalid file.
         path: PathBuf,
@@ -42,7 +42,7 @@ pub enum MonitorError {
         what: String,
     },
     /// No source supplied the pinned genesis record.
-    #[error("no source gives the pinned genesis record; the last one says: {0}")]
+    #[error("no source provides the pinned genesis record; the last one reported: {0}")]
     NoGenesis(String),
     /// The genesis record in the folder is not the pinned one.
     #[error("the folder belongs to another election: {0}")]

@@ -28,7 +28,7 @@ pub enum DownloadError {
     #[error(transparent)]
     Source(#[from] SourceError),
     /// The source's checkpoint does not verify: nothing was copied.
-    #[error("the checkpoint does not verify, nothing was copied: {0}")]
+    #[error("the checkpoint failed verification, so nothing was copied: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
     /// The folder cannot be written.
     #[error("{path}: {error}")]

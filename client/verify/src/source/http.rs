@@ -6,6 +6,7 @@ use super::{
 };
 use std::io::{ErrorKind, Read as _};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::Kind;
@@ -39,6 +40,8 @@ pub struct HttpSource {
     strict: ureq::Agent,
     known: Arc<TrustedKeys>,
     base: String,
+    /// Whether the last request for a file got the problem `nothing-published`.
+    awaits_first_checkpoint: AtomicBool,
 }
 
 impl HttpSource {
@@ -64,6 +67,7 @@ impl HttpSource {
             strict: agent(base, TIMEOUT, Arc::clone(&known), true),
             known,
             base: base.trim_end_matches('/').to_owned(),
+            awaits_first_checkpoint: AtomicBool::new(false),
         })
     }
 
@@ -131,7 +135,10 @@ impl HttpSource {
     }
 
     fn fetch_path(&self, path: &str, max: u64) -> Result<FetchOutcome, SourceError> {
-        let (status, body) = self.get(path, max)?;
+        let response = self.get(path, max);
+        let is_unpublished = matches!(&response, Ok((503, body)) if is_problem(body, "nothing-published"));
+        self.awaits_first_checkpoint.store(is_unpublished, Ordering::Relaxed);
+        let (status, body) = response?;
         match status {
             200 => Ok(FetchOutcome::Found(body)),
             404 | 410 => Ok(FetchOutcome::Absent),
@@ -184,8 +191,13 @@ fn retry_delay(response: &ureq::http::Response<ureq::Body>) -> Option<Duration> 
 /// Whether an HTTP response means that the server is temporarily overloaded. A 503 status with any other cause is
 /// reported without retrying.
 fn is_busy(status: u16, body: &[u8]) -> bool {
-    let problem = || serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
-    status == 429 || (status == 503 && problem()["type"] == "urn:tamga:problem:busy")
+    status == 429 || (status == 503 && is_problem(body, "busy"))
+}
+
+/// Whether `body` is an RFC 9457 problem whose type has this slug.
+fn is_problem(body: &[u8], slug: &str) -> bool {
+    let problem = serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
+    problem["type"] == format!("urn:tamga:problem:{slug}")
 }
 
 fn too_large(place: String, max: u64) -> SourceError {
@@ -305,6 +317,10 @@ impl Source for HttpSource {
             403 | 404 | 405 | 501 => Ok(None),
             status => Err(unreadable(format!("status {status}: {}", explanation(&body)))),
         }
+    }
+
+    fn awaits_first_checkpoint(&self) -> bool {
+        self.awaits_first_checkpoint.load(Ordering::Relaxed)
     }
 
     fn recognise(&self, nodes: &Nodes) {

@@ -237,6 +237,12 @@ pub trait Source: Send + Sync {
         Ok(FetchOutcome::Absent)
     }
 
+    /// Returns whether the last file that was requested failed because the node has not published a checkpoint yet.
+    #[doc(hidden)]
+    fn awaits_first_checkpoint(&self) -> bool {
+        false
+    }
+
     /// Gives the source the verified list of nodes, so that it can recognise their TLS certificates.
     fn recognise(&self, nodes: &Nodes) {
         let _ = nodes;
@@ -283,6 +289,10 @@ impl<S: Source + ?Sized> Source for Arc<S> {
         (**self).document(digest, bytes_max)
     }
 
+    fn awaits_first_checkpoint(&self) -> bool {
+        (**self).awaits_first_checkpoint()
+    }
+
     fn recognise(&self, nodes: &Nodes) {
         (**self).recognise(nodes);
     }
@@ -313,10 +323,10 @@ pub enum SourceError {
     #[error("{0} is not there")]
     Missing(String),
     /// The server returned an HTML page or plain text instead of the requested file.
-    #[error("{0} gives a web page or a text instead of the file: the server has no such file, or hides it")]
+    #[error("{0} returned a web page or text instead of the file: the server does not have the file, or is hiding it")]
     Page(String),
     /// The file exceeds its size limit.
-    #[error("{place} has more than the {max} bytes it can have")]
+    #[error("{place} exceeds the limit of {max} bytes")]
     TooLarge {
         /// The file or address.
         place: String,
@@ -324,7 +334,7 @@ pub enum SourceError {
         max: usize,
     },
     /// The file is not public at present.
-    #[error("{place} is not public now: {what}")]
+    #[error("{place} is not currently public: {what}")]
     Withheld {
         /// The file or address.
         place: String,
@@ -356,7 +366,7 @@ pub enum SourceError {
         error: BundleError,
     },
     /// The entry bundle has fewer entries than expected.
-    #[error("{place} has {found} entries where {due} are due")]
+    #[error("{place} has {found} entries instead of {due}")]
     BundleShort {
         /// The file or address.
         place: String,
@@ -366,7 +376,7 @@ pub enum SourceError {
         due: usize,
     },
     /// The bundle has all the expected entries, followed by trailing data.
-    #[error("{place} has something behind the {due} entries that are due, for which nobody has signed")]
+    #[error("{place} has unsigned data after the expected {due} entries")]
     BundleLong {
         /// The file or address.
         place: String,

@@ -61,7 +61,7 @@ pub enum BundleFileError {
     #[error("not a proof bundle: {0}")]
     Codec(#[from] CodecError),
     /// The bundle has an unknown version.
-    #[error("proof bundle version {0} is not known here; this software reads versions 1 and 2")]
+    #[error("proof bundle version {0} is not supported; this software reads versions 1 and 2")]
     Version(u64),
     /// The receipt is malformed.
     #[error("the receipt in the bundle: {0}")]

@@ -32,7 +32,7 @@ pub enum VerifyError {
     #[error(transparent)]
     Source(#[from] SourceError),
     /// The data belongs to a validly signed election other than the pinned one.
-    #[error("this is of another election: {}, election id {found}; {pinned} was asked for", named(title, *rehearsal))]
+    #[error("this belongs to another election: {}, election id {found}; expected {pinned}", named(title, *rehearsal))]
     OtherElection {
         /// The election that was asked for.
         pinned: ElectionId,
@@ -83,7 +83,7 @@ pub enum VerifyError {
     #[error(transparent)]
     CourtFile(#[from] CourtFileError),
     /// A court bundle does not verify.
-    #[error("the court's bundle: {0}")]
+    #[error("court bundle: {0}")]
     Court(#[from] CourtError),
     /// An evidence file does not prove its claim, or cannot be verified here.
     #[error("evidence: {0}")]
@@ -91,17 +91,17 @@ pub enum VerifyError {
     /// The source's entries do not match the checkpoint. The field holds the checkpoint's size.
     #[error(
         "the source's entries do not hash to the checkpoint of size {0}: they are not what the organisations cosigned; \
-         `tamga audit` names the place"
+         `tamga audit` shows where they differ"
     )]
     OtherEntries(TreeSize),
     /// The audit's temporary file could not be read back, so later verdicts may be wrong.
-    #[error("the audit is given up: {0}; a disk that fails is no place to audit on")]
+    #[error("the audit was aborted: {0}; do not run an audit on a failing disk")]
     Scratch(String),
     /// The ledger could not be downloaded.
     #[error(transparent)]
     Download(#[from] DownloadError),
     /// The checkpoint does not cover the leaf.
-    #[error("leaf {leaf} is not covered by the published checkpoint of size {size}")]
+    #[error("entry {leaf} is not covered by the published checkpoint of size {size}")]
     NotCovered {
         /// The leaf asked for.
         leaf: LeafIndex,
@@ -117,7 +117,7 @@ pub enum VerifyError {
         size: TreeSize,
     },
     /// The entry at this leaf index contains a different record from the one requested.
-    #[error("leaf {leaf} holds record {found}, not {asked}: the source named a false leaf")]
+    #[error("entry {leaf} holds record {found}, not {asked}: the source gave a wrong entry number")]
     OtherRecord {
         /// The leaf index that was checked.
         leaf: LeafIndex,

@@ -52,37 +52,37 @@ pub enum TransitChange {
 #[non_exhaustive]
 pub enum NoReceipt {
     /// The file is empty.
-    #[error("this is no receipt: the file is empty")]
+    #[error("this is not a receipt: the file is empty")]
     Empty,
     /// The file is a truncated proof.
-    #[error("the file is cut off: the rest of the receipt is missing. Copy it again, as a file, not as text")]
+    #[error("the file is truncated: the rest of the receipt is missing. Copy it again, as a file, not as text")]
     CutOff,
     /// A program treated the binary file as text and corrupted some of its bytes.
-    #[error("the file was sent or saved as text, which has destroyed bytes of it. Copy it again, as a file")]
+    #[error("the file was sent or saved as text, which corrupted it. Copy it again, as a file")]
     Replaced,
     /// The file is an HTML page.
-    #[error("this is no receipt but a web page: the address has no such file")]
+    #[error("this is a web page, not a receipt: there is no such file at that address")]
     Page,
     /// The file is ordinary text.
-    #[error("this is no receipt but a text")]
+    #[error("this is plain text, not a receipt")]
     Text,
     /// The file is of a common type, such as a PDF or a picture.
-    #[error("this is no receipt but {0}")]
+    #[error("this is not a receipt but {0}")]
     Everyday(Everyday),
     /// The file is a signed checkpoint.
-    #[error("this is no receipt but a checkpoint: tamga checkpoint --since-file compares it with a ledger")]
+    #[error("this is a checkpoint, not a receipt: compare it with a ledger using tamga checkpoint --since-file")]
     Checkpoint,
     /// The file is an evidence file.
-    #[error("this is no receipt but evidence: tamga evidence verify reads it")]
+    #[error("this is an evidence file, not a receipt: check it with tamga evidence verify")]
     Evidence,
     /// The file is a ledger entry, usually the genesis record.
-    #[error("this is no receipt but an entry of a ledger: it is named by --genesis-file")]
+    #[error("this is a ledger entry, not a receipt: pass it with --genesis-file")]
     Entry,
     /// The file has a version that this program does not support.
-    #[error("a newer program has made this file, and this one cannot read it: {0}")]
+    #[error("this file was created by a newer version of the program; upgrade to read it: {0}")]
     Newer(String),
     /// The file is damaged or of an unknown type.
-    #[error("this is no receipt, or it was damaged: {0}")]
+    #[error("this is not a receipt, or it was damaged: {0}")]
     Other(String),
 }
 
@@ -92,19 +92,19 @@ pub enum NoReceipt {
 #[non_exhaustive]
 pub enum Everyday {
     /// An email, which may have the receipt attached.
-    #[error("a mail: save the file that is attached to it, and verify that")]
+    #[error("an email: save the attached file and verify that")]
     Mail,
     /// A PDF document.
-    #[error("a PDF document: it can show a receipt, and proves nothing")]
+    #[error("a PDF document: it may show a receipt, but it proves nothing")]
     Pdf,
     /// A photograph or a screenshot.
-    #[error("a picture: it can show a receipt, and proves nothing")]
+    #[error("an image: it may show a receipt, but it proves nothing")]
     Picture,
     /// An office document or spreadsheet.
-    #[error("a document of an office program")]
+    #[error("an office document")]
     Office,
     /// An archive or a compressed file.
-    #[error("a packed file: unpack it, and verify what is in it")]
+    #[error("an archive: extract it and verify its contents")]
     Packed,
 }
 

@@ -25,13 +25,16 @@ const BLAKE3_LINE: &str = "blake3 ";
 #[error_code("checkpoint")]
 pub enum CheckpointError {
     /// The text does not have exactly four lines.
-    #[error("a checkpoint is origin, size, SHA-256 root and a blake3 line, each ending in a newline; found {0} lines")]
+    #[error(
+        "a checkpoint consists of an origin, size, SHA-256 root and a blake3 line, each ending in a newline; found {0} \
+         lines"
+    )]
     WrongLines(usize),
     /// The origin (the log's name, on the first line) is not a valid key name.
-    #[error("line 1: the origin is 1 to 255 bytes without spaces, plus signs or control characters")]
+    #[error("line 1: the origin must be 1 to 255 bytes without spaces, plus signs or control characters")]
     BadOrigin,
     /// The checkpoint's tree size is not a decimal number, or it has a sign or leading zeros.
-    #[error("line 2: the tree size is a decimal number without sign or leading zeros")]
+    #[error("line 2: the tree size must be a decimal number without sign or leading zeros")]
     BadSize,
     /// The size exceeds the maximum tree size.
     #[error("line 2: {0}")]

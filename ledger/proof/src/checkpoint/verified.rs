@@ -19,7 +19,7 @@ pub enum CheckpointVerifyError {
     #[error("not a checkpoint of this ledger: {0}")]
     Text(#[from] CheckpointError),
     /// The checkpoint belongs to a different log.
-    #[error("the checkpoint is of log {found}, not of {expected}")]
+    #[error("the checkpoint belongs to log {found}, not {expected}")]
     OtherOrigin {
         /// The origin (log name) that the caller expected.
         expected: KeyName,
@@ -28,7 +28,7 @@ pub enum CheckpointVerifyError {
     },
     /// A signature line names a key in the policy but does not verify. C2SP signed-note requires rejecting the whole
     /// note.
-    #[error("the signature of {name}, a key of the policy, is bad: {error}")]
+    #[error("the signature of {name}, a key in the policy, is invalid: {error}")]
     BadSignature {
         /// The name of the key whose signature is invalid.
         name: KeyName,

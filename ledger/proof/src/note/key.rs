@@ -20,7 +20,7 @@ pub enum VerifierKeyError {
     #[error("a verifier key is written name+hash+base64; a plus sign is missing")]
     Shape,
     /// The key name breaks the rules of the C2SP signed-note format.
-    #[error("a key name is 1 to 255 bytes without spaces, plus signs or control characters")]
+    #[error("a key name must be 1 to 255 bytes without spaces, plus signs or control characters")]
     BadName,
     /// The `hash` part of `name+hash+key` is not 8 lower-case hexadecimal digits.
     #[error("the key hash of {name} is not 8 lower-case hexadecimal digits")]

@@ -21,7 +21,7 @@ pub const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
 #[error_code("note")]
 pub enum NoteError {
     /// The note is larger than [`NOTE_BYTES_MAX`].
-    #[error("the note has {0} bytes; at most 65536 are read")]
+    #[error("the note has {0} bytes; at most 65536 are allowed")]
     TooLarge(usize),
     /// The note is not valid UTF-8.
     #[error("the note is not valid UTF-8 from byte {0} on")]
@@ -53,7 +53,7 @@ pub enum NoteError {
         line: usize,
     },
     /// The notes to be merged have different texts.
-    #[error("the notes sign different texts; their signatures cannot be joined")]
+    #[error("the notes sign different texts; their signatures cannot be merged")]
     DifferentTexts,
 }
 

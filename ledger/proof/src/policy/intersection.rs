@@ -55,8 +55,9 @@ pub struct CounterExample {
 pub enum IntersectionError {
     /// Two quorums of the policy have too few organisations in common.
     #[error(
-        "{} and {} both satisfy the policy and share only {}: with {liars} lying organisation(s) two histories could be \
-         signed; raise the quorum", format_names(&.example.set_a), format_names(&.example.set_b), format_names(&.example.shared)
+        "{} and {} both satisfy the policy and share only {}: with {liars} dishonest organisation(s) two histories \
+         could be signed; raise the quorum",
+        format_names(&.example.set_a), format_names(&.example.set_b), format_names(&.example.shared)
     )]
     Splits {
         /// The number of dishonest organisations that the policy must tolerate.
@@ -66,9 +67,9 @@ pub enum IntersectionError {
     },
     /// A quorum of the new policy and a quorum of the old policy have too few organisations in common.
     #[error(
-        "{} satisfies the new policy, {} the one before it, and they share only {}: with {liars} lying organisation(s) two \
-         histories could be signed; change the policy in smaller steps", format_names(&.example.set_a), format_names(&.example.set_b),
-        format_names(&.example.shared)
+        "{} satisfies the new policy, {} the previous one, and they share only {}: with {liars} dishonest \
+         organisation(s) two histories could be signed; change the policy in smaller steps",
+        format_names(&.example.set_a), format_names(&.example.set_b), format_names(&.example.shared)
     )]
     SplitsFromOld {
         /// The number of dishonest organisations that the old policy tolerates.
@@ -81,7 +82,7 @@ pub enum IntersectionError {
     TooManyOrganisations(usize),
     /// No set of organisations satisfies the policy. This cannot happen for a parsed policy. The variant exists so that
     /// the quorum intersection check cannot pass merely because there are no quorums.
-    #[error("all organisations together do not satisfy the policy")]
+    #[error("the policy cannot be satisfied even by all organisations together")]
     Unsatisfiable,
 }
 

@@ -35,7 +35,7 @@ pub struct PolicyError {
 #[error_code("policy_problem")]
 pub enum PolicyProblem {
     /// The policy text as a whole exceeds the size limit.
-    #[error("the text has {0} bytes; at most 262144 are read")]
+    #[error("the text has {0} bytes; at most 262144 are allowed")]
     TooLarge(usize),
     /// The text is not valid UTF-8.
     #[error("the text is not valid UTF-8")]
@@ -53,11 +53,11 @@ pub enum PolicyProblem {
     #[error("expected: {0}")]
     Shape(&'static str),
     /// A witness's or group's name is invalid.
-    #[error("a name is 1 to 255 bytes without spaces and control characters, and not \"none\"")]
+    #[error("a name must be 1 to 255 bytes without spaces or control characters, and not \"none\"")]
     BadName,
     /// An organisation's name would be read as a keyword by third-party parsers.
     #[error(
-        "no organisation may be called {0:?}: readers of trust policies take log, witness, group, quorum, any and all for keywords"
+        "no organisation may be called {0:?}: log, witness, group, quorum, any and all are keywords in trust policies"
     )]
     Keyword(String),
     /// A URL is too long.
@@ -75,16 +75,16 @@ pub enum PolicyProblem {
         actual: u8,
     },
     /// The same public key appears on two lines.
-    #[error("this public key stands in an earlier line too; a key has one purpose and one name")]
+    #[error("this public key already appears in an earlier line; a key has one purpose and one name")]
     DuplicateKey,
     /// The same name is defined twice.
-    #[error("the name {0} is defined in an earlier line too")]
+    #[error("the name {0} is already defined in an earlier line")]
     DuplicateName(Name),
     /// A name is used before it is defined.
     #[error("the name {0} is not defined in an earlier line")]
     UnknownName(String),
     /// A member is listed in two groups, or twice in one group.
-    #[error("{0} is a member of a group already; it may count in one way only")]
+    #[error("{0} is already a member of a group; it may count only once")]
     MemberTwice(Name),
     /// The threshold is not `any`, `all` or a number from 1 to the number of members.
     #[error("the threshold must be any, all or a decimal number from 1 to the number of members, {members}")]
@@ -96,7 +96,7 @@ pub enum PolicyProblem {
     #[error("more than {0} lines of this kind")]
     TooMany(usize),
     /// The policy has more than one `quorum` line.
-    #[error("there is a quorum line already")]
+    #[error("there is already a quorum line")]
     SecondQuorum,
     /// The policy has no `quorum` line.
     #[error("the text has no quorum line")]

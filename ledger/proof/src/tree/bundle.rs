@@ -11,13 +11,13 @@ pub const ENTRY_BYTES_MAX: usize = u16::MAX as usize;
 #[error_code("entry_bundle")]
 pub enum BundleError {
     /// The bundle has more than 256 entries.
-    #[error("an entry bundle holds at most 256 entries; there are more, from byte {at} on")]
+    #[error("an entry bundle holds at most 256 entries; the extra entries start from byte {at}")]
     TooManyEntries {
         /// The offset at which the 257th entry would start.
         at: usize,
     },
     /// An entry is longer than [`ENTRY_BYTES_MAX`].
-    #[error("entry {place} of the bundle has {length} bytes; a bundle carries at most 65535 an entry")]
+    #[error("entry {place} of the bundle has {length} bytes; the limit is 65535 per entry")]
     EntryTooLong {
         /// The entry's zero-based index in the bundle.
         place: usize,

@@ -51,7 +51,7 @@ pub enum FrontierError {
         actual: usize,
     },
     /// The input has an invalid length. It must consist of an 8-byte tree size and a whole number of 32-byte hashes.
-    #[error("{0} bytes are not a stored frontier: 8 bytes of size and 32 bytes a hash were expected")]
+    #[error("{0} bytes are not a stored frontier: 8 bytes of size and 32 bytes per hash were expected")]
     WrongLength(usize),
     /// The encoded tree size exceeds the maximum.
     #[error(transparent)]

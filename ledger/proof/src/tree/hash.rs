@@ -19,13 +19,13 @@ pub struct Hash([u8; 32]);
 #[error_code("hash_parse")]
 pub enum HashParseError {
     /// Not 64 lower-case hexadecimal digits.
-    #[error("a hash is written as 64 lower-case hexadecimal digits; these {length} bytes are not that")]
+    #[error("a hash must be 64 lower-case hexadecimal digits; these {length} bytes are not")]
     NotHex {
         /// The length of the input, in bytes.
         length: usize,
     },
     /// The input is not the canonical base64 encoding of 32 bytes.
-    #[error("a hash in a checkpoint is the padded base64 (RFC 4648 §4) of 32 bytes; these {length} bytes are not that")]
+    #[error("a hash in a checkpoint must be the padded base64 (RFC 4648 §4) of 32 bytes; these {length} bytes are not")]
     NotBase64 {
         /// The length of the input, in bytes.
         length: usize,

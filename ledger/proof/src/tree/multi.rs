@@ -28,7 +28,7 @@ pub struct MultiProof<H> {
 #[error_code("multi_proof")]
 pub enum MultiProofError {
     /// The list of leaves is empty or not in ascending order.
-    #[error("the leaves are not one or more in ascending order")]
+    #[error("the list of leaves is empty or not in ascending order")]
     NotAscending,
     /// A leaf is outside the tree, or the computed root is wrong.
     #[error(transparent)]

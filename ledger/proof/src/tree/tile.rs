@@ -32,7 +32,7 @@ pub enum TileError {
         shown: String,
     },
     /// The tile's length in bytes does not match the number of hashes that its path states.
-    #[error("{path} has {expected} bytes, but {actual} were given")]
+    #[error("{path} must have {expected} bytes, but {actual} were given")]
     WrongLength {
         /// The tile's path.
         path: TilePath,

@@ -293,7 +293,7 @@ pub enum RepairError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// No peer supplied the required data.
-    #[error("{asked} cannot be had from any peer: {}", reasons(.refusals))]
+    #[error("no peer can provide {asked}: {}", reasons(.refusals))]
     NoPeer {
         /// A description of the data that no peer supplied.
         asked: String,
@@ -302,15 +302,15 @@ pub enum RepairError {
     },
     /// Entries are damaged, and there is no published checkpoint to verify replacements against.
     #[error(
-        "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to prove them against"
+        "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to verify them \
+         against"
     )]
     NothingPublished,
     /// Neither the peers nor the Raft log can replace the damaged data. Either no published checkpoint covers the
     /// damaged entries, or the end of the last segment is missing.
     #[error(
-        "the ledger is damaged at leaf {leaf} in a way that other nodes cannot make good (the newest published \
-         checkpoint has size {proven}), and cannot be cut there: {why}. This node has to be built again under a new \
-         node id"
+        "the ledger is damaged at entry {leaf} in a way that other nodes cannot repair (the latest published \
+         checkpoint has size {proven}), and it cannot be truncated there: {why}. Rebuild this node under a new node id"
     )]
     BeyondProof {
         /// First damaged leaf.
@@ -322,7 +322,7 @@ pub enum RepairError {
     },
     /// A damaged file held information that no other node has. This error is currently never returned: the only such
     /// files are the markers of erased confidential bodies, and those can be rebuilt locally.
-    #[error("{path} is damaged, and nobody else knows what stood in it: {what}")]
+    #[error("{path} is damaged, and no other node has its contents: {what}")]
     OwnDecision {
         /// The damaged file.
         path: PathBuf,
@@ -330,7 +330,7 @@ pub enum RepairError {
         what: String,
     },
     /// The final check still found faults. The repairs that were made are kept.
-    #[error("after the repair {} faults are left, the first: {}", .0.faults_total, first(.0))]
+    #[error("damage remains after the repair (errors: {}); the first: {}", .0.faults_total, first(.0))]
     FaultsLeft(Box<FsckReport>),
 }
 

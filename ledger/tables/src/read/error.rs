@@ -11,7 +11,7 @@ pub enum Measure {
     #[error("MiB")]
     Size,
     /// The limit on the workbook's decompressed size.
-    #[error("MiB when it is unpacked")]
+    #[error("MiB when unpacked")]
     Unpacked,
     /// The limit on the number of cells in a workbook. Empty cells between filled ones count towards it.
     #[error("cells")]
@@ -20,7 +20,7 @@ pub enum Measure {
     #[error("columns")]
     Columns,
     /// The limit on the number of strings or styles in a workbook.
-    #[error("texts")]
+    #[error("strings")]
     Texts,
 }
 
@@ -109,10 +109,12 @@ pub enum TableError {
     #[error("the table has no rows below its heading")]
     NoRows,
     /// The file is UTF-16, but another encoding was specified.
-    #[error("the file is UTF-16, and the mapping says something else: leave encoding out of it")]
+    #[error("the file is UTF-16, but the mapping specifies another encoding: remove encoding from the mapping")]
     Utf16,
     /// The file starts with a UTF-8 byte order mark, but another encoding was specified.
-    #[error("the file begins with the mark of UTF-8, and the mapping says windows-1251: write encoding = \"utf-8\"")]
+    #[error(
+        "the file begins with a UTF-8 byte order mark, but the mapping says windows-1251: write encoding = \"utf-8\""
+    )]
     Utf8,
     /// The workbook cannot be parsed.
     #[error("the file is a spreadsheet or an archive that cannot be read ({why}): save the sheet as CSV")]
@@ -124,15 +126,14 @@ pub enum TableError {
     #[error("the file is an old spreadsheet (.xls): save it as .xlsx or as CSV")]
     OldBook,
     /// The workbook is password-protected.
-    #[error("the workbook has a password: save it without one")]
+    #[error("the workbook is password-protected: save it without a password")]
     Locked,
     /// The file is a text document, a PDF, an image, or a web page without a table.
-    #[error("the file is no table: put the table into a spreadsheet, and save that as .xlsx")]
+    #[error("the file is not a table: copy the table into a spreadsheet and save it as .xlsx")]
     NoTable,
     /// Several sheets contain data, and none was selected.
     #[error(
-        "the workbook has several sheets with cells ({names}): name the one that is meant with --sheet, or save it in a \
-         file of its own"
+        "the workbook has several non-empty sheets ({names}): choose one with --sheet, or save it as a separate file"
     )]
     Sheets {
         /// The names of the sheets that contain data.
@@ -147,7 +148,7 @@ pub enum TableError {
         names: String,
     },
     /// A sheet was requested, but the file is plain text.
-    #[error("the file is no workbook: it has no sheet “{name}”")]
+    #[error("the file is not a workbook, so it has no sheet “{name}”")]
     NoSheets {
         /// The requested sheet name.
         name: String,
@@ -184,14 +185,15 @@ pub enum TableError {
     },
     /// A row is too long, typically because of an unclosed quotation mark.
     #[error(
-        "line {line}: the row has more than {ROW_BYTES_MAX} bytes or {COLUMNS_MAX} columns: is a quotation mark never closed?"
+        "line {line}: the row has more than {ROW_BYTES_MAX} bytes or {COLUMNS_MAX} columns: check for an unclosed \
+         quotation mark"
     )]
     TooLong {
         /// The line on which the row starts.
         line: u64,
     },
     /// One of the imported columns contains a formula error.
-    #[error("line {line}: {text} stands there instead of a formula's value: mend the formula and save the table again")]
+    #[error("line {line}: found {text} instead of a formula's value: fix the formula and save the table again")]
     Formula {
         /// The line number of the row with the formula error.
         line: u64,
@@ -199,7 +201,7 @@ pub enum TableError {
         text: String,
     },
     /// A row contains bytes that are invalid in the table's encoding.
-    #[error("line {line}: a byte is no letter in {encoding}: tables of two encodings were put together")]
+    #[error("line {line}: a byte is not valid in {encoding}: tables with two different encodings were combined")]
     Undecodable {
         /// The line number of the row that cannot be decoded.
         line: u64,

@@ -19,19 +19,19 @@ pub enum NotWhole {
     #[error("a figure is missing")]
     Empty,
     /// The number is negative.
-    #[error("the figure is below zero")]
+    #[error("the figure is negative")]
     Negative,
     /// The number has a fractional part, as in `1.5`.
     #[error("the figure has a fraction")]
     Fraction,
     /// Scientific notation has dropped digits, as in `1.2E+13`.
-    #[error("a spreadsheet has cut the number's digits off")]
+    #[error("a spreadsheet has truncated the number's digits")]
     Rounded,
     /// The cell is a date, such as `01.апр` or `2025-04-01`.
-    #[error("a spreadsheet has made a date of it")]
+    #[error("a spreadsheet has converted it to a date")]
     Date,
     /// The number is ambiguous, like `1,000`, and no other cell in the column shows what the separator means.
-    #[error("it may be {small} or {large}: write it without a mark")]
+    #[error("it may be {small} or {large}: write it without a separator")]
     Either {
         /// The value if the comma or point is a decimal separator.
         small: u64,

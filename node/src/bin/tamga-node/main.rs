@@ -296,7 +296,7 @@ fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases)
     } else {
         println!("{}", report.to_string().trim_end());
     }
-    let why = || report.error.clone().unwrap_or_else(|| "something is damaged".to_owned());
+    let why = || report.error.clone().unwrap_or_else(|| "damage was found".to_owned());
     match report.outcome {
         Outcome::Sound | Outcome::Repaired => Ok(()),
         Outcome::Damaged | Outcome::Failed => Err((FAILED, why())),
@@ -348,16 +348,17 @@ fn recover_node(path: &Path, decision: &Path, json: bool, passphrases: Passphras
     }
     println!("node {} is in cluster epoch {}, at size {}", done.node, done.cluster_epoch, done.size);
     println!(
-        "  {} entries behind that size are given up; {} records are submitted again, {} cannot be",
+        "  entries discarded beyond that size: {}; records resubmitted: {}; records that cannot be resubmitted: {}",
         done.entries_given_up, done.resubmitted, done.not_resubmitted
     );
     for one in &done.silenced {
         println!(
-            "  key {} has cosigned size {}: it signs nothing any more; give this node another one (tamga record draft governance rotate)",
+            "  key {} has cosigned size {}: it will never sign again; give this node a new key (tamga record draft \
+             governance rotate)",
             one.key, one.size
         );
     }
-    println!("  ledger and log of before are in {}", done.kept_in.display());
+    println!("  the previous ledger and Raft log are in {}", done.kept_in.display());
     Ok(())
 }
 
@@ -459,7 +460,8 @@ fn cosigner_name_of(organisation: &str, node: u32, standby: bool) -> String {
 fn standby_key(folder: &Path, passphrases: &Passphrases) -> Result<SigningKey, Failure> {
     let key = read_key(&OsDisk, folder, Purpose::Standby, passphrases);
     let tamga_keys::Key::Memory(key) = key.map_err(|error| failure(MISUSED)(&error))? else {
-        let what = "a standby key in a device is not copied: let cosigner.key name the device, and make public.json with show-keys";
+        let what = "a standby key in a device cannot be copied: point cosigner.key at the device, and create \
+                    public.json with show-keys";
         return Err((MISUSED, what.to_owned()));
     };
     Ok(*key)
@@ -564,16 +566,16 @@ fn erase_bodies(path: &Path, shares: bool) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     let erase_class = if shares { erase_shares } else { erase };
     let bytes = erase_class(Arc::new(OsDisk), &config.data_dir).map_err(|error| failure(FAILED)(&error))?;
-    println!("erased {bytes} bytes of confidential bodies; entries, trees and checkpoints are as they were");
+    println!("erased {bytes} bytes of confidential bodies; entries, trees and checkpoints are unchanged");
     if holds_shares(&OsDisk, &config.data_dir) {
         println!("NOT erased: the encrypted shares of hidden cells; erase them with --shares");
     }
     for path in not_erased(&OsDisk, &config.data_dir) {
         if path.ends_with("evidence") {
-            println!("NOT erased, may hold some of them: {}; delete it once no court needs it", path.display());
+            println!("NOT erased, may contain some of them: {}; delete it once no court needs it", path.display());
         } else {
             println!(
-                "NOT erased, may hold some of them: {}; delete it once this node never runs again",
+                "NOT erased, may contain some of them: {}; delete it once this node is permanently retired",
                 path.display()
             );
         }
@@ -587,7 +589,10 @@ fn check_ledger(folder: &Path) -> Result<(), Failure> {
     let roots = report.head.roots;
     println!("entries {}\nsha256 {}\nblake3 {}", report.head.size, roots.sha256, roots.blake3);
     if report.torn_bytes > 0 {
-        println!("{} bytes of an unfinished append: no fault, cut at the next start", report.torn_bytes);
+        println!(
+            "{} bytes of an unfinished append: not an error; they will be truncated at the next start",
+            report.torn_bytes
+        );
     }
     for fault in &report.faults {
         println!("FAULT {fault}");
@@ -595,7 +600,8 @@ fn check_ledger(folder: &Path) -> Result<(), Failure> {
     match report.faults_total {
         0 => Ok(()),
         faults => {
-            let what = format!("{faults} faults; `tamga-node repair --config FILE` repairs this ledger from its peers");
+            let what =
+                format!("errors: {faults}; `tamga-node repair --config FILE` can repair this ledger from its peers");
             Err((FAILED, what))
         }
     }

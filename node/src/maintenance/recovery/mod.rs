@@ -87,7 +87,7 @@ pub enum RecoverError {
     #[error(transparent)]
     Trust(#[from] TrustError),
     /// The Raft log could not be read or created.
-    #[error("the log: {0}")]
+    #[error("the Raft log: {0}")]
     Log(String),
     /// The organisations' recovery decision is invalid or does not apply to this node.
     #[error("{0}")]

@@ -75,7 +75,7 @@ pub enum RepairCommandError {
     #[error(transparent)]
     Setup(#[from] RunError),
     /// Another process uses the folder.
-    #[error("{0} is in use: stop the node first, a running node is not repaired")]
+    #[error("{0} is in use: stop the node first; a running node cannot be repaired")]
     Running(PathBuf),
     /// The folder cannot be locked.
     #[error("cannot lock {path}: {source}")]
@@ -349,7 +349,7 @@ pub(crate) enum RepairFailure {
     NewIdentity(#[from] NewIdentity),
     #[error(transparent)]
     Start(#[from] CoreError),
-    #[error("after the repair the log is still damaged: {0}")]
+    #[error("the Raft log is still damaged after the repair: {0}")]
     LogStill(String),
     #[error("the outbox: {0}")]
     Outbox(#[from] std::io::Error),

@@ -8,6 +8,7 @@ use tamga_consensus::{LogRemedy, LogReport};
 use tamga_ledger::store::repair::{Refusal, RepairSummary};
 use tamga_ledger::store::{Fault, FsckReport};
 use tamga_ledger::tree::TreeHead;
+use tamga_words::frozen_text;
 
 use super::RepairFailure;
 use crate::shared::outbox;
@@ -38,6 +39,7 @@ pub struct Report {
     /// The overall outcome.
     pub outcome: Outcome,
     /// Why the repair failed, if it did.
+    #[serde(serialize_with = "tamga_words::frozen::serialize_option")]
     pub error: Option<String>,
     /// The peers from which the repair could request data.
     pub peers: Vec<String>,
@@ -61,6 +63,7 @@ pub struct FaultView {
     /// The first affected leaf, if known.
     pub leaf: Option<u64>,
     /// A description of the damage.
+    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub what: String,
 }
 
@@ -124,7 +127,7 @@ impl OutboxView {
             path: damage.path.clone(),
             offset: damage.place.start as u64,
             leaf: None,
-            what: format!("{} bytes that held promised records are not what was written", damage.place.len()),
+            what: format!("{} bytes that held promised records are corrupt", damage.place.len()),
         };
         self.faults = damages.iter().map(view).collect();
     }
@@ -133,8 +136,8 @@ impl OutboxView {
         let view = |one: &outbox::SegmentRepair| FileView {
             path: PathBuf::from(&one.name),
             done: format!(
-                "{} records are kept; what {} places held is LOST here: a holder of this node's promise without a receipt \
-                 has to submit the record again, as devices do by themselves",
+                "records kept: {}; damaged regions whose contents are LOST on this node: {}. Anyone who has this \
+                 node's promise but no receipt must submit the record again; devices do so automatically",
                 one.kept, one.lost
             ),
         };
@@ -181,7 +184,7 @@ impl LedgerView {
     pub(super) fn proof(&mut self, head: Option<TreeHead>, refusals: &[Refusal]) {
         self.proven_by_size = head.map(|head| head.size.get());
         self.proven_by_sha256 = head.map(|head| head.roots.sha256.to_base64());
-        self.refusals = refusals.iter().map(ToString::to_string).collect();
+        self.refusals = refusals.iter().map(|refusal| frozen_text(&refusal.to_string())).collect();
     }
 
     pub(super) fn record_repair(&mut self, done: &RepairSummary) {
@@ -208,9 +211,10 @@ impl LogView {
     pub(super) fn remedy(&mut self, remedy: &LogRemedy) {
         self.remedy = match remedy {
             LogRemedy::Nothing => None,
-            LogRemedy::InPlace(places) => Some(format!("{places} places put right, byte for byte")),
+            LogRemedy::InPlace(places) => Some(format!("damaged regions restored byte for byte: {places}")),
             LogRemedy::BeginBehind { purge, kept } => Some(format!(
-                "entries up to {purge} leave the log, since the ledger has applied them; {kept} behind it stay"
+                "entries up to {purge} are removed from the Raft log, since the ledger has applied them; later entries \
+                 kept: {kept}"
             )),
         };
     }
@@ -232,7 +236,7 @@ impl fmt::Display for Report {
         let Self { ledger, log, outbox, .. } = self;
         ledger.faults.iter().try_for_each(|fault| writeln!(f, "DAMAGED {fault}"))?;
         if ledger.faults_total > ledger.faults.len() as u64 {
-            writeln!(f, "… {} faults in the ledger altogether", ledger.faults_total)?;
+            writeln!(f, "… total errors in the ledger: {}", ledger.faults_total)?;
         }
         log.faults.iter().chain(&outbox.faults).try_for_each(|fault| writeln!(f, "DAMAGED {fault}"))?;
         ledger.refusals.iter().try_for_each(|refusal| writeln!(f, "NOT USED {refusal}"))?;
@@ -242,7 +246,7 @@ impl fmt::Display for Report {
         let mut files = ledger.files.iter().chain(&outbox.files);
         files.try_for_each(|file| writeln!(f, "REPAIRED {}: {}", file.path.display(), file.done))?;
         if ledger.tiles > 0 {
-            writeln!(f, "REPAIRED {} tiles, computed again", ledger.tiles)?;
+            writeln!(f, "REPAIRED {} tiles, recomputed", ledger.tiles)?;
         }
         if ledger.leaves_fetched + ledger.bodies_fetched > 0 {
             let leaves = ledger.leaves_fetched;
@@ -250,7 +254,7 @@ impl fmt::Display for Report {
             writeln!(f, "from peers: {leaves} entries, {bodies} confidential bodies, each proven")?;
         }
         if let Some(size) = ledger.cut_to {
-            writeln!(f, "cut to {size} entries; the log applies the rest again at the next start")?;
+            writeln!(f, "truncated to {size} entries; the rest will be replayed from the Raft log at the next start")?;
         }
         if let Some(remedy) = &log.remedy {
             let word = if self.dry_run { "would be repaired" } else { "repaired" };

@@ -21,7 +21,7 @@ pub(super) fn describe_draft(
     let decree = &election.decree;
     let mut lines = vec![
         if election.real == 0 {
-            language.localize("A REHEARSAL: no vote counts")
+            language.localize("A REHEARSAL: votes do not count")
         } else if definition.is_parallel() {
             language.say("AN UNOFFICIAL COUNT: it decides no election")
         } else {
@@ -65,7 +65,10 @@ pub(super) fn describe_draft(
     if definition.needs_majority() && !definition.has_choices() {
         lines.push(
             language
-                .localize("a seat needs more than half of all who take part; otherwise two go on to a second round")
+                .localize(
+                    "a seat requires the votes of more than half of all who take part; otherwise two candidates \
+                     advance to a second round",
+                )
                 .to_owned(),
         );
     }
@@ -77,7 +80,12 @@ pub(super) fn describe_draft(
     let stations = || definition.stations().values();
     let opens = stations().map(|station| station.opens_ms).min().map_or_else(String::new, format_time);
     let closes = stations().map(|station| station.closes_ms).max().map_or_else(String::new, format_time);
-    lines.push(say!(language, "the first polling place opens {opens}, the last one closes {closes}", opens, closes));
+    lines.push(say!(
+        language,
+        "the first polling station opens at {opens}, and the last closes at {closes}",
+        opens,
+        closes
+    ));
     let hours = election.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
     lines.push(say!(language, "turnout is announced at {hours}", hours));
     let embargo = format_time(election.embargo_ms);
@@ -93,8 +101,9 @@ pub(super) fn describe_draft(
     let months = election.retention_months;
     lines.push(say!(
         language,
-        "checkpoints every {interval} ms; cells below {cell} papers stay closed; attestations hold {validity} ms; \
-         {members} members sign; at most {offline} offline identifications; bodies are kept {months} months",
+        "checkpoints every {interval} ms; cells with fewer than {cell} ballots stay hidden; attestations are valid for \
+         {validity} ms; member signatures required: {members}; at most {offline} offline identifications; confidential \
+         bodies are kept for {months} months",
         interval,
         cell,
         validity,

@@ -22,13 +22,15 @@ pub enum CeremonyError {
     #[error(transparent)]
     Author(#[from] AuthorError),
     /// An organisation in the draft does not match its card.
-    #[error("DO NOT SIGN: the draft lists {organisation} with other keys, nodes or titles than the card you hold")]
+    #[error(
+        "DO NOT SIGN: the draft lists {organisation} with keys, nodes or titles that differ from your copy of its card"
+    )]
     OtherKeys {
         /// The organisation's name.
         organisation: String,
     },
     /// The number of organisations in the draft differs from the number of cards.
-    #[error("DO NOT SIGN: the draft lists {drafted} organisations, and you hold {held} cards")]
+    #[error("DO NOT SIGN: the draft lists {drafted} organisations, but you have {held} cards")]
     OtherCount {
         /// The number of organisations in the draft.
         drafted: usize,
@@ -37,15 +39,14 @@ pub enum CeremonyError {
     },
     /// The draft lists definition parts that differ from the reviewer's own copies.
     #[error(
-        "DO NOT SIGN: the draft names other definition parts than those you hold (constituencies, candidates, \
-         stations, forms)"
+        "DO NOT SIGN: the definition parts in the draft differ from yours (constituencies, candidates, stations, forms)"
     )]
     OtherParts,
     /// The trust policy is not the standard one for the listed organisations.
     #[error("DO NOT SIGN: the draft's trust policy is not \"any k of these organisations, each by any of its keys\"")]
     OtherPolicy,
     /// The embargo ends before the last station closes, so counts could be published during voting.
-    #[error("DO NOT SIGN: counts may be shown from {embargo} on, and station {station} closes at {closes}")]
+    #[error("DO NOT SIGN: counts may be published from {embargo}, but station {station} closes at {closes}")]
     CountsWhileVoting {
         /// When the embargo ends, in UTC.
         embargo: String,
@@ -55,12 +56,13 @@ pub enum CeremonyError {
         closes: String,
     },
     /// A value in the draft differs from the election's definition.
-    #[error("DO NOT SIGN: {}", tamga_words::source_english(|english| Contradiction::in_words(.0, english)))]
+    #[error("DO NOT SIGN: {}", Contradiction::in_words(.0, tamga_words::Language::En))]
     Contradiction(Contradiction),
     /// The definition requires a majority to win a seat, but the chosen rules version does not support such a
     /// requirement.
     #[error(
-        "DO NOT SIGN: a seat needs a majority, which version {0} of the rules does not know: found it with --rules 2"
+        "DO NOT SIGN: a seat requires a majority, which rules version {0} does not support: found the election with \
+         --rules 2"
     )]
     MajorityUnknown(u32),
     /// The definition has parts that this rules version does not support.

@@ -88,19 +88,19 @@ pub struct RowFaults {
 #[non_exhaustive]
 pub enum RowFault {
     /// The cell does not contain a constituency number.
-    #[error("“{text}” has no number of a constituency")]
+    #[error("“{text}” does not contain a constituency number")]
     Constituency {
         /// The cell's text.
         text: String,
     },
     /// The cell does not contain a station number.
-    #[error("“{text}” has no number of a station")]
+    #[error("“{text}” does not contain a station number")]
     Station {
         /// The cell's text.
         text: String,
     },
     /// The station is listed twice.
-    #[error("station {number} is there twice: also in row {line}")]
+    #[error("station {number} is listed twice: also in row {line}")]
     Again {
         /// The station's number.
         number: u32,
@@ -111,21 +111,21 @@ pub enum RowFault {
     #[error("the name is missing")]
     Nameless,
     /// The candidate's sex is not recognised.
-    #[error("“{text}” is no sex: write м or ж")]
+    #[error("“{text}” is not a valid sex: write м or ж")]
     Sex {
         /// The cell's text.
         text: String,
     },
     /// The status is not recognised, so it is unclear whether the candidate is on the ballot.
-    #[error("“{text}” is no status: write registered, withdrawn, refused or struck-out")]
+    #[error("“{text}” is not a valid status: write registered, withdrawn, refused or struck-out")]
     Status {
         /// The cell's text.
         text: String,
     },
     /// The ballot positions do not run from 1 to the number of candidates.
     #[error(
-        "constituency {constituency}: the places on the ballot are {places}, and 1 to {due} are due. If the column \
-         numbers the rows of the table, call it otherwise: the order of the rows counts then"
+        "constituency {constituency}: the ballot positions are {places}, but they must run from 1 to {due}. If the \
+         column only numbers the table's rows, rename it, and the row order will be used"
     )]
     Places {
         /// The constituency's number.
@@ -136,7 +136,7 @@ pub enum RowFault {
         due: usize,
     },
     /// The constituency's title or number of seats contradicts an earlier row.
-    #[error("constituency {constituency} is called, or has seats, otherwise than in the rows above")]
+    #[error("constituency {constituency} has a different name or number of seats than in the rows above")]
     Otherwise {
         /// The constituency's number.
         constituency: u32,
@@ -165,7 +165,7 @@ pub enum RowFault {
         unit: String,
     },
     /// A cell has votes for a candidate of another constituency.
-    #[error("{column}: there is a figure, and the station's ballot has no such candidate")]
+    #[error("{column}: there is a figure, but this candidate is not on the station's ballot")]
     NotOnBallot {
         /// The column's heading.
         column: String,
@@ -180,7 +180,10 @@ pub enum RowFault {
     #[error("the candidates' votes are missing")]
     Votes,
     /// The station has no constituency of its own, so all its ballots are remote.
-    #[error("station {station} has no constituency of its own: draft its protocol alone, with --remote")]
+    #[error(
+        "station {station} has no constituency of its own: give the votes for each constituency in a separate row, \
+         with its number in the column “Ballot constituency”"
+    )]
     Homeless {
         /// The station's number.
         station: u32,
@@ -201,32 +204,32 @@ pub enum RowFault {
     },
     /// The kind of station is not recognised.
     #[error(
-        "“{text}” is no kind of station: write ordinary, remote or abroad; without a constituency it is not ordinary"
+        "“{text}” is not a valid station type: write ordinary, remote or abroad; an ordinary station needs a \
+         constituency"
     )]
     Kind {
         /// The cell's text.
         text: String,
     },
     /// The opening or closing time is not a valid time of day.
-    #[error("“{text}” is no time of day: write 08:00")]
+    #[error("“{text}” is not a time of day: write 08:00")]
     Time {
         /// The cell's text.
         text: String,
     },
     /// The UTC offset is not valid.
-    #[error("“{text}” is no offset from UTC: write +06:00")]
+    #[error("“{text}” is not an offset from UTC: write +06:00")]
     Offset {
         /// The cell's text.
         text: String,
     },
     /// The row gives no UTC offset for a station abroad, so its hours would be read as Bishkek time.
     #[error(
-        "a station abroad opens by the clock of its place: write its offset from UTC, like +09:00, into a column \
-         “Часовой пояс”"
+        "a station abroad opens by local time: enter its offset from UTC, such as +09:00, in the column “Часовой пояс”"
     )]
     Clock,
     /// The number of units is not a whole number.
-    #[error("“{text}” is no number of units")]
+    #[error("“{text}” is not a valid number of units")]
     Units {
         /// The cell's text.
         text: String,
@@ -342,7 +345,7 @@ pub enum RowFault {
 
 impl Serialize for RowFault {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
+        tamga_words::frozen::serialize(self, serializer)
     }
 }
 

@@ -100,19 +100,22 @@ pub enum SecondRoundError {
     #[error("no constituency of this election needs a second round")]
     NotNeeded,
     /// The first round's result in a constituency is not known yet.
-    #[error("constituency {constituency}: counts are missing or may still change who goes on")]
+    #[error("constituency {constituency}: counts are missing or may still change who advances")]
     Open {
         /// The constituency's number.
         constituency: u32,
     },
     /// A tie for a place in the second round has not been decided by lot yet.
-    #[error("constituency {constituency}: a lot decides who goes on; record it with `tamga act draft … lot` first")]
+    #[error(
+        "constituency {constituency}: who advances must be decided by lot; record the draw with `tamga act draft … \
+         lot` first"
+    )]
     Lot {
         /// The constituency's number.
         constituency: u32,
     },
     /// Fewer than two candidates received votes.
-    #[error("constituency {constituency}: {count} candidates have votes, and a second round is between two")]
+    #[error("constituency {constituency}: a second round needs two candidates, but the number with votes is {count}")]
     TooFew {
         /// The constituency's number.
         constituency: u32,
@@ -120,7 +123,7 @@ pub enum SecondRoundError {
         count: usize,
     },
     /// A station's opening and closing times are not on the same day.
-    #[error("station {station}: its hours are no times of one day, which a definition needs")]
+    #[error("station {station}: its opening hours do not fall within one day, as a definition requires")]
     Hours {
         /// The station's number.
         station: u32,

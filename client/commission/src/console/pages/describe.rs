@@ -220,7 +220,7 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             dd {
                 (act.number) ", " (act.date) ", "
                 @if act.final_act == 1 { (language.say_as("act", "final")) }
-                @else { (language.localize("can be appealed against")) }
+                @else { (language.localize("open to appeal")) }
             }
             dt { (language.say("Issued by")) } dd { (issuer) @if act.issuer_number != 0 { " " (act.issuer_number) } }
             dt { (language.say("Effect")) }

@@ -10,7 +10,7 @@ use tamga_client::report::audit::{class_name, sentence};
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
-use tamga_words::Language;
+use tamga_words::{Language, frozen_text};
 
 /// Returns the report's machine-readable outcome, and the severity that determines the exit code.
 pub(crate) fn audit_outcome(report: &Report) -> (&'static str, Option<FailureKind>) {
@@ -103,4 +103,13 @@ pub(crate) fn report_failed_audit(
     let content = FailedAuditOutput { checkpoint, audit: report };
     output.print(command, outcome, &content, || format_failed_audit(&content.audit, language));
     Failure::Reported(weight.unwrap_or(FailureKind::Unchecked))
+}
+
+/// Converts an audit report to JSON, where the text of each finding keeps its original wording.
+pub(crate) fn report_to_value(report: &Report) -> serde_json::Value {
+    let mut report = report.clone();
+    for finding in &mut report.findings {
+        finding.text = frozen_text(&finding.text);
+    }
+    serde_json::to_value(report).unwrap_or_default()
 }

@@ -21,5 +21,5 @@ pub(crate) fn confirm(yes: bool, what: &str, language: Language) -> CliResult {
             return Ok(());
         }
     }
-    Err(usage_error!("cli.not_confirmed", "nothing was done: {what}. If it has to be so, give --yes", what))
+    Err(usage_error!("cli.not_confirmed", "nothing was done: {what}. To proceed anyway, pass --yes", what))
 }

@@ -15,7 +15,7 @@ use tamga_ledger::evidence::EvidenceError;
 
 use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
-use tamga_words::{Language, ToMessage, error_code, say, source_english};
+use tamga_words::{Language, ToMessage, error_code, frozen_text, say, source_english};
 
 /// The reason a command exits with a nonzero code.
 pub(crate) enum Failure {
@@ -30,7 +30,7 @@ pub(crate) enum Failure {
 /// An error's code, and its message in all three languages.
 pub(crate) struct LocalizedMessage {
     code: &'static str,
-    /// The English message as written in the source code, which JSON output carries as `error`.
+    /// The English message in its original wording, which JSON output carries as `error`.
     source: String,
     ky: String,
     ru: String,
@@ -55,8 +55,9 @@ impl Failure {
     /// instead.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
-            Self::Usage(message) => message
-                .map(|what, language| say!(language, "{what}; those that come with the program: {known}", what, known)),
+            Self::Usage(message) => {
+                message.map(|what, language| say!(language, "{what}; built in: {known}", what, known))
+            }
             other => other,
         }
     }
@@ -80,8 +81,7 @@ fn exit_code(weight: FailureKind) -> ExitCode {
 
 /// Wraps and translates an error from a library.
 pub(crate) fn library_error(error: impl ToMessage) -> Failure {
-    let message = error.to_message();
-    localized_error(error_code(&message), |language| language.translate_error(&message))
+    localized_error(error_code(&error), |language| language.translate_error(&error))
 }
 
 /// Builds a usage failure from its code and a function that produces the message in a given language.
@@ -210,7 +210,7 @@ impl ErrorOutput {
         Self {
             code: error_code(error),
             message: describe_verify_error(error, Language::En),
-            error: error.to_string(),
+            error: frozen_text(error),
             number: error.check().map(Check::number),
         }
     }

@@ -3,7 +3,6 @@
 use tamga_client::monitor::AlarmKind;
 use tamga_client::report::{AnomalyKind, SurvivingCopy};
 use tamga_ledger::balance::BalanceCheck;
-use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::{Language, say};
 
 /// Returns the display label for the figure that a reconciliation check examines, such as "ballots issued".
@@ -82,29 +81,6 @@ pub(crate) const fn alarm_label(kind: AlarmKind, language: Language) -> &'static
         AlarmKind::Finding => language.say("the ledger differs from what the rules require"),
         AlarmKind::NumberTwice => language.say("a record number was used twice"),
         AlarmKind::Unreachable => language.say("cannot be read"),
-    }
-}
-
-/// Translates a node's verdict and explains its codes. If `language` is English, returns the verdict unchanged.
-pub(crate) fn translate_verdict(verdict: &str, language: Language) -> String {
-    if language == Language::En {
-        return verdict.to_owned();
-    }
-    if let Some(code) = verdict.strip_prefix("refused: ")
-        && let Some(refusal) = Refusal::ALL.iter().find(|refusal| refusal.slug() == code)
-    {
-        return say!(language, "rejected: {why} ({code})", why = language.localize(refusal.text()), code);
-    }
-    if let Some(codes) = verdict.strip_prefix("accepted with flags ") {
-        let flags = codes.split(' ').map(|code| match FlagCode::ALL.iter().find(|flag| flag.slug() == code) {
-            Some(flag) => format!("{} ({code})", tamga_labels::flag_code(*flag, language)),
-            None => code.to_owned(),
-        });
-        return say!(language, "accepted with flags: {flags}", flags = flags.collect::<Vec<_>>().join(" "));
-    }
-    match verdict {
-        "accepted" => language.say("accepted").to_owned(),
-        other => language.translate_error(other),
     }
 }
 

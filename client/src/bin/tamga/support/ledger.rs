@@ -121,7 +121,7 @@ pub(crate) fn select_form<'a>(definition: &'a Definition, code: Option<&str>) ->
     let newest = matching().max_by_key(|form| form.version);
     newest.filter(|newest| matching().all(|form| form.code == newest.code)).ok_or_else(|| {
         let all = definition.forms().values().map(|form| form.code.as_str()).collect::<Vec<_>>().join(", ");
-        usage_error!("cli.form_ambiguous", "name one form of the election with --form: {all}", all)
+        usage_error!("cli.form_ambiguous", "choose one of the election's forms with --form: {all}", all)
     })
 }
 
@@ -150,7 +150,7 @@ pub(crate) fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
     let version = opened.trust.election().rules_version;
     Err(usage_error!(
         "cli.needs_rules_4",
-        "this needs rules version 4, and the election has version {version}",
+        "this needs rules version 4, but the election uses version {version}",
         version
     ))
 }

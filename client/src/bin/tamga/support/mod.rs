@@ -30,3 +30,4 @@ pub(crate) mod signers;
 pub(crate) mod source;
 pub(crate) mod spreadsheet;
 pub(crate) mod submit_all;
+pub(crate) mod verdict;

@@ -63,7 +63,7 @@ pub(super) fn host_and_port(url: &str) -> Option<String> {
 
 /// Returns the error for a command that has to submit records, but was given only a mirror or a copy of the ledger.
 pub(crate) fn not_a_node_error() -> Failure {
-    usage_error!("cli.source_not_a_node", "this is no node: say with --node N=HOST:PORT where to submit")
+    usage_error!("cli.source_not_a_node", "this source is not a node: use --node N=HOST:PORT to choose where to submit")
 }
 
 /// Creates a client that tries these nodes in order. Call it inside a runtime.

@@ -109,7 +109,7 @@ impl Pins {
     /// Atomically replaces the file of pinned elections, and returns its path.
     pub(crate) fn write(&self, disk: &dyn Disk) -> Result<PathBuf, Failure> {
         let folder = config_folder().ok_or_else(|| {
-            usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
+            usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
         })?;
         let path = folder.join(PINS_FILE);
         let text = toml::to_string(self).map_err(|error| write_error(&path, error.to_string()))?;

@@ -11,6 +11,7 @@ use super::error::{CliResult, Failure, draft_error, library_error, localized_err
 use super::ledger::record_builder;
 use super::output::{Output, advance};
 use super::signers::signer_name;
+use super::verdict::{ReportedVerdict, objection_name};
 use serde::Serialize;
 use tamga_client::author::{Draft, RecordBuilder};
 use tamga_client::drafting::{PreviewRequest, is_permanent_refusal, preview_draft};
@@ -37,7 +38,7 @@ pub(crate) struct DraftOutlook {
     sequence: u64,
     /// The verdict that the record would get now, according to the node that was asked.
     #[serde(skip_serializing_if = "Option::is_none")]
-    expected: Option<String>,
+    expected: Option<ReportedVerdict>,
 }
 
 impl DraftOutlook {
@@ -46,14 +47,14 @@ impl DraftOutlook {
         self.sequence
     }
 
-    /// Returns the expected verdict as text, or `None` if there was no node to ask.
-    pub(crate) fn expected(&self) -> Option<&str> {
-        self.expected.as_deref()
+    /// Returns the expected verdict, or `None` if there was no node to ask.
+    pub(crate) const fn expected(&self) -> Option<&ReportedVerdict> {
+        self.expected.as_ref()
     }
 
     /// Whether the ledger would reject the record as things stand.
     pub(crate) fn is_refused(&self) -> bool {
-        self.expected.as_ref().is_some_and(|expected| expected.starts_with("refused"))
+        self.expected.as_ref().is_some_and(ReportedVerdict::is_refused)
     }
 }
 
@@ -89,7 +90,7 @@ pub(crate) fn number_draft(
         let prefix = language.say("the ledger will flag it");
         eprintln!("tamga: {prefix} ({}): {}", objection_name(flag), flag.text.as_deref().unwrap_or_default());
     }
-    let outlook = DraftOutlook { sequence: answer.sequence, expected: Some(format_expected_verdict(&answer)) };
+    let outlook = DraftOutlook { sequence: answer.sequence, expected: Some(ReportedVerdict::from(&answer)) };
     Ok((draft.with_sequence(answer.sequence).map_err(library_error)?, outlook))
 }
 
@@ -142,7 +143,7 @@ pub(crate) fn preview_drafts(
         if let Some(refusal) = answer.as_ref().and_then(|answer| answer.refusal.as_ref()) {
             ensure_not_permanent(refusal)?;
         }
-        Ok(DraftOutlook { sequence: draft.record().sequence, expected: answer.as_ref().map(format_expected_verdict) })
+        Ok(DraftOutlook { sequence: draft.record().sequence, expected: answer.as_ref().map(ReportedVerdict::from) })
     })
 }
 
@@ -233,7 +234,7 @@ pub(crate) fn preview_or_warn(
     let why = match request_preview(opened, record, numbers, signer, language) {
         Ok(Some(answer)) => return Ok(Some(answer)),
         Ok(None) => language.say("this is a copy, a mirror or an older node").to_owned(),
-        Err(Failure::Verify(error)) => error.to_string(),
+        Err(Failure::Verify(error)) => language.translate_error(&error),
         Err(other) => return Err(other),
     };
     let prefix = language.say("the expected verdict was not checked");
@@ -303,27 +304,13 @@ pub(crate) fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, 
     }
 }
 
-fn objection_name(objection: &Objection) -> String {
-    objection.name.clone().unwrap_or_else(|| objection.code.to_string())
-}
-
-/// Formats the expected verdict in the same way as a real one.
-fn format_expected_verdict(answer: &DraftAnswer) -> String {
-    let flags: Vec<String> = answer.flags.iter().map(objection_name).collect();
-    match &answer.refusal {
-        Some(refusal) => format!("refused: {}", objection_name(refusal)),
-        None if flags.is_empty() => "accepted".to_owned(),
-        None => format!("accepted with flags {}", flags.join(" ")),
-    }
-}
-
 /// Fails if the predicted rejection is permanent, which means that the ledger could never accept the record.
 fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     if Refusal::from_number(refusal.code).is_some_and(is_permanent_refusal) {
         return Err(localized_error("cli.draft_would_be_rejected", |language| {
             let code = objection_name(refusal);
             let text = describe_objection(refusal, language);
-            say!(language, "the ledger would refuse it ({code}): {text}", code, text)
+            say!(language, "the ledger would reject the record ({code}): {text}", code, text)
         }));
     }
     Ok(())

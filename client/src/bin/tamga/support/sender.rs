@@ -4,6 +4,7 @@ use super::args::NodeArgs;
 use super::error::{Failure, library_error};
 use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned_nodes};
 use super::output::Output;
+use super::verdict::ReportedVerdict;
 use std::time::{Duration, Instant};
 use tamga_client::device::documents::{UploadError, UploadOutcome};
 use tamga_client::device::{
@@ -37,7 +38,7 @@ pub(crate) struct NodeClient {
 pub(crate) struct NodeVerdict {
     pub(crate) node: u32,
     pub(crate) leaf: Option<LeafIndex>,
-    pub(crate) verdict: String,
+    pub(crate) verdict: ReportedVerdict,
     pub(crate) accepted: bool,
 }
 
@@ -87,9 +88,11 @@ impl NodeClient {
         let (leaf, verdict) = match &answered.outcome {
             SubmitOutcome::Promised { promise: Promise { judged, .. }, .. } => (
                 judged.as_ref().map(|judged| judged.leaf),
-                judged.as_ref().map_or_else(String::new, |judged| judged.verdict.to_string()),
+                judged.as_ref().map_or(ReportedVerdict::Pending, |judged| ReportedVerdict::from(&judged.verdict)),
             ),
-            SubmitOutcome::Refused { refusal, .. } => (None, format!("not taken: {}: {}", refusal.code, refusal.text)),
+            SubmitOutcome::Refused { refusal, .. } => {
+                (None, ReportedVerdict::NotTaken { code: refusal.code.clone(), text: refusal.text.clone() })
+            }
         };
         Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }

@@ -54,8 +54,8 @@ fn unknown_signer(opened: &VerifiedSource<'_>, who: &str) -> Failure {
     let known = known.join(", ");
     usage_error!(
         "cli.unknown_signer",
-        "“{who}” is no organisation ({known}), neither a public key nor the id of one, and there is no file \
-         {who}.{REQUEST} here",
+        "“{who}” is not an organisation ({known}), a public key or a key id, and there is no file {who}.{REQUEST} in \
+         the current folder",
         who,
         known,
         REQUEST = REQUEST_EXTENSION

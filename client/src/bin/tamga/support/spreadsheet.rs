@@ -22,7 +22,7 @@ impl<'a> SpreadsheetFile<'a> {
     pub(crate) fn new(path: &'a Path) -> Result<Self, Failure> {
         let form = path.extension().and_then(|extension| extension.to_str()).and_then(Form::of_ending);
         form.map(|form| Self { path, form })
-            .ok_or_else(|| usage_error!("cli.table_extension", "a table is a file .xlsx or .csv"))
+            .ok_or_else(|| usage_error!("cli.table_extension", "a table must be an .xlsx or .csv file"))
     }
 
     /// Writes the file. A workbook gets all tables; a CSV file gets only the first.

@@ -3,10 +3,10 @@
 use super::args::SubmitAllArgs;
 use super::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use super::keys::load_record_key;
-use super::labels::translate_verdict;
 use super::output::{Output, advance};
 use super::preview::{builder_for_list, print_invalid_field};
 use super::sender::{NodeClient, Publication};
+use super::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::path::Path;
@@ -19,7 +19,7 @@ use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_words::{Language, say};
+use tamga_words::{Language, frozen_text, say};
 
 const BUFFER_BYTES: usize = 1 << 18;
 
@@ -46,7 +46,7 @@ struct RejectedRecord {
     position: usize,
     record: String,
     says: String,
-    verdict: String,
+    verdict: ReportedVerdict,
 }
 
 /// Signs a list of records with one key and submits them in order, waiting for each verdict. Stops at the first record
@@ -75,7 +75,7 @@ pub(crate) fn submit_all(
                 let path = arguments.records.display();
                 return Err(usage_error!(
                     "cli.records_file_differs",
-                    "{path} holds other records than these: name another file with --records",
+                    "{path} holds different records: pass another file with --records",
                     path
                 ));
             }
@@ -111,7 +111,7 @@ pub(crate) fn submit_all(
         // A refused record also uses up its sequence number, so the next draft needs it to be published too.
         last = Some((submission.signed.id(), answer.leaf));
         if !answer.accepted {
-            if answer.verdict.ends_with(Refusal::ContentInvalid.slug()) {
+            if answer.verdict.is_refused_as(Refusal::ContentInvalid) {
                 print_invalid_field(opened, &submission.signed.parse().map_err(library_error)?, output.language());
             }
             let says = expected
@@ -122,7 +122,7 @@ pub(crate) fn submit_all(
             break;
         }
         content.accepted += 1;
-        content.flagged += usize::from(answer.verdict.contains("flag"));
+        content.flagged += usize::from(answer.verdict.is_flagged());
         advance(&bar, position as u64 + 1, submissions.len() as u64);
     }
     bar.finish_and_clear();
@@ -144,8 +144,8 @@ pub(crate) fn submit_all(
 /// Reports that the records were neither signed nor sent, because the ledger would reject the first one. The output has
 /// the same format as for an actual rejection.
 pub(crate) fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
-    let verdict = format!("refused: {refusal}");
-    let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
+    let verdict = ReportedVerdict::from_refusal_code(refusal.number());
+    let stopped = RejectedRecord { position: 0, record: String::new(), says: frozen_text(refusal.text()), verdict };
     let content = SubmitAllOutput {
         records,
         accepted: 0,
@@ -172,10 +172,10 @@ fn format_verdicts(content: &SubmitAllOutput, language: Language) -> String {
     let id = match (record.is_empty(), language) {
         (false, _) => format!(" ({says}), {record}"),
         // Explain the refusal. In the other languages the translated verdict already does.
-        (true, Language::En) => format!(" ({says})"),
+        (true, Language::En) => format!(" ({})", language.localize(says)),
         (true, _) => String::new(),
     };
-    let verdict = translate_verdict(verdict, language);
+    let verdict = verdict.describe(language);
     format!("{text}\n  {at} {}{id}: {verdict}", position + 1)
 }
 
@@ -231,7 +231,7 @@ fn read_records(path: &Path, disk: &dyn Disk) -> Result<Option<Vec<Submission>>,
         let length = u32::from_be_bytes(length) as usize;
         if length > LARGE_SUBMISSION_BYTES_MAX {
             let path = path.display();
-            return Err(usage_error!("cli.invalid_records_file", "{path}: this is no file of signed records", path));
+            return Err(usage_error!("cli.invalid_records_file", "{path}: this is not a file of signed records", path));
         }
         let mut bytes = vec![0; length];
         reader.read_exact(&mut bytes).map_err(|error| read_error(path, error))?;

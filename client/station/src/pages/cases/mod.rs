@@ -46,7 +46,9 @@ const fn kind_title(kind: CaseKind, language: Language) -> &'static str {
 fn describe_status(case: &FiledCase, language: Language) -> String {
     match (case.record.leaf, &case.record.rejection) {
         (Some(leaf), _) => say!(language, "entry {leaf}", leaf),
-        (None, Some(reason)) => say!(language, "rejected: {reason}", reason = language.translate_error(reason)),
+        (None, Some(reason)) => {
+            say!(language, "rejected: {reason}", reason = language.translate_error(language.localize(reason)))
+        }
         (None, None) => language.say("not sent yet").to_owned(),
     }
 }

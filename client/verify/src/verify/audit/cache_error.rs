@@ -6,26 +6,26 @@ use tamga_ledger::tree::TreeSize;
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("audit_cache")]
 pub(super) enum CacheError {
-    #[error("the memory stays as it was: it is one side of the contradiction")]
+    #[error("the audit cache was left unchanged: it is one side of the contradiction")]
     Contradicted,
     #[error(
-        "the source shows {shown} entries and an earlier run has seen {seen}: it lags behind, or has lost some; the memory stays \
-         as it was"
+        "the source shows {shown} entries, but an earlier run saw {seen}: it is behind or has lost entries; the audit \
+         cache was left unchanged"
     )]
     Smaller { shown: TreeSize, seen: TreeSize },
-    #[error("what an earlier run has read was not the published ledger: everything was read again")]
+    #[error("an earlier run read data that was not the published ledger, so everything was read again")]
     NotPublished,
-    #[error("bodies that were withheld are public now: everything was read again")]
+    #[error("previously withheld bodies are now public, so everything was read again")]
     BodiesPublic,
-    #[error("what earlier runs have left was changed, or is of another computer: everything was read again")]
+    #[error("the audit cache was modified or comes from another computer, so everything was read again")]
     Changed,
-    #[error("the memory is of another version or another election: everything was read again")]
+    #[error("the audit cache is from another version or another election, so everything was read again")]
     Other,
-    #[error("the memory contradicts itself: everything was read again")]
+    #[error("the audit cache is inconsistent, so everything was read again")]
     Contradictory,
-    #[error("the memory is damaged, and everything was read again: {0}")]
+    #[error("the audit cache is damaged, so everything was read again: {0}")]
     Damaged(String),
-    #[error("the next run begins anew, because the memory cannot be written: {0}")]
+    #[error("the audit cache cannot be written, so the next run will start from scratch: {0}")]
     Unwritten(String),
 }
 

@@ -84,13 +84,13 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
         let others = nodes.iter().filter(|(other, _)| *other != node);
         let others = others.map(|(other, port)| (*other, at(7000 + port).to_string())).collect();
         let (_, card) = set_up(&arguments, Some(others))?;
-        let failed = |error: std::io::Error| (FAILED, format!("cannot write into {}: {error}", founding.display()));
+        let failed = |error: std::io::Error| (FAILED, format!("cannot write to {}: {error}", founding.display()));
         OsDisk.create_dir_all(&founding).map_err(failed)?;
         let bytes = std::fs::read(&card.path).map_err(failed)?;
         OsDisk.replace(&founding.join(card.path.file_name().unwrap_or_default()), &bytes).map_err(failed)?;
         println!("node {node} of {name}: {}, http://{}", shown(&dir.join(name)), at(8000 + port));
     }
-    println!("The organisations' cards are in {}. What comes next: tamga ceremony {0}", shown(&founding));
+    println!("The organisations' cards are in {}. Next: tamga ceremony {0}", shown(&founding));
     Ok(())
 }
 
@@ -106,7 +106,8 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
     let config = dir.join("node.toml");
     if config.exists() {
         let what = format!(
-            "{} is there already: this folder has a node. Choose another folder, or delete the file to write it anew",
+            "{} already exists: this folder contains a node. Choose another folder, or delete the file to create it \
+             again",
             config.display()
         );
         return Err((MISUSED, what));
@@ -168,7 +169,7 @@ impl NodePlan {
     fn ask(arguments: &InitArguments, there: Option<&PublicNode>) -> Result<Self, Failure> {
         let mut missing = Vec::new();
         let node = arguments.node.map(|node| node.to_string()).or_else(|| there.map(|keys| keys.id.to_string()));
-        let node = asked(node, "--node", "Node id, as the organisations agreed (1, 2, 3 …)", &mut missing)?;
+        let node = asked(node, "--node", "Node id, as agreed by the organisations (1, 2, 3 …)", &mut missing)?;
         let named = there.and_then(|keys| Some(keys.cosigner_name.split_once('/')?.0.to_owned()));
         let organisation = arguments.organisation.clone().or(named);
         let organisation = asked(
@@ -177,21 +178,19 @@ impl NodePlan {
             "Short name of the organisation (letters, digits, hyphens)",
             &mut missing,
         )?;
-        let question = "Where other nodes reach this one (HOST:PORT, for example node-3.example:7000)";
+        let question = "Address at which other nodes reach this one (HOST:PORT, for example node-3.example:7000)";
         let address = asked(arguments.address.clone(), "--address", question, &mut missing)?;
         if !missing.is_empty() {
-            let what = format!("{} must be stated; in a terminal, this program asks", missing.join(", "));
+            let what =
+                format!("missing {}; in a terminal, this program prompts for what is missing", missing.join(", "));
             return Err((MISUSED, what));
         }
         let node: u32 = match node.parse() {
             Ok(node) if node > 0 => node,
-            _ => return Err((MISUSED, format!("{node:?} is no node id: ids are numbers from 1"))),
+            _ => return Err((MISUSED, format!("{node:?} is not a valid node id: ids are numbers starting at 1"))),
         };
         if let Some(keys) = there.filter(|keys| keys.id != node) {
-            return Err((
-                MISUSED,
-                format!("the keys in this folder are those of node {}, not of node {node}", keys.id),
-            ));
+            return Err((MISUSED, format!("the keys in this folder belong to node {}, not node {node}", keys.id)));
         }
         Name::new(&organisation).map_err(|error| (MISUSED, format!("organisation {organisation:?}: {error}")))?;
         let (host, port) = address.rsplit_once(':').unwrap_or((&address, ""));
@@ -201,8 +200,8 @@ impl NodePlan {
         let host: Option<IpAddr> = host.trim_matches(['[', ']']).parse().ok();
         if host.is_some_and(|ip| ip.is_unspecified()) {
             let what = format!(
-                "{address} means \"every address of this machine\", and nobody can call it: state the name or address that \
-                 other machines use. The node listens on all addresses by itself"
+                "{address} means \"every address of this machine\", so other nodes cannot connect to it: give the name \
+                 or address that other machines use. The node listens on all addresses anyway"
             );
             return Err((MISUSED, what));
         }
@@ -293,13 +292,13 @@ address = {address}
         println!("Node {node} of {organisation} is set up.\n");
         println!("  {}  secret keys: they stay on this machine", shown("keys"));
         println!("  {}  its configuration", shown("node.toml"));
-        println!("  {}  public: hand this file out\n", card.path.display());
+        println!("  {}  public: share this file\n", card.path.display());
         if let Some(fingerprint) = &card.fingerprint {
             println!("Read the card's fingerprint aloud when the others have it:\n  {fingerprint}\n");
         }
         println!("Next:");
         if whole {
-            println!("  1. Give {} to all other organisations, and take theirs.", card.path.display());
+            println!("  1. Give {} to all other organisations, and collect theirs.", card.path.display());
         } else {
             println!(
                 "  1. New election: give the card to `tamga ceremony card --node`, on the machine with your record key."

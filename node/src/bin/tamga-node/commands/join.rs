@@ -56,7 +56,7 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     if (registered.is_some() && !unknown.is_empty()) || lonely {
         let ids: Vec<String> = unknown.iter().map(u32::to_string).collect();
         let what = format!(
-            "nothing says where node {} is reached: add its organisation's card (--card FILE), or --peer {}=HOST:PORT",
+            "the address of node {} is unknown: add its organisation's card (--card FILE), or --peer {}=HOST:PORT",
             ids.join(", "),
             unknown.first().copied().unwrap_or_default()
         );
@@ -80,10 +80,13 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     match registered {
         Some(_) => println!("the keys of node {} are registered in it", config.node),
         None => {
-            println!("it has no node {}: organisations have to add it (tamga record draft governance add)", config.node)
+            println!(
+                "it has no node {}: the organisations must add it (tamga record draft governance add)",
+                config.node
+            )
         }
     }
-    known.iter().for_each(|(id, address)| println!("node {id} is reached at {address}"));
+    known.iter().for_each(|(id, address)| println!("node {id} is at {address}"));
     println!("{} is complete. Next: tamga-node run --config {}", path.display(), path.display());
     Ok(())
 }
@@ -107,7 +110,7 @@ fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
         // The genesis record does not list a node that joined later. Accepting its address is harmless, because whoever
         // answers there must authenticate.
         if trust.node(node.id).is_some_and(|registered| registered.keys != keys) {
-            let what = "are not those that the genesis record registers: the card is of another election, or of an earlier draft";
+            let what = "do not match those in the genesis record: the card is for another election or an earlier draft";
             return Err((FAILED, format!("{shown}: the keys of node {} {what}", node.id)));
         }
         found.extend(node.address.map(|address| (node.id, address)));
@@ -122,7 +125,7 @@ fn write_peers(path: &Path, known: &BTreeMap<u32, String>) -> Result<(), Failure
     let mut file: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| failed(&error))?;
     let peers = file.entry("peers").or_insert_with(|| Item::ArrayOfTables(ArrayOfTables::new()));
     let Some(peers) = peers.as_array_of_tables_mut() else {
-        return Err((MISUSED, format!("{}: write each of `peers` as a table of its own, [[peers]]", path.display())));
+        return Err((MISUSED, format!("{}: write each of `peers` as a separate table, [[peers]]", path.display())));
     };
     for (id, address) in known {
         let id = i64::from(*id);

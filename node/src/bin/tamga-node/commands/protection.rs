@@ -27,7 +27,7 @@ impl KeyProtection {
         passphrases: &Passphrases,
     ) -> Result<Self, Failure> {
         let passphrase = if arguments.plaintext {
-            eprintln!("tamga-node: WARNING: these keys are written in the clear, for tests and rehearsals only");
+            eprintln!("tamga-node: WARNING: these keys are stored unencrypted; use them for tests and rehearsals only");
             None
         } else {
             Some(passphrases.get_new().map_err(|error| failure(MISUSED)(&error))?)
@@ -38,10 +38,10 @@ impl KeyProtection {
         let existing = arguments.device_key.iter().map(|key| (key, DeviceKey::Existing));
         for ((purpose, uri), origin) in new.chain(existing) {
             if !purposes.contains(purpose) {
-                return Err((MISUSED, format!("no {} key is made here", purpose.name())));
+                return Err((MISUSED, format!("a {} key cannot be created here", purpose.name())));
             }
             let Some(pin) = pin.as_ref().or(passphrase.as_ref()) else {
-                return Err((MISUSED, "a device needs its PIN as the passphrase".to_owned()));
+                return Err((MISUSED, "for a device, the passphrase must be its PIN".to_owned()));
             };
             devices.push((*purpose, uri.clone(), open_device_key(uri, pin, origin)?));
         }

@@ -62,8 +62,8 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
         if !status.as_ref().is_ok_and(ExitStatus::success) {
             let how = status.map_or_else(|error| error.to_string(), |status| status.to_string());
             // The other nodes keep running, as they would on separate machines.
-            eprintln!("tamga-node: node {node} ended ({how}): {}", last_line(&log));
-            fault.get_or_insert((FAILED, "not all nodes ended in order".to_owned()));
+            eprintln!("tamga-node: node {node} exited ({how}): {}", last_line(&log));
+            fault.get_or_insert((FAILED, "not all nodes shut down cleanly".to_owned()));
         }
     }
     telling.abort();

@@ -5,7 +5,6 @@ use super::{NAME, wait_for};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error, usage_error};
 use crate::support::files::read_text;
 use crate::support::keys::load_record_key;
-use crate::support::labels::translate_verdict;
 use crate::support::ledger::record_builder;
 use crate::support::output::{Output, advance};
 use crate::support::preview::number_draft;
@@ -53,7 +52,7 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
         let answer = client.submit_for_verdict(&sign(draft, &keys).map_err(library_error)?)?;
         advance(&bar, done, records as u64);
         answer.accepted.then_some(()).ok_or_else(|| {
-            let verdict = translate_verdict(&answer.verdict, output.language());
+            let verdict = answer.verdict.describe(output.language());
             usage_error!(
                 "cli.enrolment_record_rejected",
                 "record {done} of {records} was not accepted, and the later ones were not sent: {verdict}",

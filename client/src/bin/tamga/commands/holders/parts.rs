@@ -102,7 +102,7 @@ fn load_signing_key(arguments: &HolderKeyArgs, disk: &Arc<dyn Disk>) -> Result<B
             let path = arguments.key.display();
             Err(usage_error!(
                 "cli.holder_key_in_device",
-                "{path}: a device holds this key, and it only signs: a holder needs a key in a file (tamga key new)",
+                "{path}: this key is in a device that can only sign: a holder needs a key in a file (tamga key new)",
                 path
             ))
         }
@@ -373,7 +373,7 @@ pub(super) fn decrypt_parts(
             let other = contributions.iter().find(|one| one.sealed == digest).ok_or_else(|| {
                 let path = path.display();
                 let with = with.display();
-                usage_error!("cli.contribution_missing", "{path}: {with} has no contribution to it", path, with)
+                usage_error!("cli.contribution_missing", "{path}: {with} has no contribution for this file", path, with)
             })?;
             let own = contribute(&sealed, &key, path)?;
             sealed.open(other, &own).map_err(|error| invalid_file(path, error))

@@ -8,6 +8,7 @@ use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
 use crate::support::labels::abbreviate_list;
 use crate::support::output::Output;
+use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::sync::Arc;
 use std::thread::sleep;
@@ -193,7 +194,11 @@ const fn suggests_software_fault(invalid_proofs: usize, valid_proofs: usize) -> 
     invalid_proofs > COMPLAINTS_MAX || invalid_proofs >= valid_proofs
 }
 
-fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
+fn submit_round(
+    session: &mut HolderSession<'_>,
+    round: &Round,
+    output: &Output,
+) -> Result<Option<ReportedVerdict>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
     output.print_notice(&say!(output.language(), "Submitting this holder's next step. Totals: {count}", count));
     submit_and_audit(session, &round.records)
@@ -201,7 +206,10 @@ fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output)
 
 /// Submits the records, then audits the ledger until a published checkpoint covers them. If any were rejected, returns
 /// the verdict of the last rejected record.
-fn submit_and_audit(session: &mut HolderSession<'_>, records: &[Submission]) -> Result<Option<String>, Failure> {
+fn submit_and_audit(
+    session: &mut HolderSession<'_>,
+    records: &[Submission],
+) -> Result<Option<ReportedVerdict>, Failure> {
     let mut rejection = None;
     let mut size = 0;
     for record in records {
@@ -241,7 +249,7 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
             language.say("Some units may still add or change hidden counts.").to_owned(),
             &[
                 (language.say("protocol missing or blocked"), abbreviate_list(protocols)),
-                (language.localize("units that wait for a recount"), abbreviate_list(recounts)),
+                (language.localize("units awaiting a recount"), abbreviate_list(recounts)),
                 (language.say("proof missing"), abbreviate_list(proofs)),
             ],
         ),

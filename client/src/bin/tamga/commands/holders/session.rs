@@ -5,11 +5,11 @@ use super::args::HolderArgs;
 use crate::support::audit::report_failed_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
-use crate::support::labels::translate_verdict;
 use crate::support::ledger::require_shares;
 use crate::support::output::{Output, advance};
 use crate::support::sender::NodeClient;
 use crate::support::source::{open_source, scratch_space};
+use crate::support::verdict::ReportedVerdict;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
@@ -166,11 +166,11 @@ impl<'a> HolderSession<'a> {
     }
 }
 
-pub(super) fn rejection_error(verdict: &str, output: &Output) -> Failure {
+pub(super) fn rejection_error(verdict: &ReportedVerdict, output: &Output) -> Failure {
     usage_error!(
         "cli.holder_record_rejected",
-        "the ledger did not accept this holder's record: {verdict}",
-        verdict = translate_verdict(verdict, output.language())
+        "the ledger rejected this holder's record: {verdict}",
+        verdict = verdict.describe(output.language())
     )
 }
 

@@ -2,6 +2,7 @@
 
 use super::args::MirrorArgs;
 use super::download::describe_bodies;
+use crate::support::audit::report_to_value;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, usage_error};
 use crate::support::output::{Output, advance, headline};
@@ -14,7 +15,7 @@ use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
 use tamga_client::site::MirrorSite;
 use tamga_client::verify::FailureKind;
 use tamga_platform::disk::{Disk, PublicDisk};
-use tamga_words::{Language, say};
+use tamga_words::{Language, frozen_text, say};
 
 #[derive(Serialize)]
 struct MirrorOutput<'a> {
@@ -28,7 +29,7 @@ struct MirrorOutput<'a> {
     confidential: bool,
     pages: u64,
     /// The reason the audit cache was not used, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
     memory_unused: Option<String>,
 }
 
@@ -49,7 +50,7 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
         name.into()
     });
     if work.starts_with(&arguments.folder) {
-        return Err(usage_error!("cli.work_inside_mirror", "--work lies in the mirror: it would be published"));
+        return Err(usage_error!("cli.work_inside_mirror", "--work is inside the mirror, so it would be published"));
     }
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     let mut site =
@@ -133,7 +134,7 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
 
 fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
     let audit = match error {
-        MirrorError::Refuted(report) | MirrorError::Incomplete(report) => serde_json::to_value(report).ok(),
+        MirrorError::Refuted(report) | MirrorError::Incomplete(report) => Some(report_to_value(report)),
         _ => None,
     };
     let language = output.language();
@@ -141,7 +142,7 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
         FailureKind::Refuted => ("refuted", headline(false, language)),
         FailureKind::Unchecked => ("unchecked", language.say("could not update")),
     };
-    let fault = MirrorFailureOutput { error: error.to_string(), audit };
+    let fault = MirrorFailureOutput { error: frozen_text(error), audit };
     output.print("mirror", outcome, &fault, || format!("{words}: {}", language.translate_error(&error)));
     Failure::Reported(error.weight())
 }

@@ -112,7 +112,7 @@ fn write_json(path: &Path, value: &impl serde::Serialize) -> CliResult {
 
 pub(crate) fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("office"))).ok_or_else(|| {
-        usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
+        usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
     })?;
     let folder = std::path::absolute(&folder).map_err(|error| invalid_file(&folder, error))?;
     OsDisk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;

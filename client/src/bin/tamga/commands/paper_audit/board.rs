@@ -5,12 +5,12 @@ use super::args::BoardArgs;
 use crate::support::args::{AuditCacheArgs, NodeArgs};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
-use crate::support::labels::translate_verdict;
 use crate::support::ledger::{record_builder, require_rules_4};
 use crate::support::output::Output;
 use crate::support::preview::number_draft;
 use crate::support::sender::NodeClient;
 use crate::support::source::{open_source, scratch_space};
+use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -53,13 +53,18 @@ impl NodeLedger {
     }
 
     /// Signs and submits a count, and waits for its publication. Returns the verdict if the count is rejected.
-    fn record(&self, unit: UnitId, count: &impl Body, keys: &[(PublicKey, Key)]) -> Result<Option<String>, Failure> {
+    fn record(
+        &self,
+        unit: UnitId,
+        count: &impl Body,
+        keys: &[(PublicKey, Key)],
+    ) -> Result<Option<ReportedVerdict>, Failure> {
         let opened = self.open()?;
         let board: Vec<PublicKey> = keys.iter().map(|(public, _)| *public).collect();
         let draft = record_builder(&opened).draft(Scope::Unit(unit), &board, count).map_err(library_error)?;
         let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.output)?;
         if outlook.is_refused() {
-            return Ok(outlook.expected().map(str::to_owned));
+            return Ok(outlook.expected().cloned());
         }
         let shares = keys.iter().map(|(_, key)| draft.share_with(key.signer()));
         let shares = shares.collect::<Result<Vec<_>, _>>().map_err(library_error)?;
@@ -100,9 +105,9 @@ impl BoardLedger for NodeLedger {
     }
 }
 
-fn describe_outcome(recorded: Result<Option<String>, Failure>, language: Language) -> Result<(), String> {
+fn describe_outcome(recorded: Result<Option<ReportedVerdict>, Failure>, language: Language) -> Result<(), String> {
     let rejection = recorded.map_err(|failure| describe_failure(&failure, language))?;
-    rejection.map_or(Ok(()), |verdict| Err(translate_verdict(&verdict, language)))
+    rejection.map_or(Ok(()), |verdict| Err(verdict.describe(language)))
 }
 
 pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {

@@ -132,7 +132,10 @@ impl RequestedGrant {
         let from_ms = from.map_or(0, |time| time.on_day_of(now_ms));
         let until_ms = until.map_or(INTEGER_MAX, |time| time.on_day_of(now_ms));
         if from_ms >= until_ms {
-            return Err(usage_error!("cli.key_period", "the key would end before it begins: check --from and --until"));
+            return Err(usage_error!(
+                "cli.key_period",
+                "the key would expire before it becomes valid: check --from and --until"
+            ));
         }
         Ok(Self { class, scope, from_ms, until_ms })
     }
@@ -156,21 +159,21 @@ impl RequestedGrant {
 fn wrong_scope_error(class: ClassName) -> Failure {
     localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {
-            ClassName::Registry => ("", language.localize("a registry is the whole election's")),
+            ClassName::Registry => ("", language.localize("a registry key covers the whole election")),
             ClassName::Device | ClassName::Scanner => {
-                ("--station N --unit N", language.localize("a machine stands in one unit"))
+                ("--station N --unit N", language.localize("a machine belongs to one unit"))
             }
             ClassName::Member => ("--station N", language.say("a member signs at one station or unit")),
             ClassName::Observer => {
-                ("--station N", language.localize("an observer has a key for the country, a station or a unit"))
+                ("--station N", language.localize("an observer's key covers the country, a station or a unit"))
             }
             ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
             ClassName::Custodian => {
-                ("--station N", language.localize("a custodian has a key for the country or a station"))
+                ("--station N", language.localize("a custodian's key covers the country or a station"))
             }
         };
         match options {
-            "" => format!("{why}: {}", language.localize("name no station and no constituency")),
+            "" => format!("{why}: {}", language.localize("do not give a station or a constituency")),
             options => format!("{why}: {}", say!(language, "give {options}", options)),
         }
     })

@@ -39,7 +39,7 @@ pub(super) fn prepare_confirmation(
         ));
     }
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("cli.protocol_needs_unit", "a protocol is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
     };
     let protocol = match named {
         Some(id) => id,

@@ -30,18 +30,18 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
             format!("{} {act}", language.say("suspends act"))
         }
         ActEffect::Strike { position } => {
-            say!(language, "strikes out the candidate at position {position} in {place}", position, place)
+            say!(language, "removes the candidate at position {position} in {place}", position, place)
         }
         ActEffect::Withdraw { position } => {
             say!(language, "the candidate at position {position} in {place} withdraws", position, place)
         }
-        ActEffect::Recount => say!(language, "orders the papers of {place} to be counted again", place),
+        ActEffect::Recount => say!(language, "orders a recount in {place}", place),
         ActEffect::Lot { order } => {
-            let drawn = language.localize("a lot gives the order");
+            let drawn = language.localize("order decided by lot:");
             format!("{place}: {drawn} {order:?}")
         }
         ActEffect::Extend { until_ms } => {
-            let longer = language.localize("voting goes on until");
+            let longer = language.localize("extends voting until");
             format!("{place}: {longer} {}", time_in_words(*until_ms))
         }
         ActEffect::Elect { positions } => {
@@ -76,7 +76,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
     let which = if act.issuer_number == 0 { String::new() } else { format!(" {}", act.issuer_number) };
     let appeal = match act.final_act {
         1 => language.say_as("act", "final"),
-        _ => language.localize("can be appealed against"),
+        _ => language.localize("open to appeal"),
     };
     let number = &act.number;
     let date = &act.date;
@@ -110,7 +110,7 @@ fn rotation_reason_label(reason: u8, language: Language) -> &'static str {
 
 fn describe_revocation(revocation: &KeyRevocation, language: Language) -> String {
     let keys: Vec<String> = revocation.keys.iter().map(ToString::to_string).collect();
-    let what = language.localize("these keys sign nothing any more");
+    let what = language.localize("these keys can no longer sign anything");
     format!("{what} ({}): {}", rotation_reason_label(revocation.reason, language), keys.join(", "))
 }
 
@@ -118,12 +118,12 @@ fn removal_reason_label(reason: u8, language: Language) -> &'static str {
     match RemovalReason::from_number(reason) {
         Some(RemovalReason::Replaced) => language.say("another node takes its place"),
         Some(RemovalReason::Lost) => language.say("its machine or its disk is lost"),
-        Some(RemovalReason::KeyCompromised) => language.localize("a key of it may be in other hands"),
+        Some(RemovalReason::KeyCompromised) => language.localize("one of its keys may be compromised"),
         Some(RemovalReason::Withdrawn) => language.say("its organisation withdraws it"),
         Some(RemovalReason::Misbehaved) => {
-            language.localize("it has signed what cannot both be true, or breaks promises")
+            language.localize("it has signed contradictory statements or broken promises")
         }
-        None => language.localize("a reason that this program does not know"),
+        None => language.localize("a reason unknown to this program"),
     }
 }
 
@@ -144,7 +144,12 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
         }
         Decision::NodeRemove { node, reason } => {
             let reason = removal_reason_label(*reason, language);
-            say!(language, "node {node} leaves for good: {reason}; its id and keys are never used again", node, reason)
+            say!(
+                language,
+                "node {node} is removed permanently: {reason}; its id and keys will never be used again",
+                node,
+                reason
+            )
         }
         Decision::NodeRotateKeys { keys, reason } => {
             let id = keys.id;
@@ -159,9 +164,9 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
         }
         Decision::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
             let list = |ids: &[u32]| ids.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
-            let head = say!(language, "cluster epoch {number}: the cluster begins anew from size {size}", number, size);
+            let head = say!(language, "cluster epoch {number}: the cluster restarts from size {size}", number, size);
             let rest = language
-                .localize("every other node leaves for good; what was recorded behind that size is submitted again");
+                .localize("all other nodes are removed permanently; records beyond that size are submitted again");
             let voting = language.say("voters");
             let learning = language.say("learners");
             let voters = list(voters);
@@ -175,11 +180,11 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
             say!(language, "release {version} of the program; nodes run one of these files{files}", version, files)
         }
         Decision::ClockCorrection { leaf } => {
-            say!(language, "the step back in time at leaf {leaf} corrected a clock that was ahead", leaf)
+            say!(language, "the step back in time in entry {leaf} corrected a clock that was ahead", leaf)
         }
         Decision::PolicyEpoch { number, policy } => {
             let lines: String = policy.lines().map(|line| format!("\n  | {line}")).collect();
-            say!(language, "trust policy epoch {number}: from this record on checkpoints need{lines}", number, lines)
+            say!(language, "trust policy epoch {number}: from this record on, checkpoints need{lines}", number, lines)
         }
     }
 }
@@ -277,8 +282,7 @@ pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], langua
 /// blindly.
 pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<String, Failure> {
     let language = wording.language;
-    let unknown =
-        |_| usage_error!("cli.unknown_record", "this program does not know what the record says: do not sign it");
+    let unknown = |_| usage_error!("cli.unknown_record", "this program cannot interpret the record: do not sign it");
     let description = if record.kind == Kind::KeyRevocation as u16 {
         describe_revocation(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
     } else if record.kind == Kind::LegalAct as u16 {
@@ -302,7 +306,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
             let seal = VotingSeal::of_record(record).ok()?.seal;
             Some(language.localize(sealed_in_words(Stage::from_number(seal.stage)?, Language::En)))
         }
-        Kind::TotalOpening => Some(language.localize("everybody will see these counts")),
+        Kind::TotalOpening => Some(language.localize("everyone will see these counts")),
         Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
         Kind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
         Kind::Statement => read_takedown(record).map(|_| language.say("a vote for a takedown cannot be withdrawn")),
@@ -310,7 +314,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
         Kind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
         Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
-                Some(language.localize("the node leaves for good, and its id and keys are never used again"))
+                Some(language.localize("the node is removed permanently, and its id and keys will never be used again"))
             }
             _ => None,
         },

@@ -55,7 +55,8 @@ fn ensure_new_case(opened: &VerifiedSource<'_>, record: &Record, id: &RecordId, 
     match copies.first() {
         Some(AcceptedRecord { leaf, id: first, .. }) if copies.iter().all(|copy| copy.id != *id) => Err(usage_error!(
             "cli.duplicate_case",
-            "this case is already filed at leaf {leaf} (record {id}). To file it again on purpose, add --allow-duplicate",
+            "this case is already filed as entry {leaf} (record {id}). To file it again on purpose, add \
+             --allow-duplicate",
             leaf,
             id = first
         )),

@@ -65,7 +65,7 @@ pub(super) fn propose(
         if content.outlook.as_ref().is_some_and(DraftOutlook::is_refused) {
             return Err(usage_error!(
                 "cli.record_would_be_rejected",
-                "nothing was submitted: the ledger would refuse the record now"
+                "nothing was submitted: the ledger would currently reject the record"
             ));
         }
         let record = draft.record().clone();

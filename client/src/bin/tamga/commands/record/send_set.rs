@@ -5,10 +5,10 @@ use crate::support::concurrent::map_in_rounds;
 use crate::support::documents::DocumentSender;
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, describe_failure, draft_error, embargo_error, library_error};
-use crate::support::labels::translate_verdict;
 use crate::support::output::Output;
 use crate::support::preview::preview_or_warn;
 use crate::support::sender::NodeClient;
+use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use tamga_client::author::{SignedSet, place_in_words};
@@ -19,7 +19,6 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
 /// The outcome of submitting a file with several records.
@@ -38,7 +37,7 @@ struct RecordOutcome {
     kind: Option<Kind>,
     leaf: Option<u64>,
     /// The verdict, or `None` if the record was skipped instead of submitted.
-    verdict: Option<String>,
+    verdict: Option<ReportedVerdict>,
     accepted: bool,
     #[serde(skip)]
     scope: Scope,
@@ -124,13 +123,12 @@ fn send_record(
     sender: &NodeClient,
     opened: &VerifiedSource<'_>,
     language: Language,
-) -> Result<(Option<LeafIndex>, Option<String>, bool), Failure> {
+) -> Result<(Option<LeafIndex>, Option<ReportedVerdict>, bool), Failure> {
     if discloses_counts(opened, record).map_err(draft_error)?
         && opened.files.source().find(&submission.signed.id())?.is_none()
         && let Some(refusal) = preview_or_warn(opened, record, 0, None, language)?.and_then(|answer| answer.refusal)
     {
-        let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
-        return Ok((None, Some(format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string()))), false));
+        return Ok((None, Some(ReportedVerdict::from_refusal_code(refusal.code)), false));
     }
     let judged = sender.submit_for_verdict(submission)?;
     Ok((judged.leaf, Some(judged.verdict), judged.accepted))
@@ -145,7 +143,7 @@ impl RecordOutcome {
             _ => language.say_as("prove", "record"),
         };
         let verdict = match &self.verdict {
-            Some(verdict) => translate_verdict(verdict, language),
+            Some(verdict) => verdict.describe(language),
             None => language.say("not sent yet").to_owned(),
         };
         let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "entry")));

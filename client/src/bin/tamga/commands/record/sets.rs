@@ -249,7 +249,12 @@ fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Sh
     let parse = |path: &PathBuf| {
         let parsed = serde_json::from_slice(&read_file(disk, path, SET_BYTES_MAX as u64)?);
         parsed.map_err(|error| {
-            usage_error!("cli.invalid_signature_file", "{path} is not a share: {error}", path = path.display(), error)
+            usage_error!(
+                "cli.invalid_signature_file",
+                "{path} is not a signature file: {error}",
+                path = path.display(),
+                error
+            )
         })
     };
     paths.iter().map(parse).collect()

@@ -121,7 +121,7 @@ pub(super) fn merge_record(
         let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
         let share: Share = serde_json::from_str(&text).map_err(|error| {
             let path = path.display();
-            usage_error!("cli.invalid_signature_file", "{path} is not a share: {error}", path, error)
+            usage_error!("cli.invalid_signature_file", "{path} is not a signature file: {error}", path, error)
         })?;
         shares.push(share);
     }

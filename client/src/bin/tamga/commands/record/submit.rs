@@ -13,11 +13,11 @@ use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice
 use crate::support::error::{CliResult, Failure, draft_error, embargo_error, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::keys::load_record_key;
-use crate::support::labels::translate_verdict;
 use crate::support::output::Output;
 use crate::support::preview::{preview_or_warn, print_invalid_field};
 use crate::support::sender::{NodeClient, NodeVerdict, Publication};
 use crate::support::source::open_source;
+use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ struct SubmitOutput {
     record: String,
     node: u32,
     leaf: Option<u64>,
-    verdict: String,
+    verdict: ReportedVerdict,
     accepted: bool,
     /// The size of a published checkpoint that covers the record, or `None` if none appeared in time.
     published: Option<u64>,
@@ -118,7 +118,7 @@ fn submit_to_nodes(
     };
     // Print the verdict now, because publication may take a minute.
     output.print_early(&format_verdict(&content, language));
-    if content.verdict.ends_with(Refusal::ContentInvalid.slug()) {
+    if content.verdict.is_refused_as(Refusal::ContentInvalid) {
         print_invalid_field(opened, &parsed, language);
     }
     let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
@@ -148,12 +148,11 @@ fn ensure_acceptable(
     let Some(refusal) = preview_or_warn(opened, record, 0, None, language)?.and_then(|answer| answer.refusal) else {
         return Ok(());
     };
-    let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
     let content = SubmitOutput {
         record: id.to_string(),
         node: opened.files.source().node()?.unwrap_or(0),
         leaf: None,
-        verdict: format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string())),
+        verdict: ReportedVerdict::from_refusal_code(refusal.code),
         accepted: false,
         published: None,
         waits_for: Vec::new(),
@@ -170,7 +169,7 @@ fn not_signed_error(bytes: &[u8], error: impl tamga_words::ToMessage) -> Failure
     }
     usage_error!(
         "cli.draft_unsigned",
-        "this is a draft, and not signed: first sign and merge, or the signers' keys with --key"
+        "this is an unsigned draft: run sign and merge first, or pass the signers' keys with --key"
     )
 }
 
@@ -183,7 +182,7 @@ fn format_verdict(content: &SubmitOutput, language: Language) -> String {
     };
     let name = language.say_as("prove", "record");
     let by = language.say("according to node");
-    let verdict = translate_verdict(verdict, language);
+    let verdict = verdict.describe(language);
     format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
 }
 

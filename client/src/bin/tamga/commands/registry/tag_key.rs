@@ -42,7 +42,7 @@ pub(super) fn create_tag_key(arguments: &RegistryTagKeyArgs, disk: &dyn Disk, ou
 }
 
 fn not_a_key(path: &Path) -> Failure {
-    usage_error!("cli.invalid_tag_key", "{path}: a key file has 64 hexadecimal digits", path = path.display())
+    usage_error!("cli.invalid_tag_key", "{path}: a key file must have 64 hexadecimal digits", path = path.display())
 }
 
 fn read_key_text(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, Failure> {
@@ -97,7 +97,8 @@ pub(super) fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output)
     if *registry == *commission {
         return Err(usage_error!(
             "cli.tag_keys_equal",
-            "the registry's key and the commission's key are the same: then one holder could try numbers out"
+            "the registry's key and the commission's key are the same, so either owner alone could guess personal \
+             numbers by brute force"
         ));
     }
     // A file created by shell redirection (`>`) is usually readable by every user of the machine.

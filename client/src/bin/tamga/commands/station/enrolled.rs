@@ -27,7 +27,7 @@ struct StationAddresses<'a> {
 
 pub(super) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("station"))).ok_or_else(|| {
-        usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
+        usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
     })?;
     let plan = StationPlan {
         folder: folder.clone(),

@@ -57,7 +57,7 @@ impl StationDeviceArgs {
             Key::Memory(key) => Ok(*key),
             Key::Device(_) => Err(usage_error!(
                 "cli.device_key_not_a_file",
-                "the device's key has to be in a file: the station's list is encrypted to it"
+                "the device's key must be in a file, because the offline voter list is encrypted to it"
             )),
         }
     }
@@ -113,8 +113,9 @@ fn connect_registry(
     let mut instances: Vec<Arc<dyn Attestor>> = Vec::new();
     for registry in &arguments.registry {
         let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
-        let (address, pin) = known
-            .ok_or_else(|| usage_error!("cli.invalid_registry_address", "{registry} is not HOST:PORT#KEY", registry))?;
+        let (address, pin) = known.ok_or_else(|| {
+            usage_error!("cli.invalid_registry_address", "{registry} is not in the form HOST:PORT#KEY", registry)
+        })?;
         let connection =
             RegistryClient::new(address, pin, &identity).map_err(|error| library_error(error.to_string()))?;
         let election = arguments.place.pinned.genesis;

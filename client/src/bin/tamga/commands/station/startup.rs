@@ -86,7 +86,8 @@ pub(super) fn prepare_startup(
     {
         return Err(usage_error!(
             "cli.voter_list_signer",
-            "{path} is signed by a key that is not a valid registry key in the ledger. Ask the registry for a new pack",
+            "{path} is signed by a key that is not a valid registry key in the ledger. Ask the registry for a new \
+             offline voter list",
             path = path.display()
         ));
     }
@@ -150,7 +151,8 @@ fn load_pack(
         if arguments.require_signed_pack || has_used_signed {
             return Err(usage_error!(
                 "cli.voter_list_unsigned",
-                "{path} is not signed, and this station accepts only signed packs. Ask the registry for a signed one",
+                "{path} is not signed, and this station accepts only signed offline voter lists. Ask the registry for \
+                 a signed one",
                 path
             ));
         }

@@ -3,7 +3,7 @@
 use super::args::AuditArgs;
 use super::bundle::{load_documents, verify_bundle};
 use crate::support::args::AuditCacheArgs;
-use crate::support::audit::{audit_headline, audit_outcome, finding_lines};
+use crate::support::audit::{audit_headline, audit_outcome, finding_lines, report_to_value};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::report::audit::{
-    AuditPage, not_proven, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
+    AuditPage, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
 use tamga_client::report::notes::LedgerNotes;
 use tamga_client::report::{Program, programs, summary_lines};
@@ -28,14 +28,14 @@ use tamga_ledger::time::StepBack;
 use tamga_paper_audit::AuditStatus;
 use tamga_platform::disk::Disk;
 use tamga_verify::documents::{DocumentReport, check_documents};
-use tamga_words::Language;
+use tamga_words::{Language, source_english};
 
 #[derive(Serialize)]
 struct AuditOutput {
     checkpoint: CheckpointView,
     confidential: bool,
     /// A sentence that explains why the audit cache was not used or not saved.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
     memory_unused: Option<String>,
     /// The software that each node claims to run (from rules version 2).
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -154,14 +154,17 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
 /// Converts the report to JSON, adding human-readable sentences in all three languages.
 fn report_to_json(report: &Report) -> Value {
     let sentences = |say: &dyn Fn(Language) -> String| json!({ "ky": say(Language::Ky), "ru": say(Language::Ru), "en": say(Language::En) });
-    let mut value = serde_json::to_value(report).unwrap_or_default();
+    let mut value = report_to_value(report);
     if let Some(findings) = value.get_mut("findings").and_then(Value::as_array_mut) {
         for (shown, finding) in findings.iter_mut().zip(&report.findings) {
             shown["sentence"] = sentences(&|language| sentence(finding, language));
         }
     }
     let limits = report.not_proven.iter();
-    let limit = |what: &tamga_ledger::audit::NotProven| json!({ "what": what, "sentence": sentences(&|language| not_proven(*what, language).to_owned()) });
+    let limit = |what: &tamga_ledger::audit::NotProven| {
+        let sentence = source_english(|_| sentences(&|language| language.localize(what.text()).to_owned()));
+        json!({ "what": what, "sentence": sentence })
+    };
     value["not_proven"] = limits.map(limit).collect();
     value
 }

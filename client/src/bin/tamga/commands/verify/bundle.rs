@@ -22,7 +22,7 @@ use tamga_ledger::documents::{attach_files, read_attachments};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
 use tamga_platform::disk::Disk;
-use tamga_words::{Language, say};
+use tamga_words::{Language, frozen_text, say};
 
 /// The suffix of the file that holds the documents of a bundle under rules versions 1 to 4.
 const DOCUMENTS_SUFFIX: &str = "documents";
@@ -209,7 +209,7 @@ fn verify_documents<'a>(
     let language = output.language();
     read_documents(verified, file).map_err(|error| {
         let text = || format!("{}  {}", headline(false, language), language.translate_error(&error));
-        output.report_refutation(command, &serde_json::json!({ "error": error.to_string() }), text)
+        output.report_refutation(command, &serde_json::json!({ "error": frozen_text(&error) }), text)
     })
 }
 

@@ -18,13 +18,13 @@ use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
-use tamga_words::Language;
+use tamga_words::{Language, frozen_text};
 
 #[derive(Serialize)]
-struct EvidenceOutput<'a> {
+struct EvidenceOutput {
     election: ElectionId,
     confidential: bool,
-    evidence: &'a VerifiedEvidence,
+    evidence: VerifiedEvidence,
 }
 
 pub(crate) fn run(arguments: &EvidenceCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -67,7 +67,7 @@ pub(super) fn verify_evidence(
     let content = EvidenceOutput {
         election: *trust.election_id(),
         confidential: verified.is_confidential(),
-        evidence: &verified,
+        evidence: verified.clone().reword_rejections(frozen_text),
     };
     output.print_verified(command, &content, || {
         let language = output.language();

@@ -69,7 +69,7 @@ fn split_digest(args: &[String]) -> Result<(ElectionId, &[String]), Failure> {
     let count = args.iter().take_while(digits).count();
     let (digest, rest) = args.split_at(count);
     let genesis = digest.concat().parse::<ElectionId>().map_err(|error| {
-        usage_error!("cli.invalid_digest", "the digest is needed, as the gazette prints it: {error}", error)
+        usage_error!("cli.invalid_digest", "expected the digest as printed in the gazette: {error}", error)
     })?;
     Ok((genesis, rest))
 }
@@ -91,7 +91,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) || name.chars().count() > NAME_CHARS_MAX {
         return Err(usage_error!(
             "cli.invalid_pin_name",
-            "“{name}” cannot be a name: letters, digits, - _ . only, at most {most}",
+            "“{name}” is not a valid name: use only letters, digits and - _ . (at most {most} characters)",
             name,
             most = NAME_CHARS_MAX
         ));

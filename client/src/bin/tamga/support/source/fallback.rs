@@ -112,7 +112,7 @@ impl FallbackSource {
 
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("no_server_answers")]
-#[error("none of the pinned addresses answers")]
+#[error("none of the pinned addresses responds")]
 struct NoServerAnswers;
 
 const fn is_unreachable<T>(reply: &Result<T, SourceError>) -> bool {
@@ -161,6 +161,10 @@ impl Source for FallbackSource {
         }
         let answer = self.in_order().skip(1).find_map(|(_, server)| server.draft(question).ok().flatten());
         answer.map_or(reply, |answer| Ok(Some(answer)))
+    }
+
+    fn awaits_first_checkpoint(&self) -> bool {
+        self.servers.iter().any(|server| server.awaits_first_checkpoint())
     }
 
     fn recognise(&self, nodes: &Nodes) {

@@ -13,8 +13,6 @@ use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_words::say;
 
-/// The message that a node returns until the first checkpoint has been published.
-const NOTHING_PUBLISHED: &str = "No checkpoint has been published yet";
 const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// How long to wait for the first checkpoint, and where to print a notice while waiting. If unset, commands do not
@@ -29,17 +27,14 @@ pub(crate) fn set_first_checkpoint_wait(seconds: u64, output: Output) {
 /// A source wrapper that retries until the node has published its first checkpoint.
 pub(crate) struct WaitingSource(pub(crate) Arc<dyn Source>);
 
-fn is_unpublished(fetched: &Result<FetchOutcome, SourceError>) -> bool {
-    matches!(fetched, Err(SourceError::Unreadable { what, .. }) if what.contains(NOTHING_PUBLISHED))
-}
-
 impl Source for WaitingSource {
     fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let began = Instant::now();
         let mut has_reported = false;
         loop {
             let fetched = self.0.fetch(resource);
-            let Some((patience, output)) = WAIT_SETTINGS.get().filter(|_| is_unpublished(&fetched)) else {
+            let is_unpublished = fetched.is_err() && self.0.awaits_first_checkpoint();
+            let Some((patience, output)) = WAIT_SETTINGS.get().filter(|_| is_unpublished) else {
                 return fetched;
             };
             if began.elapsed() >= *patience {
@@ -83,6 +78,10 @@ impl Source for WaitingSource {
 
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
         self.0.draft(question)
+    }
+
+    fn awaits_first_checkpoint(&self) -> bool {
+        self.0.awaits_first_checkpoint()
     }
 
     fn recognise(&self, nodes: &Nodes) {

@@ -69,33 +69,33 @@ fn process(path: &Path, running: Option<&RunningNode>) -> CheckResult {
     let Some(running) = running else {
         return CheckResult::to_do(
             NAME,
-            "the node does not run",
+            "the node is not running",
             format!("start it: tamga-node run --config {path} (as a service: systemctl start tamga-node)"),
         );
     };
     if running.is_starting() {
-        return CheckResult::unseen(NAME, "the node starts: it replays its ledger; look again in a minute");
+        return CheckResult::unseen(NAME, "the node is starting and replaying its ledger; check again in a minute");
     }
     let mut lines = running.readyz.lines();
     match lines.next() {
-        Some("ready") => {
+        Some(_) if running.is_ready => {
             let text = |name: &str| running.status[name].as_str().unwrap_or("?").to_owned();
             let size = running.status["published_size"].as_u64().unwrap_or_default();
             CheckResult::well(
                 NAME,
-                format!("runs {}, ready, {}, {size} entries published", text("software"), text("role")),
+                format!("running {}, ready, {}, {size} entries published", text("software"), text("role")),
             )
         }
         Some(line) => {
             let why = line.strip_prefix("not ready: ").unwrap_or(line).to_owned();
             let todo = if running.status["removed"] == true {
-                "let it run while /status of another node lists it under removed_voters, then stop it"
+                "keep it running while /status of another node lists it under removed_voters, then stop it"
             } else {
-                "see the lines below; docs/OPERATIONS.md has a section for each reason"
+                "see the lines below; docs/guides/operations.md has a section for each reason"
             };
-            CheckResult::to_do(NAME, format!("runs, and is not ready: {why}"), todo)
+            CheckResult::to_do(NAME, format!("running, but not ready: {why}"), todo)
         }
-        None => CheckResult::unseen(NAME, "the node runs and does not say whether it is ready"),
+        None => CheckResult::unseen(NAME, "the node is running but does not report whether it is ready"),
     }
 }
 
@@ -106,12 +106,12 @@ fn keys(config: &Config) -> CheckResult {
         return match std::fs::read_dir(&config.keys_dir) {
             Err(source) if source.kind() == std::io::ErrorKind::PermissionDenied => CheckResult::unseen(
                 NAME,
-                format!("{folder} is closed to this user: run this as the node's user, or as root"),
+                format!("this user cannot access {folder}: run this as the node's user or as root"),
             ),
             _ => CheckResult::to_do(
                 NAME,
                 error.to_string(),
-                format!("chmod 600 {folder}/*.key; a missing file comes from your copy"),
+                format!("chmod 600 {folder}/*.key; restore any missing file from your backup"),
             ),
         };
     }
@@ -126,14 +126,14 @@ fn keys(config: &Config) -> CheckResult {
         .iter()
         .filter(|purpose| KeyFile::read(&OsDisk, &config.keys_dir, **purpose).is_ok_and(|file| file.is_clear()));
     match clear.count() {
-        0 => CheckResult::well(NAME, "encrypted or in devices, closed to other users"),
+        0 => CheckResult::well(NAME, "encrypted or held in devices; not readable by other users"),
         // The node itself refuses unencrypted keys in a real election.
         _ if is_real(config) => CheckResult::to_do(
             NAME,
-            "in the clear, and this election is a real one",
+            "unencrypted, although this is a real election",
             format!("tamga-node protect-keys {folder}"),
         ),
-        _ => CheckResult::well(NAME, "in the clear, as in a rehearsal; closed to other users"),
+        _ => CheckResult::well(NAME, "unencrypted, which is allowed in a rehearsal; not readable by other users"),
     }
 }
 
@@ -200,7 +200,7 @@ fn address(config: &Config) -> CheckResult {
         None => {
             let own = config.peers.iter().find(|peer| peer.id == config.node);
             let own = own.map_or_else(|| config.listen.peer.to_string(), |peer| peer.address.clone());
-            CheckResult::well(NAME, format!("other nodes are told {own}"))
+            CheckResult::well(NAME, format!("advertised to other nodes as {own}"))
         }
     }
 }
@@ -238,13 +238,13 @@ fn disk(config: &Config, running: Option<&RunningNode>) -> CheckResult {
     let left = measured.or_else(|| full_in_s(config, free.saturating_sub(reserve)));
     let until = match left {
         Some(left) if left < 3_650.0 * 86_400.0 => format!("full in about {}", span(left)),
-        Some(_) => "lasts for years at the present rate".to_owned(),
-        None => "too new to say for how long".to_owned(),
+        Some(_) => "enough for years at the current rate".to_owned(),
+        None => "too early to estimate how long it will last".to_owned(),
     };
     let found = format!("{} MiB free for {}, {until}", free >> 20, config.data_dir.display());
-    let todo = "make room, or move data_dir to a larger disk while the node is stopped";
+    let todo = "free up disk space, or move data_dir to a larger disk while the node is stopped";
     if free < reserve {
-        let found = format!("{found}; the node takes nothing below {} MiB", reserve >> 20);
+        let found = format!("{found}; below {} MiB the node stops accepting records", reserve >> 20);
         return CheckResult::to_do(NAME, found, todo);
     }
     if left.is_some_and(|left| left < DISK_FULL_WITHIN_S) {
@@ -268,8 +268,8 @@ fn certificate(config: &Config, running: Option<&RunningNode>) -> CheckResult {
     if let Some(fault) = running.and_then(|running| running.certificates["public_fault"].as_str()) {
         return CheckResult::to_do(
             NAME,
-            format!("a newer certificate is not shown: {fault}"),
-            "put a certificate and its key there that belong together",
+            format!("the new certificate is not being served: {fault}"),
+            "install a certificate and its matching key there",
         );
     }
     let end = match read_text(&OsDisk, &file)
@@ -281,16 +281,17 @@ fn certificate(config: &Config, running: Option<&RunningNode>) -> CheckResult {
     };
     let days = (end - now_s()).div_euclid(86_400);
     let end = iso_utc(u64::try_from(end).unwrap_or_default() * 1_000);
-    let found = format!("{} holds until {end}", file.display());
+    let found = format!("{} is valid until {end}", file.display());
     let renew = match config.public.certificate {
-        Some(_) => "put a new one and its key in the same places; no restart is needed",
+        Some(_) => "replace the certificate and its key at the same paths; no restart is needed",
         None => {
-            "readers see it, nodes do not mind: state a certificate under [public] (docs/OPERATIONS.md, \"Certificates\")"
+            "this affects readers, not nodes: configure a certificate under [public] (docs/guides/operations.md, \
+             \"Certificates\")"
         }
     };
     match days {
-        ..0 => CheckResult::to_do(NAME, format!("{} has ended on {end}", file.display()), renew),
-        0..CERTIFICATE_DAYS => CheckResult::to_do(NAME, format!("{found}, {days} days more"), renew),
+        ..0 => CheckResult::to_do(NAME, format!("{} expired on {end}", file.display()), renew),
+        0..CERTIFICATE_DAYS => CheckResult::to_do(NAME, format!("{found}, days left: {days}"), renew),
         _ => CheckResult::well(NAME, found),
     }
 }
@@ -314,8 +315,8 @@ fn clock_off(off_ms: i64) -> CheckResult {
     if off_ms.unsigned_abs() <= CLOCK_OFF_MS {
         return CheckResult::well(NAME, found);
     }
-    let todo = "set the clock and keep it right: timedatectl set-ntp true, or chronyd; from 60 s on the node neither leads \
-                nor cosigns";
+    let todo = "set the clock and keep it synchronised: timedatectl set-ntp true, or chronyd; if it is off by 60 s or \
+                more, the node neither leads nor cosigns";
     CheckResult::to_do(NAME, found, todo)
 }
 
@@ -328,23 +329,27 @@ fn damage(config: &Config, status: &Value) -> CheckResult {
     if let Some(damaged) = damaged {
         let what = damaged["what"].as_str().unwrap_or("an earlier run found damage");
         let file = damaged["file"].as_str().unwrap_or_default();
-        let todo =
-            "stop the node, check the disk (dmesg, SMART), then run `tamga-node repair` while the other nodes run";
+        let todo = "stop the node, check the disk (dmesg, SMART), then run `tamga-node repair` while the other nodes \
+                    are running";
         return CheckResult::to_do(NAME, format!("damaged: {file}: {what}"), todo);
     }
     if status["diverged"] == true {
         let todo = "stop the node, keep data_dir, and compare with the other operators (tamga-node standing)";
-        return CheckResult::to_do(NAME, "a quorum of organisations has other roots than this node", todo);
+        return CheckResult::to_do(
+            NAME,
+            "a quorum of organisations has root hashes that differ from this node's",
+            todo,
+        );
     }
     if let Some(fatal) = status["fatal"].as_str() {
         return CheckResult::to_do(
             NAME,
             format!("the node has to stop: {fatal}"),
-            "the log says more; restart it once the cause is gone",
+            "see the log for details; restart the node once the cause is fixed",
         );
     }
     let ledger = config.data_dir.join("ledger");
-    CheckResult::well(NAME, format!("no damage is known (`tamga-node fsck {}` reads every byte)", ledger.display()))
+    CheckResult::well(NAME, format!("no known damage (`tamga-node fsck {}` reads every byte)", ledger.display()))
 }
 
 /// Returns the nodes listed in `/status`, except the reporting node itself.
@@ -363,17 +368,19 @@ fn peers(config: &Config, status: &Value) -> CheckResult {
     let gone: Vec<String> = others(status)
         .filter(silent)
         .map(|node| {
-            let since = node["heard_ms"]
-                .as_u64()
-                .map_or_else(|| "never heard".to_owned(), |ms| format!("silent for {}", span(ms as f64 / 1_000.0)));
+            let since = node["heard_ms"].as_u64().map_or_else(
+                || "never heard from".to_owned(),
+                |ms| format!("silent for {}", span(ms as f64 / 1_000.0)),
+            );
             format!("{} at {}: {since}", named(node), node["address"].as_str().unwrap_or("an unknown address"))
         })
         .collect();
     if gone.is_empty() {
-        return CheckResult::well(NAME, format!("all {} other nodes are heard", others(status).count()));
+        return CheckResult::well(NAME, format!("in contact with all {} other nodes", others(status).count()));
     }
     let todo = format!(
-        "ask their operators whether they run; then look at the firewall between you (they call this node at port {})",
+        "ask their operators whether the nodes are running; then check the firewall between you (they connect to this \
+         node on port {})",
         config.listen.peer.port()
     );
     CheckResult::to_do(NAME, gone.join("; "), todo)
@@ -384,12 +391,12 @@ fn reachable(config: &Config) -> CheckResult {
     const NAME: &str = "peers";
     let others: Vec<_> = config.peers.iter().filter(|peer| peer.id != config.node).collect();
     if others.is_empty() {
-        let todo = "tamga-node join, with the organisations' cards; or write them under [[peers]]";
+        let todo = "tamga-node join, with the organisations' cards; or list the nodes under [[peers]]";
         return CheckResult::to_do(NAME, "the configuration lists no other node", todo);
     }
     let fault = |address: &str| -> Result<(), String> {
         let mut places = address.to_socket_addrs().map_err(|error| error.to_string())?;
-        let place = places.next().ok_or("the name has no address")?;
+        let place = places.next().ok_or("the host name does not resolve")?;
         TcpStream::connect_timeout(&place, CONNECT).map(drop).map_err(|error| error.to_string())
     };
     let faults: Vec<String> = std::thread::scope(|scope| {
@@ -403,7 +410,7 @@ fn reachable(config: &Config) -> CheckResult {
     CheckResult::to_do(
         NAME,
         faults.join("; "),
-        "ask their operators whether they run; then look at the firewall between you",
+        "ask their operators whether the nodes are running; then check the firewall between you",
     )
 }
 
@@ -423,7 +430,7 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<CheckResult> {
     checks.push(if silent.is_empty() {
         CheckResult::well("peers", format!("all {} other nodes answer", asked.len()))
     } else {
-        let todo = "ask their operators whether they run; then look at the firewall between you";
+        let todo = "ask their operators whether the nodes are running; then check the firewall between you";
         CheckResult::to_do("peers", silent.join("; "), todo)
     });
     let answers = || asked.iter().filter_map(|(node, _, answer)| Some((node, answer.as_ref().ok()?)));
@@ -449,7 +456,7 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<CheckResult> {
 }
 
 const FINISH_UPGRADE: &str =
-    "finish the upgrade, one node after the other (docs/OPERATIONS.md, \"Restart and upgrade\")";
+    "finish the upgrade, one node at a time (docs/guides/operations.md, \"Restart and upgrade\")";
 
 fn versions(status: &Value) -> CheckResult {
     const NAME: &str = "versions";
@@ -473,12 +480,12 @@ fn cosigners(status: &Value) -> CheckResult {
     if cosigner != "signing" {
         return CheckResult::to_do(
             NAME,
-            format!("this node does not cosign: {cosigner}"),
-            "do what the reason says; it then signs again by itself",
+            format!("this node is not cosigning: {cosigner}"),
+            "fix the cause shown; the node then resumes signing automatically",
         );
     }
     if status["published_size"] == 0 {
-        return CheckResult::unseen(NAME, "nothing has been published yet; look again in a minute");
+        return CheckResult::unseen(NAME, "nothing has been published yet; check again in a minute");
     }
     let now_ms = u64::try_from(now_s()).unwrap_or_default() * 1_000;
     let missing = status["missing_cosigners"].as_array().into_iter().flatten();
@@ -494,22 +501,22 @@ fn cosigners(status: &Value) -> CheckResult {
         })
         .collect();
     if missing.is_empty() {
-        return CheckResult::well(NAME, "all organisations sign what is published");
+        return CheckResult::well(NAME, "all organisations are signing the published checkpoints");
     }
     let todo = "ask the operator of that organisation's node to run `tamga-node doctor`";
-    CheckResult::to_do(NAME, format!("no signature of {}", missing.join(", ")), todo)
+    CheckResult::to_do(NAME, format!("no signature from {}", missing.join(", ")), todo)
 }
 
 fn tasks(status: &Value) -> CheckResult {
     const NAME: &str = "tasks";
     let failed = status["failed_tasks"].as_array().map_or(&[][..], Vec::as_slice);
     if failed.is_empty() {
-        return CheckResult::well(NAME, "none has failed since the start");
+        return CheckResult::well(NAME, "none has failed since startup");
     }
     let names: Vec<String> =
         failed.iter().map(|task| task["name"].as_str().map_or_else(|| task.to_string(), str::to_owned)).collect();
-    let todo = "they start again by themselves; send the maintainers what `tamga-node doctor --bundle FILE` writes";
-    CheckResult::to_do(NAME, format!("failed since the start: {}", names.join(", ")), todo)
+    let todo = "they restart automatically; send the maintainers the file written by `tamga-node doctor --bundle FILE`";
+    CheckResult::to_do(NAME, format!("failed since startup: {}", names.join(", ")), todo)
 }
 
 /// Checks whether the open-file limit would cause readers' connections to be refused under heavy load.
@@ -523,10 +530,11 @@ fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
 fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();
-    let todo = "tamga evidence verify FILE says whose key it is; give the files to all organisations";
+    let todo = "tamga evidence verify FILE shows whose key it is; give the files to all organisations";
     let place = config.data_dir.join("evidence");
-    (found > 0)
-        .then(|| CheckResult::to_do("evidence", format!("{found} files in {} convict a key", place.display()), todo))
+    (found > 0).then(|| {
+        CheckResult::to_do("evidence", format!("files in {} that incriminate a key: {found}", place.display()), todo)
+    })
 }
 
 #[cfg(test)]

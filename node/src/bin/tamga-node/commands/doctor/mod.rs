@@ -36,9 +36,10 @@ struct CheckResult {
     check: &'static str,
     state: CheckOutcome,
     /// One sentence that describes what the check found.
+    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     found: String,
     /// The action that the operator should take.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
     todo: Option<String>,
 }
 
@@ -97,7 +98,7 @@ impl DoctorReport {
 
 /// Returns whether the node that `config` describes is running and ready.
 pub(crate) fn is_ready(config: &Config) -> bool {
-    RunningNode::find(config).is_some_and(|running| running.readyz.starts_with("ready"))
+    RunningNode::find(config).is_some_and(|running| running.is_ready)
 }
 
 pub(crate) fn run(
@@ -118,11 +119,11 @@ pub(crate) fn run(
     }
     if let Some(out) = bundle {
         bundle::write(out, &config, &report, running.as_ref(), log)?;
-        eprintln!("written to {}: read it before you send it; it has addresses, and no secrets", out.display());
+        eprintln!("written to {}: read it before you send it; it contains addresses but no secrets", out.display());
     }
     match report.outcome {
         CheckOutcome::Well => Ok(()),
-        CheckOutcome::ToDo => Err((FAILED, "something has to be done".to_owned())),
-        CheckOutcome::Unseen => Err((MISUSED, "not everything could be looked at".to_owned())),
+        CheckOutcome::ToDo => Err((FAILED, "action is required".to_owned())),
+        CheckOutcome::Unseen => Err((MISUSED, "some checks could not be run".to_owned())),
     }
 }

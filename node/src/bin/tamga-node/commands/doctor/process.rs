@@ -21,6 +21,8 @@ pub(super) struct RunningNode {
     /// The response of `/status`, which is `{"starting": true}` while the ledger is being replayed.
     pub(super) status: Value,
     pub(super) certificates: Value,
+    /// Whether `/readyz` responded with status 200.
+    pub(super) is_ready: bool,
     pub(super) readyz: String,
     pub(super) metrics: String,
 }
@@ -32,15 +34,16 @@ impl RunningNode {
         let stated = file.and_then(|bytes| serde_json::from_slice::<Addresses>(&bytes).ok());
         // The node already responds at its configured address before it writes the addresses file.
         let admin = stated.map_or(config.listen.admin, |addresses| addresses.admin);
-        let status = get(admin, "/status").ok()?;
+        let (_, status) = get(admin, "/status").ok()?;
         let status: Value = serde_json::from_str(&status).ok()?;
         // Another node on this machine may be using the port.
         if status["node"].as_u64().is_some_and(|node| node != u64::from(config.node)) {
             return None;
         }
-        let text = |path| get(admin, path).unwrap_or_default();
+        let text = |path| get(admin, path).unwrap_or_default().1;
         let certificates = serde_json::from_str(&text("/certificates")).unwrap_or_default();
-        Some(Self { admin, status, certificates, readyz: text("/readyz"), metrics: text("/metrics") })
+        let (is_ready, readyz) = get(admin, "/readyz").unwrap_or_default();
+        Some(Self { admin, status, certificates, is_ready, readyz, metrics: text("/metrics") })
     }
 
     pub(super) fn is_starting(&self) -> bool {
@@ -49,7 +52,7 @@ impl RunningNode {
 
     /// Fetches the node's report on external witnesses.
     pub(super) fn witnesses(&self) -> String {
-        get(self.admin, "/witnesses").unwrap_or_default()
+        get(self.admin, "/witnesses").unwrap_or_default().1
     }
 
     /// Returns the value of an unlabelled metric.
@@ -58,9 +61,9 @@ impl RunningNode {
     }
 }
 
-/// Sends a GET request and returns the response body regardless of the status, because a 503 response explains the
-/// problem in its body. Uses HTTP/1.0 so that the body ends when the connection closes.
-fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
+/// Sends a GET request and returns whether the status was 200, and the body. A 503 response explains the problem in
+/// its body. Uses HTTP/1.0 so that the body ends when the connection closes.
+fn get(address: SocketAddr, path: &str) -> std::io::Result<(bool, String)> {
     let mut stream = TcpStream::connect_timeout(&address, WITHIN)?;
     stream.set_read_timeout(Some(WITHIN))?;
     stream.set_write_timeout(Some(WITHIN))?;
@@ -69,7 +72,7 @@ fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     stream.take(ANSWER_BYTES_MAX).read_to_end(&mut answer)?;
     let answer = String::from_utf8_lossy(&answer);
     match answer.split_once("\r\n\r\n") {
-        Some((head, body)) if head.starts_with("HTTP/") => Ok(body.to_owned()),
+        Some((head, body)) if head.starts_with("HTTP/") => Ok((head.split(' ').nth(1) == Some("200"), body.to_owned())),
         _ => Err(std::io::Error::other("no HTTP answer")),
     }
 }

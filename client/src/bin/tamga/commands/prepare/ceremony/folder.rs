@@ -99,7 +99,7 @@ impl CeremonyFolder {
             let path = self.path.display();
             usage_error!(
                 "cli.key_on_no_card",
-                "no card in {path} has this key: take your own organisation's record.key",
+                "no key card in {path} has this key: use your own organisation's record.key",
                 path
             )
         })?;
@@ -155,14 +155,13 @@ pub(super) fn resolve_files(
     if files.cards.is_empty() {
         return lacks(&|language| {
             language
-                .localize("there are no cards of organisations: put them into this folder, or name them with --card")
+                .localize("no key cards of organisations were found: put them in this folder, or pass them with --card")
         });
     }
     if files.election.is_none() && files.parts.is_empty() {
         return lacks(&|language| {
             language.localize(
-                "there is no definition of the election: put it into this folder as election, or name it with \
-                 --election",
+                "the election definition was not found: put it in this folder as election, or pass it with --election",
             )
         });
     }

@@ -35,7 +35,7 @@ use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_words::{Language, say};
+use tamga_words::{Language, frozen_text, say};
 
 const NAME: &str = "ceremony";
 /// The maximum size of a card or of an organisation's signature file.
@@ -193,7 +193,7 @@ fn read_and_review(
 }
 
 fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -> Failure {
-    let content = MismatchOutput { error: error.to_string() };
+    let content = MismatchOutput { error: frozen_text(&error) };
     output.report_refutation(NAME, &content, || error.in_words(language))
 }
 
@@ -219,7 +219,7 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
     if arguments.out.is_some() && arguments.keys.len() > 1 {
         return Err(usage_error!(
             "cli.one_signature_only",
-            "--out has one signature: name one --key, or leave --out away"
+            "--out holds only one signature: give a single --key, or omit --out"
         ));
     }
     let mut out = PathBuf::new();
@@ -257,7 +257,7 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
 fn missing_out_error(example: &str) -> Failure {
     usage_error!(
         "cli.output_missing",
-        "where is it to be written? Name --out {example}, or the folder in place of the draft",
+        "no output file was given: pass --out {example}, or the ceremony folder instead of the draft",
         example
     )
 }
@@ -340,7 +340,7 @@ fn check(arguments: &CeremonyCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -
             Ok(())
         }
         Err(error) => {
-            let content = MismatchOutput { error: error.to_string() };
+            let content = MismatchOutput { error: frozen_text(&error) };
             Err(output
                 .report_refutation(NAME, &content, || format!("{}: {}", headline(false, language), content.error)))
         }

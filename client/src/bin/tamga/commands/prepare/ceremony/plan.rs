@@ -86,7 +86,7 @@ impl CeremonyInputs {
             let path = definition.display();
             return Err(usage_error!(
                 "cli.parts_mismatch",
-                "the files of --part are not the parts of {path}: name one of both",
+                "the --part files are not the parts of {path}: give only one or the other",
                 path
             ));
         }
@@ -131,7 +131,7 @@ impl CeremonyInputs {
                 let path = path.display();
                 usage_error!(
                     "cli.plan_incomplete",
-                    "{path}: {missing} is missing; name the definition (--election), and no plan is needed",
+                    "{path}: {missing} is missing; if you pass the definition (--election), no plan is needed",
                     path,
                     missing
                 )
@@ -144,7 +144,7 @@ fn read_definition_part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionP
     let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
     DefinitionPart::from_bytes(&bytes).map_err(|_| {
         let path = path.display();
-        usage_error!("cli.not_a_definition_part", "{path} is no definition part", path)
+        usage_error!("cli.not_a_definition_part", "{path} is not a definition part", path)
     })
 }
 
@@ -206,7 +206,7 @@ impl DecreeFile {
             let path = path.display();
             return Err(usage_error!(
                 "cli.empty_decree",
-                "{path} is empty: everybody would sign the digest of nothing",
+                "{path} is empty: everyone would sign the digest of an empty file",
                 path
             ));
         }

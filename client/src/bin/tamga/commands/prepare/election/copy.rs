@@ -32,7 +32,7 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
         return Err(usage_error!(
             "cli.unknown_election_code",
-            "“{code}” does not come with the program; these do: {known}",
+            "“{code}” is not a built-in definition; available: {known}",
             code,
             known
         ));
@@ -42,7 +42,7 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
         let out = out.display();
         return Err(usage_error!(
             "cli.output_not_empty",
-            "{out} is not empty: nothing was changed; name a new folder",
+            "{out} is not empty: nothing was changed; choose a new folder",
             out
         ));
     }
@@ -67,7 +67,7 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
         }
     };
     let files: Vec<(&str, Vec<u8>)> =
-        files.ok_or_else(|| usage_error!("cli.invalid_time_of_day", "a time of day is written like 08:00"))?;
+        files.ok_or_else(|| usage_error!("cli.invalid_time_of_day", "write the time of day as in 08:00"))?;
     disk.create_dir_all(out).map_err(library_error)?;
     for (name, bytes) in &files {
         write_file(disk, &out.join(name), bytes)?;

@@ -50,7 +50,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     if arguments.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
         return Err(usage_error!(
             "cli.sheet_for_two_tables",
-            "--sheet is of one table: take candidates and stations one after the other"
+            "--sheet applies to one table: import candidates and stations separately"
         ));
     }
     let format = Format { sheet: arguments.sheet.clone(), ..Format::default() };

@@ -109,7 +109,7 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
                 let definition = definition.display();
                 return Err(usage_error!(
                     "cli.definition_mismatch",
-                    "{definition}: this election was not founded on this definition; take the one that all have signed",
+                    "{definition}: this election was not founded on this definition; use the one that everyone signed",
                     definition
                 ));
             }
@@ -123,7 +123,7 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
                     if due.contains(&digest) {
                         return Err(usage_error!(
                             "cli.parts_out_of_order",
-                            "{file} stands at the wrong place: name the parts in their order",
+                            "{file} is out of order: list the parts in order",
                             file
                         ));
                     }
@@ -134,7 +134,8 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
                         let found = found.as_deref().unwrap_or("?");
                         say!(
                             language,
-                            "{file} belongs to another definition ({found}); this election was founded on that of “{own}”",
+                            "{file} belongs to another definition ({found}); this election was founded on the \
+                             definition of “{own}”",
                             file,
                             found,
                             own
@@ -148,7 +149,7 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
     if parts.len() != due.len() {
         return Err(usage_error!(
             "cli.definition_parts_missing",
-            "the genesis record lists {due} parts: name all of them",
+            "give all the parts that the genesis record lists ({due})",
             due = due.len()
         ));
     }

@@ -150,7 +150,7 @@ fn with_uncopied(
     let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
     let carried = second_state.definition().carried_keys();
     let carried = carried.ok_or_else(|| {
-        usage_error!("cli.no_carried_keys", "this election carries no keys over: name the second round first")
+        usage_error!("cli.no_carried_keys", "this election carries no keys over: give the second round first")
     })?;
     let first_source = open_source(&arguments.first_round, disk)?;
     let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));

@@ -37,7 +37,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let main = arguments.out.join(MAIN_FILE);
     if main.exists() {
         let main = main.display();
-        return Err(usage_error!("cli.election_file_exists", "{main} is there already: name another folder", main));
+        return Err(usage_error!("cli.election_file_exists", "{main} already exists: choose another folder", main));
     }
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
@@ -47,7 +47,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     if act.is_none() && election.real == 1 {
         return Err(usage_error!(
             "cli.decree_missing",
-            "the second round of a real election needs the act that appoints it: --decree"
+            "the second round of a real election needs the act that calls it: --decree"
         ));
     }
     let number = arguments.decree_number.clone().unwrap_or_else(|| "the result of the first round".to_owned());
@@ -61,7 +61,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     if let Some((opens, closes)) = arguments.opens.as_deref().zip(arguments.closes.as_deref()) {
         for file in result.files.iter_mut().filter(|file| file.name == MAIN_FILE) {
             file.bytes = replace_hours(&String::from_utf8_lossy(&file.bytes), arguments.day, opens, closes)
-                .ok_or_else(|| usage_error!("cli.invalid_time_of_day", "a time of day is written like 08:00"))?
+                .ok_or_else(|| usage_error!("cli.invalid_time_of_day", "write the time of day as in 08:00"))?
                 .into_bytes();
         }
     }

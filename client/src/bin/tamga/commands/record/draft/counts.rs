@@ -49,7 +49,7 @@ pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Outp
         let path = path.display();
         return Err(usage_error!(
             "cli.seed_exists",
-            "{path} is there already: what was committed under a seed can be opened with this seed only",
+            "{path} already exists: commitments made with a seed can only be opened with that seed",
             path
         ));
     }
@@ -75,7 +75,7 @@ pub(crate) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, F
     let decoded = hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice());
     decoded.map_err(|_| {
         let path = path.display();
-        usage_error!("cli.invalid_seed", "{path}: a seed has 64 hexadecimal digits", path)
+        usage_error!("cli.invalid_seed", "{path}: a seed must have 64 hexadecimal digits", path)
     })?;
     Ok(UnitSeed::new(*bytes))
 }
@@ -89,7 +89,7 @@ fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> 
         let election = part.election;
         return Err(usage_error!(
             "cli.other_election",
-            "{path}: it is of another election, {election}",
+            "{path}: the file belongs to another election, {election}",
             path,
             election
         ));
@@ -110,7 +110,7 @@ pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliRe
         let path = path.display();
         return Err(usage_error!(
             "cli.part_would_be_lost",
-            "{path}: another count would be lost, {part}: name another file with --part",
+            "{path}: this would overwrite another count, {part}: pass a different file with --part",
             path,
             part = format_args!("{:?}", existing)
         ));
@@ -135,7 +135,7 @@ pub(super) fn draft_batch(
     language: Language,
 ) -> Result<Draft, Failure> {
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("cli.batch_needs_unit", "a batch is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.batch_needs_unit", "a batch belongs to a unit: pass --station and --unit"));
     };
     let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
     let counts = read_counts(&text, known).map_err(|faults| {
@@ -149,7 +149,7 @@ pub(super) fn draft_batch(
         let path = files.counts.display();
         return Err(usage_error!(
             "cli.batch_after_last",
-            "{path}: batch {later} is behind the last one, {number}",
+            "{path}: batch {later} comes after the last one, {number}",
             path,
             later,
             number
@@ -205,9 +205,9 @@ fn claim_seed_for_unit(
             let note = note.display();
             Err(usage_error!(
                 "cli.seed_of_other_unit",
-                "{seed} belongs to another unit, as {note} says. With one seed for both, the ledger would show how single \
-                 papers were filled in: make another one (tamga record seed). If that unit was named by mistake, delete \
-                 {note}",
+                "{seed} belongs to another unit, according to {note}. If two units shared a seed, the ledger would \
+                 reveal how individual ballots were marked: create a new one (tamga record seed). If that unit was \
+                 given by mistake, delete {note}",
                 seed,
                 note
             ))
@@ -231,7 +231,7 @@ pub(super) fn open_own_count(
     output: &Output,
 ) -> Result<TotalOpening, Failure> {
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("cli.opening_needs_unit", "an opening is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.opening_needs_unit", "an opening belongs to a unit: pass --station and --unit"));
     };
     let part = read_part(path, opened, disk)?;
     let path = path.display().to_string();
@@ -264,7 +264,10 @@ pub(super) fn open_total(
 ) -> Result<TotalOpening, Failure> {
     require_parts(opened)?;
     let Scope::Constituency(number) = scope else {
-        return Err(usage_error!("cli.total_needs_constituency", "a total has a --constituency"));
+        return Err(usage_error!(
+            "cli.total_needs_constituency",
+            "a total belongs to a constituency: pass --constituency"
+        ));
     };
     let basis = match side {
         TotalBasisName::Machine => Basis::Machine,

@@ -51,10 +51,7 @@ pub(crate) fn draft_day_record(
 ) -> CliResult {
     // Report errors that do not depend on the ledger before reading it.
     if !arguments.roles.is_empty() && build_phase(kind).is_none() {
-        return Err(usage_error!(
-            "cli.role_without_phase",
-            "only a phase names members by their roles: leave --role away"
-        ));
+        return Err(usage_error!("cli.role_without_phase", "member roles apply only to phase records: omit --role"));
     }
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
@@ -135,7 +132,7 @@ impl DayDrafter<'_> {
                 if opened.trust.election().rules_version < 2 {
                     return Err(usage_error!(
                         "cli.closure_needs_rules_2",
-                        "this election has version 1 of the rules: only its own members close a unit"
+                        "this election uses rules version 1, under which only a unit's own members can close it"
                     ));
                 }
                 warn_of_early_close(scope, opened, output.language())?;
@@ -175,7 +172,7 @@ impl DayDrafter<'_> {
             DayRecord::Custody(custody) => self.encode(&build_custody(custody, opened, disk)?),
             other => {
                 let mut body = build_phase(other)
-                    .ok_or_else(|| usage_error!("cli.invalid_phase", "this is no phase of a unit"))?;
+                    .ok_or_else(|| usage_error!("cli.invalid_phase", "this is not a phase of a unit"))?;
                 if matches!(other, DayRecord::Close { .. }) {
                     warn_of_early_close(scope, opened, output.language())?;
                 }
@@ -257,7 +254,7 @@ fn resolve_signers(
         return organisation_record_keys(opened, &commission_names(opened));
     }
     if arguments.by.is_empty() {
-        return Err(usage_error!("cli.signers_missing", "name with --by who will sign, the author first"));
+        return Err(usage_error!("cli.signers_missing", "list the signers with --by, starting with the author"));
     }
     arguments.by.iter().map(|by| resolve_key(opened, by, disk)).collect()
 }
@@ -298,7 +295,7 @@ fn build_custody(
                 let all = CHECKS.join(", ");
                 return Err(usage_error!(
                     "cli.unknown_checklist_item",
-                    "the checklist has no point \"{point}\", but {all}",
+                    "the checklist has no item \"{point}\"; available items: {all}",
                     point,
                     all
                 ));

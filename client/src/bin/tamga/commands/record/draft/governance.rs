@@ -88,7 +88,7 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             if let Some(twice) = learners.iter().find(|id| voters.contains(id)) {
                 return Err(usage_error!(
                     "cli.voter_and_learner",
-                    "node {twice} is to be a voter and a learner",
+                    "node {twice} is listed as both a voter and a learner",
                     twice
                 ));
             }
@@ -121,7 +121,7 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             if rules < 2 {
                 return Err(usage_error!(
                     "cli.release_needs_rules_2",
-                    "this election was founded under version 1 of the rules, which has no releases"
+                    "this election was founded under rules version 1, which has no releases"
                 ));
             }
             let sum = |path: &PathBuf| Ok(Digest(Sha256::digest(read_file(disk, path, PROGRAM_BYTES_MAX)?).into()));
@@ -138,7 +138,7 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             Decision::PolicyEpoch { number, policy: text }
         }
         DecisionKind::Revoke { .. } => {
-            return Err(usage_error!("cli.revocation_not_governance", "a revocation is no decision about nodes"));
+            return Err(usage_error!("cli.revocation_not_governance", "a revocation is not a decision about nodes"));
         }
     })
 }
@@ -181,7 +181,7 @@ pub(crate) fn draft_decision(
     if !alone && !trust.policy().satisfied_by_organisations(arguments.by.iter().map(String::as_str)) {
         return Err(usage_error!(
             "cli.no_quorum",
-            "these organisations do not satisfy the trust policy's quorum: name more with --by"
+            "these organisations do not form a quorum under the trust policy: add more signers with --by"
         ));
     }
     let builder = record_builder(&opened);
@@ -197,7 +197,7 @@ pub(crate) fn draft_decision(
         }
         return Err(usage_error!(
             "cli.decision_would_be_rejected",
-            "the ledger will refuse this decision ({refusal}): {why}",
+            "the ledger will reject this decision ({refusal}): {why}",
             refusal,
             why
         ));

@@ -59,7 +59,7 @@ pub(crate) fn draft_keys(
     if !faults.is_empty() {
         return Err(localized_error("cli.invalid_key_requests", |language| {
             let listed: String = faults.iter().map(|error| error.line(language)).collect();
-            say!(language, "the ledger would not register these keys, nothing was written:{listed}", listed)
+            say!(language, "the ledger would not register these keys, so nothing was written:{listed}", listed)
         }));
     }
     let grants = request_files.into_iter().map(|one| one.grant).collect();
@@ -149,7 +149,7 @@ fn read_request<'a>(path: &'a Path, disk: &Arc<dyn Disk>) -> Result<RequestFile<
     let bytes = read_file(disk, path, SMALL_FILE_BYTES_MAX)?;
     let refused = |error: tamga_ledger::codec::CodecError| {
         let path = path.display();
-        usage_error!("cli.invalid_key_request", "{path} is no request for a key: {error}", path, error)
+        usage_error!("cli.invalid_key_request", "{path} is not a key registration request: {error}", path, error)
     };
     Ok(RequestFile { file: path, grant: tamga_ledger::codec::decode(&bytes, bytes.len()).map_err(refused)? })
 }

@@ -96,8 +96,7 @@ pub(crate) fn draft_act(
     if !is_commission && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
         return Err(usage_error!(
             "cli.act_signers",
-            "an act is recorded by the commission alone, or by organisations that satisfy the trust policy's quorum: \
-             name more with --by"
+            "an act must be signed by the commission alone or by a quorum of organisations: add more signers with --by"
         ));
     }
     let scope = scope_from_args(&arguments.about);

@@ -71,7 +71,7 @@ pub(super) fn redraft_proofs(
 ) -> Result<Vec<Draft>, Failure> {
     require_rules_4(opened)?;
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("cli.protocol_needs_unit", "a protocol is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
     };
     let counts = collect_hidden_counts(&arguments.remote, None).map_err(draft_error)?;
     let seed = read_seed(&arguments.seed, disk)?;

@@ -29,7 +29,13 @@ pub(super) fn find_form<'a>(definition: &'a Definition, code: &str, version: u32
     };
     definition.form(code, version).ok_or_else(|| {
         let all = all();
-        usage_error!("cli.unknown_form", "the election has no form {code} {version}, but {all}", code, version, all)
+        usage_error!(
+            "cli.unknown_form",
+            "the election has no form {code} {version}; available forms: {all}",
+            code,
+            version,
+            all
+        )
     })
 }
 
@@ -51,7 +57,7 @@ fn lines_from_args(figures: &FiguresArgs, form: &Form) -> Result<Vec<LineValue>,
         if given != due {
             return Err(usage_error!(
                 "cli.line_count",
-                "the form has {due} lines, and --lines gives {given} figures",
+                "lines in the form: {due}, but figures in --lines: {given}",
                 due,
                 given
             ));
@@ -102,7 +108,7 @@ pub(crate) fn build_protocol(
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
     let figures = &arguments.figures;
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("cli.protocol_needs_unit", "a protocol is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
     };
     let own = Some(definition.shown_constituency(unit.station)).filter(|number| *number > 0);
     let own_counts = counts_to_show(opened.trust.election(), own.unwrap_or(0), &figures.counts).map_err(draft_error)?;
@@ -129,10 +135,9 @@ pub(crate) fn build_protocol(
         hide_cells(&seed, opened.trust.election_id(), unit, definition, &counts, shown).map_err(library_error)?
     } else {
         let counts = collect_hidden_counts(&arguments.remote, shown).map_err(draft_error)?;
-        let path = arguments
-            .seed
-            .as_deref()
-            .ok_or_else(|| usage_error!("cli.seed_missing", "a hand count commits its cells: give --seed"))?;
+        let path = arguments.seed.as_deref().ok_or_else(|| {
+            usage_error!("cli.seed_missing", "a hand count needs commitments to its cells: pass --seed")
+        })?;
         let number = protocol_number(unit, basis, &counts);
         let result = commit_cells(&read_seed(path, disk)?, number, definition, &counts, shown);
         let (cells, openings) = result.map_err(library_error)?;

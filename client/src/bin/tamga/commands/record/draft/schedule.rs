@@ -15,7 +15,7 @@ pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &Verifie
     let Some(number) = scope.station() else {
         return Err(usage_error!(
             "cli.extension_needs_station",
-            "name the station: --station, and --unit if it is about one unit"
+            "give the station with --station, and --unit if only one unit is affected"
         ));
     };
     extension_end_ms(&require_definition(opened)?, number, until).map_err(draft_error)

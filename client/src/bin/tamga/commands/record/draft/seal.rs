@@ -47,7 +47,7 @@ pub(super) fn draft_seal(
     if stage == Stage::Voting && key.is_none() {
         return Err(usage_error!(
             "cli.commission_key_missing",
-            "a node tells the root over admitted voters to the commission's key only: give its record.key with \
+            "a node gives the root hash of admitted voters only to the commission: pass its record.key with \
              --reserve-with"
         ));
     }
@@ -59,7 +59,7 @@ pub(super) fn draft_seal(
         return Err(localized_error("cli.seal_exists", |language| {
             say!(
                 language,
-                "the {seal} is there already, leaf {leaf}",
+                "the {seal} is already recorded in entry {leaf}",
                 seal = language.localize(stage_word(stage, Language::En)),
                 leaf
             )
@@ -73,7 +73,7 @@ pub(super) fn draft_seal(
         return Err(localized_error("cli.seal_prerequisites_missing", |language| {
             let seal = language.localize(stage_word(stage, Language::En));
             let lacking = format_prerequisites(&refusing, language);
-            say!(language, "the {seal} cannot be made yet:{lacking}", seal, lacking)
+            say!(language, "the {seal} cannot be recorded yet:{lacking}", seal, lacking)
         }));
     }
     let seals_results = matches!(stage, Stage::Results | Stage::Archive);
@@ -85,7 +85,7 @@ pub(super) fn draft_seal(
         print_warning(&warning, output);
     }
     if !lost.is_empty() {
-        let prefix = language.localize("WARNING: after the seal this can no longer be added");
+        let prefix = language.localize("WARNING: these cannot be added after the seal");
         eprintln!("tamga: {prefix}:{}", format_prerequisites(&lost, language));
     }
     if !lost.is_empty() || !survivors.is_empty() {
@@ -125,14 +125,14 @@ fn fetch_admitted_root(
     let answer = preview_or_warn(opened, draft.record(), 1, key.map(Key::signer), language)?.ok_or_else(|| {
         usage_error!(
             "cli.seal_needs_node",
-            "only a node knows the root over admitted voters: give a node's address in place of the copy"
+            "only a node knows the root hash of admitted voters: give a node's address instead of the copy"
         )
     })?;
     answer.admitted_root.ok_or_else(|| {
         let why = answer.refusal.as_ref();
         localized_error("cli.admitted_root_withheld", |language| {
             let text = why.map_or("", |refusal| describe_objection(refusal, language));
-            say!(language, "the node does not tell the root over admitted voters. {text}", text)
+            say!(language, "the node did not return the root hash of admitted voters. {text}", text)
         })
     })
 }

@@ -34,7 +34,7 @@ pub(super) fn draft_territory_table(
         _ => {
             return Err(usage_error!(
                 "cli.table_needs_constituency",
-                "name the table's constituency with --constituency"
+                "give the table's constituency with --constituency"
             ));
         }
     };

@@ -150,8 +150,9 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, languag
     }
     Err(usage_error!(
         "cli.too_many_removals",
-        "{struck} voters would be struck off; nothing was sent. The table has to be whole: who is not in it is struck \
-         off. If that is meant, give --strikes {struck}; if it has only voters to be added, give --add-only",
+        "nothing was sent, because voters would be removed (total: {struck}). The table must be complete: any voter \
+         missing from it is removed. If you intend this, pass --strikes {struck}; if the table lists only new voters, \
+         pass --add-only",
         struck
     ))
 }

@@ -125,7 +125,7 @@ fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFil
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(usage_error!(
             "cli.not_a_rehearsal",
-            "these are no rehearsal's files: the registry and the commission make their keys themselves, each its own"
+            "these files are not for a rehearsal: the registry and the commission must each create their own key"
         ));
     }
     for path in [&arguments.keys.registry_key, &arguments.keys.commission_key] {

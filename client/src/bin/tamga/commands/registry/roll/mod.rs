@@ -113,8 +113,8 @@ fn read_roll_for_election(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> R
     let path = path.display();
     Err(usage_error!(
         "cli.roll_of_other_election",
-        "{path} was imported for another election, {found}, and not for {asked}: import the table again with \
-         --genesis {asked}",
+        "{path} was imported for another election, {found}, not for {asked}: import the table again with --genesis \
+         {asked}",
         path,
         found,
         asked
@@ -132,7 +132,7 @@ fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output
     if let Some(other) = roll.stations().keys().find(|station| !allowed.contains(station)) {
         return Err(usage_error!(
             "cli.station_without_roll",
-            "station {other} of this roll has no roll in the election's definition",
+            "station {other} is in this roll, but has no roll under the election definition",
             other
         ));
     }

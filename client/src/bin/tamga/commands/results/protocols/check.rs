@@ -283,7 +283,7 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
     bar.finish_and_clear();
     let report = report.map_err(|error| match error {
         CheckError::Columns(problems) => {
-            usage_error!("cli.mapping_mismatch", "the mapping does not fit the table\n{problems}", problems)
+            usage_error!("cli.mapping_mismatch", "the mapping does not match the table\n{problems}", problems)
         }
         other => library_error(other),
     })?;

@@ -18,13 +18,13 @@ use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
-use crate::support::labels::translate_verdict;
 use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
+use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -74,7 +74,7 @@ struct DraftFileView {
     sequence: u64,
     /// The verdict that the record would get now, according to the node that was asked.
     #[serde(skip_serializing_if = "Option::is_none")]
-    expected: Option<String>,
+    expected: Option<ReportedVerdict>,
 }
 
 pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -100,7 +100,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         let most = DRAFTS_MAX;
         return Err(usage_error!(
             "cli.too_many_protocols",
-            "the table has {rows} protocols, and at most {most} are drafted at once: divide it",
+            "the table has {rows} protocols, and at most {most} are drafted at once: split it",
             rows,
             most
         ));
@@ -158,7 +158,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             scan,
             scan_digest,
             sequence: outlook.sequence(),
-            expected: outlook.expected().map(str::to_owned),
+            expected: outlook.expected().cloned(),
         });
     }
     output.print(NAME, "written", &entered, || entered.text(output.language()));
@@ -176,7 +176,8 @@ fn ensure_drafts_fit(drafts: &[Draft]) -> CliResult {
     if count > most {
         return Err(usage_error!(
             "cli.too_many_records",
-            "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
+            "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: split \
+             the table",
             count,
             most
         ));
@@ -188,9 +189,8 @@ impl EnterOutput {
     fn text(&self, language: Language) -> String {
         let mut text = self.left_out.text(language);
         for DraftFileView { row, unit, file, scan, expected, .. } in &self.drafts {
-            let expected = expected
-                .as_ref()
-                .map_or_else(String::new, |expected| format!("  {}", translate_verdict(expected, language)));
+            let expected =
+                expected.as_ref().map_or_else(String::new, |expected| format!("  {}", expected.describe(language)));
             let _ = writeln!(text, "{} → {file}{expected}", describe_row(*row, unit, scan, language));
         }
         let drafts = self.drafts.len();
