@@ -4,6 +4,7 @@
 //! translation, removes unused ones, and records the source files and error codes of each.
 
 mod extract;
+mod frozen;
 mod lexer;
 mod sources;
 mod write;
@@ -46,7 +47,7 @@ fn every_sentence_is_translated_and_none_is_left_over() -> TestResult {
         let mut entries = vec![known.remove(&Default::default()).ok_or("the file has no header")?];
         for text in &texts {
             let existing = known.remove(&(text.context.clone(), text.english.clone()));
-            // English needs an entry only for an error's code, plural forms or a new wording.
+            // English needs an entry only for an error's code or for plural forms.
             if language == "en" && existing.is_none() && !text.is_error() {
                 continue;
             }
