@@ -100,16 +100,20 @@ pub(crate) fn report_failed_audit(
     output: &Output,
 ) -> Failure {
     let (outcome, weight) = audit_outcome(&report);
-    let content = FailedAuditOutput { checkpoint, audit: report };
-    output.print(command, outcome, &content, || format_failed_audit(&content.audit, language));
+    let text = format_failed_audit(&report, language);
+    let content = FailedAuditOutput { checkpoint, audit: with_frozen_findings(report) };
+    output.print(command, outcome, &content, || text);
     Failure::Reported(weight.unwrap_or(FailureKind::Unchecked))
 }
 
 /// Converts an audit report to JSON, where the text of each finding keeps its original wording.
 pub(crate) fn report_to_value(report: &Report) -> serde_json::Value {
-    let mut report = report.clone();
+    serde_json::to_value(with_frozen_findings(report.clone())).unwrap_or_default()
+}
+
+fn with_frozen_findings(mut report: Report) -> Report {
     for finding in &mut report.findings {
         finding.text = frozen_text(&finding.text);
     }
-    serde_json::to_value(report).unwrap_or_default()
+    report
 }
