@@ -20,6 +20,7 @@ from urllib.parse import quote
 
 ROOT = Path(__file__).resolve().parent.parent
 PROGRAM_CRATES = ["tamga-client", "tamga-node", "tamga-planted"]
+WINDOWS_SELECTION = ["--package=tamga-client", "--target=x86_64-pc-windows-gnu"]
 # The site serves this script, and both programs embed it. Its first comment holds the licences of the npm packages.
 BUNDLED_SCRIPT = ROOT / "node/site/src/static/ed25519-fallback.js"
 NOTICE_FILE = re.compile(r"(licen[cs]e|unlicense|copying|copyright|notice)([-_.].*)?", re.IGNORECASE)
@@ -55,15 +56,15 @@ def read_notices(folder: Path) -> list[str]:
     return [path.read_text("utf-8", errors="replace").strip() for path in sorted(paths) if path.is_file()]
 
 
-def find_crates() -> list[Component]:
-    """Returns the crates that are linked into the programs on this platform."""
+def find_crates(selection: list[str]) -> list[Component]:
+    """Returns the crates that are linked into the programs that these options of cargo select."""
     metadata = json.loads(run("cargo", "metadata", "--locked", "--format-version=1"))
     manifests = {(package["name"], package["version"]): package for package in metadata["packages"]}
     locked = tomllib.loads((ROOT / "Cargo.lock").read_text("utf-8"))["package"]
     checksums = {(package["name"], package["version"]): package.get("checksum") for package in locked}
     # Unlike `cargo metadata`, `cargo tree` resolves features in the same way as a build of only these packages.
     options = ["--locked", "--color=never", "--edges=normal,no-proc-macro", "--prefix=depth"]
-    tree = run("cargo", "tree", *options, *(f"--package={name}" for name in PROGRAM_CRATES))
+    tree = run("cargo", "tree", *options, *selection)
 
     crates: dict[tuple[str, str], Component] = {}
     ancestors: list[Component] = []
@@ -127,7 +128,7 @@ def format_notices(components: list[Component]) -> str:
         "Third-party code in Tamga's programs",
         "",
         "Each line names a component, its licence, and the numbers of the texts below that apply to it.",
-        "COPYRIGHT-library.html has the notices of the Rust standard library.",
+        "COPYRIGHT-library.html, in the archive's share/doc/tamga, has the notices of the Rust standard library.",
         "",
     ]
     for component in components:
@@ -186,9 +187,10 @@ def main() -> None:
     parser.add_argument("--commit", required=True, help="the commit to name in the bill of materials")
     parser.add_argument("--sbom", type=Path, required=True, help="where to write the bill of materials")
     parser.add_argument("--notices", type=Path, required=True, help="where to write the licence notices")
+    parser.add_argument("--windows", action="store_true", help="describe tamga.exe instead of the Linux programs")
     arguments = parser.parse_args()
 
-    crates = find_crates()
+    crates = find_crates(WINDOWS_SELECTION if arguments.windows else [f"--package={name}" for name in PROGRAM_CRATES])
     scripts = find_scripts()
     rust_version = run("rustc", "--version").split()[1]
     std = Component("generic", "rust-std", rust_version, "MIT OR Apache-2.0", "https://github.com/rust-lang/rust")

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Packages compiled programs as an archive and a Debian package, and lists the checksums. build.sh runs this in a clean
-# copy of the sources, with a fixed umask, locale and SOURCE_DATE_EPOCH.
+# Packages compiled programs as an archive and a Debian package, adds the Windows program, and lists the checksums.
+# build.sh runs this in a clean copy of the sources, with a fixed umask, locale and SOURCE_DATE_EPOCH.
 #
 #   packaging/pack.sh PROGRAMS FOLDER COMMIT
 #
@@ -108,6 +108,20 @@ CONTROL
     dpkg-deb --root-owner-group -Zxz "-z${TAMGA_COMPRESSION:-6}" --build "$tree" "$out/$package" >/dev/null
 }
 
+# The Windows program is a single file, so its notices are one too.
+add_windows_program() {
+    local name="tamga-$version-windows-amd64"
+    install -m 755 "$programs/tamga.exe" "$out/"
+    python3 packaging/components.py --windows --commit "$commit" --sbom "$out/$name.cdx.json" --notices "$work/notices"
+    {
+        cat LICENSE
+        printf '\n\n'
+        cat "$work/notices"
+        printf '\n\nThe MinGW-w64 runtime\n\n'
+        cat /usr/share/doc/mingw-w64-x86-64-dev/copyright
+    } >"$out/$name.licences.txt"
+}
+
 install_programs
 install_manual
 install_notices
@@ -115,4 +129,5 @@ build_archive
 build_package
 # Organisations record the digests of these two in the ledger (`tamga record draft governance release`).
 cp "$tree/usr/bin"/{tamga,tamga-node} "$out/"
-(cd "$out" && sha256sum BUILDINFO "$sbom" "$archive.tar.gz" "$package" tamga tamga-node >SHA256SUMS)
+[ ! -e "$programs/tamga.exe" ] || add_windows_program
+(cd "$out" && sha256sum BUILDINFO tamga* >SHA256SUMS)

@@ -63,7 +63,8 @@ def compare_with_ledger(rebuilt: Path, source: str, genesis: str) -> bool:
     if not releases:
         raise CheckError("the organisations have not approved any release on this ledger")
 
-    digests = {name: hash_file(rebuilt / name) for name in ("tamga-node", "tamga")}
+    programs = [rebuilt / name for name in ("tamga-node", "tamga", "tamga.exe")]
+    digests = {program.name: hash_file(program) for program in programs if program.exists()}
     matching = [release for release in releases if digests["tamga-node"] in release["digests"]]
     release = (matching or releases)[-1]
     print(f"Release {release['version']}, approved in entry {release['leaf']}:")

@@ -11,3 +11,6 @@ architecture=$(dpkg --print-architecture)
 for package in "$compiler" binutils libc6-dev dpkg liblzma5 tar gzip; do
     echo "$package: $(dpkg-query --show --showformat='${Version}' "$package:$architecture")"
 done
+for package in gcc-mingw-w64-x86-64-win32 binutils-mingw-w64-x86-64 mingw-w64-x86-64-dev; do
+    echo "$package: $(dpkg-query --show --showformat='${Version}' "$package")"
+done
