@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 include!("po.rs");
+include!("slots.rs");
 
 /// The files in the order of `Language::ALL`.
 const FILES: [&str; 3] = ["po/ky.po", "po/ru.po", "po/en.po"];
@@ -19,6 +20,7 @@ struct Row {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=po");
     println!("cargo:rerun-if-changed=po.rs");
+    println!("cargo:rerun-if-changed=slots.rs");
     println!("cargo:rerun-if-changed=frozen.po");
     let mut rows = BTreeMap::<(String, String), Row>::new();
     let mut codes = BTreeMap::new();
@@ -54,7 +56,19 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     let indices: BTreeMap<_, _> = rows.keys().zip(0_usize..).collect();
     let codes: Vec<_> = codes.iter().map(|(code, key)| (code, indices[key])).collect();
+    if rows.len() > SLOT_COUNT / 2 {
+        return Err("the hash table of messages is too full: double SLOT_COUNT in slots.rs".into());
+    }
+    let mut slots = vec![EMPTY_SLOT; SLOT_COUNT];
+    for ((_, english), index) in rows.keys().zip(0_u16..) {
+        let mut slot = first_slot(english);
+        while slots[slot] != EMPTY_SLOT {
+            slot = (slot + 1) % SLOT_COUNT;
+        }
+        slots[slot] = index;
+    }
     let folder = PathBuf::from(std::env::var("OUT_DIR")?);
+    std::fs::write(folder.join("slots.rs"), format!("{slots:?}"))?;
     std::fs::write(folder.join("entries.rs"), format!("&[\n{entries}]"))?;
     std::fs::write(folder.join("codes.rs"), format!("&{codes:?}"))?;
     Ok(())

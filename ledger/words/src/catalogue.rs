@@ -3,6 +3,8 @@
 use crate::{Language, frozen};
 use std::fmt::Display;
 
+include!("../slots.rs");
+
 /// A message and its translations.
 pub(crate) struct Entry {
     pub(crate) context: &'static str,
@@ -20,21 +22,21 @@ pub(crate) struct Entry {
 /// All messages, sorted by context and English text.
 pub(crate) static ENTRIES: &[Entry] = include!(concat!(env!("OUT_DIR"), "/entries.rs"));
 
+/// A hash table of indexes into [`ENTRIES`], with linear probing. A page of the site looks up about a hundred texts.
+static SLOTS: [u16; SLOT_COUNT] = include!(concat!(env!("OUT_DIR"), "/slots.rs"));
+
 /// The error codes in sorted order, each with its index in [`ENTRIES`].
 pub(crate) static CODES: &[(&str, usize)] = include!(concat!(env!("OUT_DIR"), "/codes.rs"));
 
 impl Entry {
     pub(crate) const fn find(context: &str, english: &str) -> Option<&'static Self> {
-        let mut from = 0;
-        let mut to = ENTRIES.len();
-        while from < to {
-            let middle = usize::midpoint(from, to);
-            let entry = &ENTRIES[middle];
-            match compare(entry.context, context, compare(entry.english, english, 0)) {
-                0 => return Some(entry),
-                1 => to = middle,
-                _ => from = middle + 1,
+        let mut slot = first_slot(english);
+        while SLOTS[slot] != EMPTY_SLOT {
+            let entry = &ENTRIES[SLOTS[slot] as usize];
+            if are_equal(entry.english, english) && are_equal(entry.context, context) {
+                return Some(entry);
             }
+            slot = (slot + 1) % SLOT_COUNT;
         }
         None
     }
@@ -92,25 +94,18 @@ const fn plural_form(language: Language, count: u64) -> usize {
     }
 }
 
-/// Compares two strings bytewise, because `Ord` is not available in const functions. Returns -1 if `left` sorts first,
-/// and 1 if it sorts last. For identical strings, returns the tie-breaker `equal`.
-const fn compare(left: &str, right: &str, equal: i8) -> i8 {
+/// Compares two strings bytewise, because `==` is not available in const functions.
+const fn are_equal(left: &str, right: &str) -> bool {
     let left = left.as_bytes();
     let right = right.as_bytes();
+    if left.len() != right.len() {
+        return false;
+    }
     let mut at = 0;
-    while at < left.len() && at < right.len() {
-        if left[at] != right[at] {
-            return if left[at] < right[at] { -1 } else { 1 };
-        }
+    while at < left.len() && left[at] == right[at] {
         at += 1;
     }
-    if left.len() == right.len() {
-        equal
-    } else if left.len() < right.len() {
-        -1
-    } else {
-        1
-    }
+    at == left.len()
 }
 
 #[cfg(test)]
@@ -125,6 +120,15 @@ mod tests {
         count: "n",
         forms: [&[], &["{n} голос", "{n} голоса", "{n} голосов"], &["{n} vote", "{n} votes"]],
     };
+
+    #[test]
+    fn every_message_is_found_by_its_own_context_and_text_only() {
+        for entry in ENTRIES {
+            assert!(Entry::find(entry.context, entry.english).is_some_and(|found| std::ptr::eq(found, entry)));
+            assert!(Entry::find("no such context", entry.english).is_none());
+            assert!(Entry::find(entry.context, &format!("{}\0", entry.english)).is_none());
+        }
+    }
 
     #[test]
     fn the_count_selects_the_plural_form() {
