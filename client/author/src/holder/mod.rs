@@ -55,7 +55,7 @@ pub enum ShareHolderError {
     #[error("these are not the keys of any holder that the ledger names")]
     NotAHolder,
     /// The record is not a CellProof that the audited ledger has accepted.
-    #[error("record {0} is not an accepted proof of hidden cells")]
+    #[error("record {0} is not an accepted proof of hidden counts")]
     UnknownProof(RecordId),
     /// This holder has found no invalid share in the record, so it cannot complain.
     #[error("this holder has found no invalid share in record {0}")]
