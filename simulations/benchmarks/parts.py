@@ -1,0 +1,116 @@
+"""The parts of the measurement. Each can be run by itself, and returns its figures as JSON."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from .bench import Bench, BenchmarkError, Figures
+from .commands import measure_commands
+from .elections import measure_parliament, measure_president
+from .faults import measure_sick_node
+from .readers import QUICK_LOAD, Load, measure_readers, measure_verdicts
+
+Measure = Callable[[Bench], Figures]
+
+
+@dataclass(frozen=True)
+class Part:
+    """One measurement, and what it needs."""
+
+    purpose: str
+    # A rough duration on two cores, for planning a run.
+    minutes: int
+    programs: list[str]
+    tools: list[str]
+    measure: Measure
+
+
+def run_program(program: str, full: str, quick: str) -> Measure:
+    """Returns a measurement that is one program's JSON report, given the program's options for both sizes."""
+
+    def measure(bench: Bench) -> Figures:
+        options = (quick if bench.is_quick else full).split()
+        if program == "speed":
+            options += ["--etcd", str(bench.tools["etcd"])]
+        report = bench.run_json(program, [bench.programs / program, "--json", "--dir", "files", *options])
+        if report.get("etcd_missing"):
+            raise BenchmarkError(f"etcd did not run: {report['etcd_missing']}")
+        return report
+
+    return measure
+
+
+def run_with_load(measure: Callable[[Bench, Load], Figures]) -> Measure:
+    return lambda bench: measure(bench, QUICK_LOAD if bench.is_quick else Load())
+
+
+DAY = ["election-day", "tamga-node"]
+SPEED = ["speed", "tamga-node"]
+
+# The short parts come first, so that a problem shows early.
+PARTS = {
+    "readers": Part(
+        "a node's pages against nginx, during voting", 4, DAY, ["wrk", "nginx"], run_with_load(measure_readers)
+    ),
+    "verdicts": Part(
+        "the latency of identifications beside readers", 4, DAY, ["wrk", "nginx"], run_with_load(measure_verdicts)
+    ),
+    "throughput": Part(
+        "records a second, against etcd",
+        2,
+        SPEED,
+        ["etcd"],
+        run_program(
+            "speed",
+            full="--in-flight 1,256,1024 --rates 1000 --writes 10000 --kills 0 --entries 0",
+            quick="--in-flight 1,16 --rates 50 --writes 100 --kills 0 --entries 0 --rounds 1",
+        ),
+    ),
+    "recovery": Part(
+        "losing the leader; a restart and a new node with a national ledger",
+        6,
+        SPEED,
+        ["etcd"],
+        run_program(
+            "speed",
+            full="--in-flight 0 --rates 0 --rounds 1 --kills 15 --entries 2000000",
+            quick="--in-flight 0 --rates 0 --rounds 1 --kills 1 --entries 500",
+        ),
+    ),
+    "sick-node": Part("verdicts while a disk hangs or the leader freezes", 3, DAY, ["strace"], measure_sick_node),
+    "outage": Part(
+        "offline stations all reconnect at once",
+        1,
+        ["reconnect", "tamga-node"],
+        [],
+        run_program("reconnect", full="--devices 300 --records 200", quick="--devices 5 --records 5"),
+    ),
+    "documents": Part(
+        "every station uploads its scans",
+        3,
+        ["uploads", "tamga-node"],
+        [],
+        run_program("uploads", full="--documents 2619", quick="--documents 3 --page-kb 10 --baseline-s 1"),
+    ),
+    "inbox": Part(
+        "observers' phones send every station's copy",
+        1,
+        ["phones", "tamga"],
+        [],
+        run_program("phones", full="--copies 2619 --phones 500", quick="--copies 6 --phones 2 --page-kb 10"),
+    ),
+    "commands": Part(
+        "entering paper protocols, importing the roll and checking a table",
+        1,
+        ["tamga", "tamga-node"],
+        ["time"],
+        measure_commands,
+    ),
+    "parliament": Part(
+        "a national election; then its pages, a court's audit and a mirror",
+        40,
+        [*DAY, "tamga"],
+        ["wrk", "nginx", "time"],
+        measure_parliament,
+    ),
+    "president": Part("both rounds of a national election", 40, [*DAY, "tamga"], ["time"], measure_president),
+}
