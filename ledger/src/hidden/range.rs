@@ -2,6 +2,17 @@
 //!
 //! Counts are grouped by bit length and packed into proofs of 512 bits. The last proof of each group is only as long as
 //! it needs to be: its number of values is padded with identity commitments to the next power of two.
+//!
+//! `tari_bulletproofs_plus` is pinned to exactly 0.5.3. These points were checked in its source:
+//!
+//! | subject | what the library does | consequence |
+//! |---|---|---|
+//! | generators | `PedersenGens` has public fields; `h_base` carries the value and `g_base_vec` the blinding. Vector generators come from SHAKE256 | pass `B` as `h_base` and our `H` in `g_base_vec` |
+//! | transcript | absorbs both bases, bit length, number of values and commitments, but no context; accepts identity commitments | Tamga must bind each proof to its election, unit and constituency itself |
+//! | aggregation | bit length (at most 64) and number of values must be powers of two; tables take 20 KiB for each bit | two bit lengths, and at most 512 bits in a proof |
+//! | batches | need equal bases and bit length; run in chunks of 256; weights come from the transcripts, not from randomness; an error names no proof | a batch holds proofs of one bit length; if a batch of several records fails, each is verified alone, so verdicts do not depend on the batching |
+//! | encoding | degree byte, `d1`, `A`, `A1`, `B`, `r1`, `s1`, then `L`, `R` pairs; rejects trailing bytes and non-canonical scalars; points are checked only by the verifier | require the exact length and degree 1; use `VerifyOnly` |
+//! | prover | uses variable-time arithmetic on secret bits; `seed_nonce` makes a blinding recoverable | prove only locally, with `prove_with_rng` and no `seed_nonce` |
 
 use std::iter::repeat;
 use std::sync::OnceLock;

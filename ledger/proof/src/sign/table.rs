@@ -2,6 +2,9 @@
 //!
 //! With both tables, S·B − k·A takes at most 64 additions and no doublings. The library's own tables are about half as
 //! fast, because they hide the scalars from timing attacks. A verifier has no secrets to hide.
+//!
+//! Only the registry's few keys get a table, because they make half of all signatures. Tables for a country's devices
+//! would take 1.6 GiB.
 
 use super::{Domain, VerificationKey, verify_equation};
 use crate::ids::Signature;
