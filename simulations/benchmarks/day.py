@@ -40,6 +40,9 @@ class Node:
         rows = self.get("public", "/api/v1/turnout").get("nation_cumulative", [])
         return max((int(row["total"]) for row in rows), default=0)
 
+    def count_published(self) -> int:
+        return int(self.get("public", "/api/v1/checkpoint").get("size", 0))
+
     def count_entries(self) -> int:
         status = self.get("admin", "/status")
         if not status:

@@ -56,6 +56,14 @@ def list_targets(stations: int, size: int) -> dict[str, list[str]]:
     }
 
 
+def wait_for_follower(day: Day, voters: int) -> Node:
+    """Returns a follower, once voting is under way and it serves everything that the readers ask for."""
+    day.wait_for_voters(voters)
+    node = day.find_node("follower")
+    day.child.wait_until("a full tile", lambda: node.count_identified() and node.count_published() >= TILE_WIDTH)
+    return node
+
+
 def measure_readers(bench: Bench, load: Load) -> Figures:
     """Compares a follower with nginx during voting, when every new checkpoint changes the pages.
 
@@ -69,9 +77,8 @@ def measure_readers(bench: Bench, load: Load) -> Figures:
     rows = []
     identified = 0
     with start_day(bench, "readers", options if bench.is_quick else [*options, "--all-stations"]) as day:
-        day.wait_for_voters(load.records_per_s * (1 if bench.is_quick else 10))
-        node = day.find_node("follower")
-        for name, paths in list_targets(stations, node.get("public", "/api/v1/checkpoint")["size"]).items():
+        node = wait_for_follower(day, load.records_per_s * (1 if bench.is_quick else 10))
+        for name, paths in list_targets(stations, node.count_published()).items():
             rows.append(compare_with_nginx(bench, node, name, paths, Turns(load.turns, load.seconds)))
             identified = node.count_identified()
             if identified >= round(scale * NATIONAL_VOTERS):
@@ -111,10 +118,7 @@ def measure_verdicts(bench: Bench, load: Load) -> Figures:
     figures: Figures = {"rate": load.records_per_s, "readers": load.requests_per_s}
     for name, read in cases.items():
         with start_day(bench, name, ["--scale", load.scale, "--rate", load.records_per_s]) as day:
-            day.wait_for_voters(1)
-            node = day.find_node("follower")
-            day.child.wait_until("the first voters", node.count_identified)
-            runs = read(day, node)
+            runs = read(day, wait_for_follower(day, 1))
             report = day.finish()
         figures[name] = {"verdict_ms": report["verdict_ms"], "identifications": report["identifications"]}
         figures[name]["readers"] = runs

@@ -10,6 +10,7 @@ import os
 import statistics
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +19,7 @@ from .bench import Bench, BenchmarkError, CheckError, Figures, find_free_ports, 
 from .day import LANGUAGES, Node
 
 CONNECTIONS = 32
+COPY_CONNECTIONS = 8
 ANSWER_SECONDS_MAX = 30
 
 PRINT_SUMMARY = """
@@ -94,15 +96,20 @@ def summarise_runs(runs: list[Figures]) -> Figures:
 def copy_responses(address: str, paths: list[str], folder: Path) -> int:
     """Saves the response to each path in a file that is named after its position. Returns their mean size."""
     folder.mkdir(parents=True)
-    size = 0
-    with closing(http.client.HTTPConnection(address, timeout=ANSWER_SECONDS_MAX)) as connection:
-        for position, path in enumerate(paths):
-            connection.request("GET", path)
-            answer = connection.getresponse()
-            size += (folder / str(position)).write_bytes(answer.read())
-            if answer.status != 200:
-                raise CheckError(f"the node answered {path} with status {answer.status}")
-    return size // len(paths)
+
+    def copy_share(first: int) -> int:
+        size = 0
+        with closing(http.client.HTTPConnection(address, timeout=ANSWER_SECONDS_MAX)) as connection:
+            for position in range(first, len(paths), COPY_CONNECTIONS):
+                connection.request("GET", paths[position])
+                answer = connection.getresponse()
+                size += (folder / str(position)).write_bytes(answer.read())
+                if answer.status != 200:
+                    raise CheckError(f"the node answered {paths[position]} with status {answer.status}")
+        return size
+
+    with ThreadPoolExecutor(COPY_CONNECTIONS) as pool:
+        return sum(pool.map(copy_share, range(COPY_CONNECTIONS))) // len(paths)
 
 
 @contextmanager
