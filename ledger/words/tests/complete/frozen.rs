@@ -76,12 +76,18 @@ fn frozen_table_has_no_entry_without_a_text() -> TestResult {
 fn formatted_error_is_recognised_in_both_wordings() -> TestResult {
     let entries = read_po("en")?;
     let errors = current_errors(&entries);
+    let wordings: Vec<String> = originals().map(|(_, text)| split(&text).0.concat()).collect();
     for entry in parse_po(TABLE)?.iter().filter(|entry| entry.context == "code") {
         let code = entry.english.as_str();
         let current = fill_with_samples(errors.get(code).ok_or(code)?);
         let original = fill_with_samples(&entry.forms.concat());
         assert_eq!(frozen_text(&current), original, "{code}");
         assert_eq!(frozen_text(&original), original, "{code}");
+        // Two errors may have had the same original text, which then stands for either.
+        let wording = split(&entry.forms.concat()).0.concat();
+        if wordings.iter().filter(|other| **other == wording).count() > 1 {
+            continue;
+        }
         assert_eq!(Language::En.translate_error(&original), current, "{code}");
         for language in [Language::Ky, Language::Ru] {
             assert_eq!(language.translate_error(&original), language.translate_error(&current), "{code}");

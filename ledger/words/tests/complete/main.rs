@@ -166,7 +166,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("ledger/tables/src/read/screen.rs", "spreadsheet error values and labels in input tables"),
     ("ledger/tables/src/read/table.rs", "labels in input tables"),
     ("ledger/tables/src/read/transpose.rs", "a column heading of input tables"),
-    ("node/site/src/hyphens.rs", "letters of syllables"),
     ("node/site/src/lang.rs", "names of languages"),
     ("node/site/src/names.rs", "words by which a station's generic title is recognised"),
 ];
