@@ -68,8 +68,21 @@ pub fn iso_utc(ms: u64) -> String {
         Ok(at) => {
             let (year, month, day) = at.to_calendar_date();
             let (hour, minute, second, milli) = at.to_hms_milli();
-            let month = u8::from(month);
-            format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
+            // `format!` takes several times as long, and a page of the site can show hundreds of times.
+            let mut text = String::with_capacity(24);
+            let mut push = |number: u32, digits: u32, separator: char| {
+                let digit = |place| char::from(b'0' + (number / 10_u32.pow(place) % 10) as u8);
+                text.extend((0..digits).rev().map(digit));
+                text.push(separator);
+            };
+            push(year.unsigned_abs(), 4, '-');
+            push(u8::from(month).into(), 2, '-');
+            push(day.into(), 2, 'T');
+            push(hour.into(), 2, ':');
+            push(minute.into(), 2, ':');
+            push(second.into(), 2, '.');
+            push(milli.into(), 3, 'Z');
+            text
         }
         Err(_) => format!("{ms} ms"),
     }

@@ -84,7 +84,7 @@ impl Asset {
     /// Returns the asset's URL. The URL includes a content hash and changes with every new version, so the asset can be
     /// cached forever.
     fn address(&self) -> String {
-        format!("/site/{}", self.relative_address())
+        ["/site/", self.name, "?", &(self.hashes)().version].concat()
     }
 
     /// Returns the asset's URL relative to any other asset.

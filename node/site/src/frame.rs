@@ -223,7 +223,6 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
     let labelled = parallel::label(site, lang, title);
     let roll_due = site.core.is_roll_due();
     let say = |english: &'static str| lang.language().say(english);
-    let address = |section: &str| format!("/{}/{section}", lang.code());
     html! {
         (DOCTYPE)
         html lang=(lang.code()) {
@@ -237,7 +236,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 meta property="og:site_name" content=(name);
                 meta property="og:description" content=(about.unwrap_or(name));
                 (assets::stylesheet())
-                link rel="alternate" type="application/atom+xml" href=(address("feed.xml")) title=(lang.phrase(words::FEED));
+                link rel="alternate" type="application/atom+xml" href={ "/" (lang.code()) "/feed.xml" } title=(lang.phrase(words::FEED));
                 link rel="icon" href="/site/icon.svg" type="image/svg+xml";
                 (assets::script(&assets::LIVE))
                 @for script in scripts { (assets::script(script)) }
@@ -265,7 +264,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                     nav aria-label=(lang.phrase(words::MORE)) {
                         ul {
                             @for (section, name) in footer_sections(site, lang) {
-                                li { a href=(address(section)) { (name) } }
+                                li { a href={ "/" (lang.code()) "/" (section) } { (name) } }
                             }
                         }
                     }
@@ -289,7 +288,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
     html! {
         header {
             div.identity {
-                a.name href=(format!("/{}/", lang.code())) {
+                a.name href={ "/" (lang.code()) "/" } {
                     img src="/site/icon.svg" alt="" width="44" height="44";
                     span {
                         (lang.title(&election.title)) " "
@@ -298,7 +297,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
                 }
                 nav.languages aria-label=(lang.language().say("Language")) {
                     @for other in Lang::ALL {
-                        a href=(format!("/{}/{path}", other.code())) hreflang=(other.code()) lang=(other.code())
+                        a href={ "/" (other.code()) "/" (path) } hreflang=(other.code()) lang=(other.code())
                             aria-current=[(other == lang).then_some("true")] { (other.name()) }
                     }
                 }
@@ -306,7 +305,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
             nav.sections aria-label=(lang.phrase(words::SECTIONS)) {
                 ul {
                     @for (section, name) in main_sections(site, lang) {
-                        li { a href=(format!("/{}/{section}", lang.code())) aria-current=[current(section)] { (name) } }
+                        li { a href={ "/" (lang.code()) "/" (section) } aria-current=[current(section)] { (name) } }
                     }
                 }
             }

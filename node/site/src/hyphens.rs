@@ -9,58 +9,68 @@ const SOFT_HYPHEN: char = '\u{ad}';
 /// The minimum word length for inserting soft hyphens. Shorter words never need to be broken across lines.
 const LETTERS_MIN: usize = 7;
 
-/// Returns the text with soft hyphens inserted into its long words.
-pub(super) fn soft(text: &str) -> String {
-    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
+/// The part that a character plays in a syllable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Sound {
+    Vowel,
+    Consonant,
+    /// The letter й.
+    ShortI,
+    /// The letters ь and ъ.
+    Sign,
+    ForeignLetter,
+    NoLetter,
 }
 
-fn word(word: &str) -> String {
-    let letters: Vec<char> = word.chars().collect();
-    if letters.len() < LETTERS_MIN {
-        return word.to_owned();
-    }
-    let mut out = String::with_capacity(word.len() + 8);
-    for (at, letter) in letters.iter().enumerate() {
-        if breaks(&letters, at) {
-            out.push(SOFT_HYPHEN);
+impl Sound {
+    fn new(letter: char) -> Self {
+        match letter {
+            'а' | 'е' | 'ё' | 'и' | 'о' | 'у' | 'ы' | 'э' | 'ю' | 'я' | 'ө' | 'ү' => Self::Vowel,
+            'А' | 'Е' | 'Ё' | 'И' | 'О' | 'У' | 'Ы' | 'Э' | 'Ю' | 'Я' | 'Ө' | 'Ү' => Self::Vowel,
+            'й' | 'Й' => Self::ShortI,
+            'ь' | 'ъ' | 'Ь' | 'Ъ' => Self::Sign,
+            'А'..='я' | 'ң' | 'Ң' => Self::Consonant,
+            _ if letter.is_alphabetic() => Self::ForeignLetter,
+            _ => Self::NoLetter,
         }
-        out.push(*letter);
+    }
+}
+
+/// Returns the text with soft hyphens inserted into its long words.
+pub(super) fn soft(text: &str) -> String {
+    let mut out = String::with_capacity(text.len() * 3 / 2);
+    let mut sounds = Vec::with_capacity(text.len());
+    for (place, word) in text.split(' ').enumerate() {
+        if place > 0 {
+            out.push(' ');
+        }
+        sounds.clear();
+        sounds.extend(word.chars().map(Sound::new));
+        for (at, letter) in word.chars().enumerate() {
+            if sounds.len() >= LETTERS_MIN && begins_syllable(&sounds, at) {
+                out.push(SOFT_HYPHEN);
+            }
+            out.push(letter);
+        }
     }
     out
 }
 
-/// Whether a syllable begins with the letter at `at`.
-fn breaks(letters: &[char], at: usize) -> bool {
-    let (before, from) = letters.split_at(at);
-    if before.len() < 2 || from.iter().take_while(|letter| letter.is_alphabetic()).count() < 3 {
-        return false;
-    }
-    let stays = before.iter().rev().take_while(|letter| is_consonant(**letter)).count();
-    let goes = from.iter().take_while(|letter| is_consonant(**letter)).count();
-    let vowel = |letter: Option<&char>| letter.is_some_and(|letter| is_vowel(*letter));
-    let between = vowel(before.iter().rev().nth(stays)) && vowel(from.get(goes));
-    let first = from.first().is_some_and(|letter| !"йьъ".contains(lower(*letter)));
-    // The first part ends with a vowel, one consonant, or a consonant plus ь or ъ. A lone й between vowels stays with
-    // it.
-    let tail: String = before.iter().rev().take(stays).map(|letter| lower(*letter)).collect();
-    let closed = match tail.as_str() {
-        "" => goes == 1,
-        "й" => true,
-        _ => goes >= 1 && (stays == 1 || stays == 2 && tail.starts_with(['ь', 'ъ'])),
+/// Whether a word may break before the letter at `at`.
+fn begins_syllable(word: &[Sound], at: usize) -> bool {
+    use Sound::{Consonant, NoLetter, ShortI, Sign, Vowel};
+    let (before, from) = word.split_at(at);
+    let is_boundary = match (before, from) {
+        // A lone й between vowels stays with the first part.
+        ([.., Vowel], [Consonant, Vowel, ..]) | ([.., Vowel, ShortI], [Vowel, ..]) => true,
+        // The first part keeps one consonant, with its ь or ъ.
+        (
+            [.., Vowel, Consonant | ShortI | Sign] | [.., Vowel, Consonant | ShortI | Sign, Sign],
+            [Consonant, rest @ ..],
+        ) => rest.iter().find(|sound| !matches!(sound, Consonant | ShortI | Sign)) == Some(&Vowel),
+        _ => false,
     };
-    between && first && closed
-}
-
-fn lower(letter: char) -> char {
-    letter.to_lowercase().next().unwrap_or(letter)
-}
-
-fn is_vowel(letter: char) -> bool {
-    "аеёиоуыэюяөү".contains(lower(letter))
-}
-
-fn is_consonant(letter: char) -> bool {
-    "бвгджзйклмнпрстфхцчшщьъң".contains(lower(letter))
+    is_boundary && before.len() >= 2 && from.get(..3).is_some_and(|moved| !moved.contains(&NoLetter))
 }
 
 #[cfg(test)]

@@ -118,8 +118,11 @@ impl Lang {
     /// Formats a number as `1 584 446`, or `1,584,446` in English.
     pub(super) fn number(self, number: u64) -> String {
         let digits = number.to_string();
+        if digits.len() <= 3 {
+            return digits;
+        }
         let gap = if self == Self::En { ',' } else { '\u{a0}' };
-        let mut text = String::new();
+        let mut text = String::with_capacity(2 * digits.len());
         for (place, digit) in digits.chars().enumerate() {
             if place > 0 && (digits.len() - place).is_multiple_of(3) {
                 text.push(gap);
@@ -162,17 +165,20 @@ impl Lang {
 
     /// Converts an ISO date such as `2025-12-05` to this language's date format.
     pub(super) fn date(self, date: &str) -> String {
-        match self {
-            Self::En => date.to_owned(),
-            _ => date.rsplit('-').collect::<Vec<_>>().join("."),
+        if self == Self::En {
+            return date.to_owned();
         }
+        let mut dotted = String::with_capacity(date.len() + 1);
+        dotted.extend(date.rsplit('-').flat_map(|part| [part, "."]));
+        dotted.pop();
+        dotted
     }
 
     /// Formats the date, hours and minutes in Bishkek time as plain text.
     pub(super) fn clock_text(self, ms: u64) -> String {
         let local = BishkekTime::new(ms);
         let time = local.hour_minute();
-        format!("{} {time}", self.date(local.date()))
+        [&self.date(local.date()), " ", time].concat()
     }
 
     /// Renders the hours and minutes in Bishkek time.

@@ -539,7 +539,7 @@ impl Scene {
     /// Returns a link within the site, in the page's language. If the page shows a snapshot of earlier results, the
     /// link leads to the same snapshot.
     fn link(&self, rest: &str) -> String {
-        let own = format!("/{}/{rest}", self.lang.code());
+        let own = ["/", self.lang.code(), "/", rest].concat();
         match &self.at {
             Some(at) => format!("{own}{}at={}", if rest.contains('?') { '&' } else { '?' }, encoded(at)),
             None => own,

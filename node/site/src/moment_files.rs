@@ -8,7 +8,7 @@
 //! take at most 350 MB.
 
 use std::collections::BTreeMap;
-use std::io::{Read as _, Write as _};
+use std::io::{BufReader, BufWriter, Read as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -111,10 +111,9 @@ impl MomentFiles {
         };
         let mut bytes = serde_json::to_vec(&head)?;
         bytes.push(b'\n');
-        let mut packed = GzEncoder::new(bytes, Compression::fast());
+        let mut packed = BufWriter::new(GzEncoder::new(bytes, Compression::fast()));
         serde_json::to_writer(&mut packed, &state)?;
-        packed.flush()?;
-        let bytes: Vec<u8> = packed.finish()?;
+        let bytes: Vec<u8> = packed.into_inner()?.finish()?;
         disk.replace(&folder.join(size.to_string()), &bytes)
     }
 
@@ -126,10 +125,10 @@ impl MomentFiles {
             Self::Memory(kept) => return kept.lock().get(&size).cloned(),
         };
         let line = bytes.iter().position(|byte| *byte == b'\n')?;
-        let mut text = Vec::new();
-        GzDecoder::new(bytes.get(line + 1..)?).take(STATE_BYTES_MAX).read_to_end(&mut text).ok()?;
+        // The text is parsed as it is decompressed, because it is larger than the state that it describes.
+        let text = BufReader::new(GzDecoder::new(bytes.get(line + 1..)?).take(STATE_BYTES_MAX));
         let Snapshot { note, organisations, cosigners, published_ms, view, supplement } =
-            serde_json::from_slice(&text).ok()?;
+            serde_json::from_reader(text).ok()?;
         let checkpoint = UnverifiedCheckpoint::from_bytes(note.as_bytes()).ok()?.claimed().clone();
         let whole = checkpoint.size.get() == size && view.head.size == checkpoint.size;
         let sequenced_ms = view.time_ms;

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use lru::LruCache;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::verdict::FlagCode;
@@ -55,6 +55,8 @@ struct MomentIndex {
     moments: Vec<CheckpointInfo>,
     /// The total number of hand and machine protocols in the last view that was selected for a snapshot.
     protocols_saved: u32,
+    /// The number of times that this index has been locked for writing.
+    revision: u64,
 }
 
 /// Counts the legal acts and stage seals that a checkpoint covers. These are the records that can change results
@@ -99,10 +101,22 @@ impl Moments {
         &self.supplements
     }
 
+    /// Returns a number that changes whenever the list of snapshots, or the meaning of a time of day, may have changed.
+    #[doc(hidden)]
+    pub fn revision(&self) -> u64 {
+        self.index.read().revision
+    }
+
+    fn change_index(&self) -> RwLockWriteGuard<'_, MomentIndex> {
+        let mut index = self.index.write();
+        index.revision += 1;
+        index
+    }
+
     /// Loads the list of snapshots that were saved before the program last restarted. May block on I/O.
     pub fn open(&self) {
         match self.files.open() {
-            Ok(found) => self.index.write().moments = found,
+            Ok(found) => self.change_index().moments = found,
             Err(error) => tracing::warn!(%error, "pages of earlier moments cannot be kept"),
         }
     }
@@ -110,7 +124,7 @@ impl Moments {
     /// Records a newly published checkpoint, and returns any states that are now due to be saved as snapshots. The
     /// caller should pass each of them to [`keep`](Self::keep).
     pub fn follow(&self, next: &Arc<PublishedState>) -> Vec<Arc<PublishedState>> {
-        let mut index = self.index.write();
+        let mut index = self.change_index();
         if index.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
             return Vec::new();
         }
@@ -137,7 +151,7 @@ impl Moments {
             tracing::warn!(%error, size, "this moment is not kept: pages cannot be shown as they were then");
             return;
         }
-        let mut index = self.index.write();
+        let mut index = self.change_index();
         let place = index.moments.partition_point(|moment| moment.size < size);
         index.moments.insert(place, CheckpointInfo::new(published));
         let most = if matches!(self.files, MomentFiles::Memory(_)) { KEPT_IN_MEMORY_MAX } else { KEPT_MAX };
@@ -151,7 +165,7 @@ impl Moments {
     /// Records the latest published checkpoint. Its timestamp serves as "now" when a time of day such as `21:00` is
     /// resolved to a snapshot.
     pub fn reach(&self, latest: &Arc<PublishedState>) {
-        self.index.write().last = Some(Arc::clone(latest));
+        self.change_index().last = Some(Arc::clone(latest));
     }
 
     /// Finds the saved snapshot that `asked` refers to, and returns its ledger size.
@@ -206,6 +220,13 @@ impl Moments {
         }
         self.open.lock().put(size, Arc::clone(&found));
         Some(found)
+    }
+
+    /// Returns the ledger size and time of the snapshot at `size`, or else of the newest snapshot.
+    pub(crate) fn at_or_newest(&self, size: u64) -> Option<(u64, u64)> {
+        let moments = &self.index.read().moments;
+        let moment = moments.iter().rfind(|moment| moment.size == size).or(moments.last())?;
+        Some((moment.size, moment.sequenced_ms))
     }
 
     /// Returns a summary of each saved snapshot, in ascending order of ledger size.

@@ -112,11 +112,19 @@ pub(super) fn capitalise(text: &str) -> String {
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
+/// Converts a letter to lower case. Most letters of a name already are, and need no search of Unicode's tables.
+fn to_lower(letter: char) -> char {
+    match letter {
+        'а'..='я' => letter,
+        _ => letter.to_lowercase().next().unwrap_or(letter),
+    }
+}
+
 /// Transliterates Kyrgyz and Russian into Latin letters, as in passports and newspapers.
 pub(super) fn transliterate(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
-        let small = letter.to_lowercase().next().unwrap_or(letter);
+        let small = to_lower(letter);
         let written = match small {
             'а' => "a",
             'б' => "b",

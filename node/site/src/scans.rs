@@ -6,7 +6,7 @@
 use maud::{Markup, html};
 use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, PageRole};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{HolderClass, Kind};
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::summary::paper_code;
@@ -99,13 +99,8 @@ pub(super) fn render_photograph(scene: &Scene, leaf: u64, organisation: Option<&
 
 /// Says who filed a scan, because anyone with a key may file one.
 fn describe_scan(scene: &Scene, scan: &ListedDocument) -> &'static str {
-    let author = scan.named.author;
     let station = scan.named.scope.station().unwrap_or(0);
-    let is_registered =
-        scene.site.record_index.now().members().station(station).iter().any(|one| one.key.id() == author);
-    let carried = scene.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
-    let mut carried = carried.filter(|one| one.scope.station() == Some(station) && one.class == HolderClass::Member);
-    if is_registered || carried.any(|one| one.key.id() == author) {
+    if scene.site.record_index.now().is_member(station, scan.named.author) {
         scene.say("Scan of the signed protocol, from the station's commission")
     } else if scan.named.kind == Kind::Protocol {
         scene.say("Scan from which the protocol was transcribed")

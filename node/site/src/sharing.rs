@@ -11,11 +11,11 @@ use super::{Scene, check, files};
 /// Renders the "Share this page" section for the page at `path`. `about` summarises the page's figures.
 pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
     let lang = scene.lang;
-    let current = format!("/{}/{path}", lang.code());
+    let current = ["/", lang.code(), "/", path].concat();
     let snapshot = |size: u64| format!("{current}{}at={size}", if path.contains('?') { '&' } else { '?' });
     let size = scene.published.checkpoint.size.get();
-    let kept = if files::has_past(&scene.site, path) { scene.site.moments.all() } else { Vec::new() };
-    let is_kept = kept.iter().any(|moment| moment.size == size);
+    let kept = scene.site.moments.at_or_newest(size).filter(|_| files::has_past(&scene.site, path));
+    let is_kept = kept.is_some_and(|(kept_size, _)| kept_size == size);
     html! {
         details.share-text open[scene.at.is_some()] {
             summary { (scene.say("Share this page")) }
@@ -27,10 +27,10 @@ pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Ma
                         (lang.clock_text(scene.published.sequenced_ms)) ". "
                         a href=(snapshot(size)) { (public_address(scene, &snapshot(size))) }
                     }
-                } @else if let Some(newest) = kept.last() {
-                    @let time = lang.clock_text(newest.sequenced_ms);
+                } @else if let Some((newest_size, newest_ms)) = kept {
+                    @let time = lang.clock_text(newest_ms);
                     p {
-                        a href=(format!("{}#share", snapshot(newest.size))) {
+                        a href=(format!("{}#share", snapshot(newest_size))) {
                             (say!(
                                 scene,
                                 "Quote the figures as of {time}, with a link that will keep showing them",

@@ -48,7 +48,7 @@ impl RecordIndex {
             fits.then_some(lists)
         };
         if let Some(lists) = read().filter(|lists| lists.size > self.now().size) {
-            *self.0.write() = lists;
+            *self.change() = lists;
         }
     }
 }

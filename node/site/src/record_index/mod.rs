@@ -10,14 +10,16 @@ mod file;
 mod members;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use minicbor::{Decode, Encode};
-use parking_lot::{RwLock, RwLockReadGuard};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use serde::Serialize;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, Custody, DefinitionPart, Kind, Protocol, StationPhase, VotingSeal};
+use tamga_ledger::ids::KeyId;
+use tamga_ledger::kinds::{Body as _, Custody, DefinitionPart, HolderClass, Kind, Protocol, StationPhase, VotingSeal};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::store::{Store, StoreError};
@@ -110,6 +112,9 @@ pub struct Lists {
     high_flags: BTreeMap<u64, Vec<u16>>,
     #[n(11)]
     members: members::MemberKeys,
+    /// The members' keys that the definition carries over from a first round, sorted by station. Built on first use.
+    #[cbor(skip)]
+    carried_members: OnceLock<Vec<(u32, KeyId)>>,
 }
 
 fn shared_definition<C>(
@@ -154,6 +159,19 @@ impl Lists {
 
     pub(crate) const fn members(&self) -> &members::MemberKeys {
         &self.members
+    }
+
+    /// Returns whether a key was ever registered for a member of this station, in this round or the first.
+    pub(crate) fn is_member(&self, station: u32, key: KeyId) -> bool {
+        let collect_carried = || {
+            let keys = self.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
+            let members = keys.filter(|one| one.class == HolderClass::Member);
+            let mut members: Vec<_> = members.filter_map(|one| Some((one.scope.station()?, one.key.id()))).collect();
+            members.sort_unstable();
+            members
+        };
+        self.members.station(station).iter().any(|one| one.key.id() == key)
+            || self.carried_members.get_or_init(collect_carried).binary_search(&(station, key)).is_ok()
     }
 
     /// Returns all flagged or rejected records, in leaf order.
@@ -258,6 +276,7 @@ impl Lists {
         if let Ok(part) = DefinitionPart::from_bytes(&record.body) {
             // An accepted part is valid. An invalid one would be left out here, just as in the ledger.
             let _ = Arc::make_mut(&mut self.definition).add(&part);
+            self.carried_members = OnceLock::new();
         }
     }
 }
@@ -291,24 +310,40 @@ fn detail(record: &Record) -> u8 {
 /// An index of published records by station, kind and other keys. It is shared behind a lock and updated as the ledger
 /// grows.
 #[derive(Debug, Default)]
-pub struct RecordIndex(RwLock<Lists>);
+pub struct RecordIndex {
+    lists: RwLock<Lists>,
+    revision: AtomicU64,
+}
 
 impl RecordIndex {
     /// Returns a read guard on the index's current lists of records.
     pub fn now(&self) -> RwLockReadGuard<'_, Lists> {
-        self.0.read()
+        self.lists.read()
+    }
+
+    /// Returns a number that changes whenever the lists may have changed. Unlike [`now`](Self::now), it never waits.
+    #[doc(hidden)]
+    pub fn revision(&self) -> u64 {
+        self.revision.load(Ordering::Acquire)
+    }
+
+    fn change(&self) -> RwLockWriteGuard<'_, Lists> {
+        let lists = self.lists.write();
+        // This happens under the lock, so anyone who sees the new revision also reads the changed lists.
+        self.revision.fetch_add(1, Ordering::Release);
+        lists
     }
 
     /// Returns a record's rejection and flag codes, like [`Lists::remarks_of`]. It does not deadlock if the caller
     /// already holds the read guard from [`now`](Self::now).
     pub(crate) fn remarks_of(&self, line: &Line) -> Vec<u16> {
-        self.0.read_recursive().remarks_of(line).collect()
+        self.lists.read_recursive().remarks_of(line).collect()
     }
 
     /// Indexes entries starting at leaf `from`, which must be the first leaf not yet indexed. Calls `seen` for each
     /// decodable entry.
     pub fn take(&self, from: u64, entries: &[Vec<u8>], mut seen: impl FnMut(Line, &[u8])) {
-        let mut lists = self.0.write();
+        let mut lists = self.change();
         for (leaf, bytes) in (from..).zip(entries) {
             // Advance first, so that an entry that causes a panic is skipped when the task restarts.
             lists.size = leaf + 1;
