@@ -1,7 +1,7 @@
 //! The accept loop that the listeners share. It enforces the connection limits and ensures that every connection task
 //! ends.
 
-use std::future::Future as _;
+use std::future::{Future as _, poll_fn};
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -30,7 +30,8 @@ pub trait Handler: Send + Sync + 'static {
     /// Returns the listener's name, for logs and metrics.
     fn name(&self) -> &'static str;
 
-    /// Returns the runtime on which to serve connections, or `None` to use the one that accepts them.
+    /// Returns the runtime on which to serve connections, or `None` to use the one that accepts them. It must have I/O
+    /// and timers enabled.
     fn runtime(&self) -> Option<&Handle> {
         None
     }
@@ -56,7 +57,7 @@ pub async fn accept_connections(
             biased;
             () = &mut stopped => break,
             Some(ended) = connections.join_next() => report(handler.name(), ended),
-            accepted = listener.accept() => match accepted {
+            accepted = accept(&*listener, handler.runtime()) => match accepted {
                 Ok((stream, from)) => admit(&mut connections, &handler, &gate, &stop, stream, from),
                 Err(error) => pause(handler.name(), &error).await,
             },
@@ -69,6 +70,19 @@ pub async fn accept_connections(
         tracing::info!(listener = handler.name(), "closing connections that did not finish in time");
     }
     connections.shutdown().await;
+}
+
+/// Accepts a connection whose socket is watched by `runtime`, if there is one.
+///
+/// A socket belongs to the runtime that is current when it is created. If another runtime served it, every request
+/// would first wake a thread here, only for that thread to wake one there.
+async fn accept(listener: &dyn Listener, runtime: Option<&Handle>) -> io::Result<(Box<dyn Stream>, SocketAddr)> {
+    let mut accepting = listener.accept();
+    poll_fn(|cx| {
+        let _current = runtime.map(Handle::enter);
+        accepting.as_mut().poll(cx)
+    })
+    .await
 }
 
 fn admit(

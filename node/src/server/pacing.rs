@@ -72,6 +72,12 @@ struct Window {
     waker: AtomicWaker,
 }
 
+impl Window {
+    fn is_full(&self) -> bool {
+        self.unsent.load(Ordering::Acquire) >= UNSENT_SLICES_MAX
+    }
+}
+
 /// A chunk of a response body. The connection drops it once it has been written to the socket.
 struct Slice {
     bytes: Bytes,
@@ -108,9 +114,12 @@ impl HttpBody for PacedBody {
     type Error = axum::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        self.window.waker.register(cx.waker());
-        if self.window.unsent.load(Ordering::Acquire) >= UNSENT_SLICES_MAX {
-            return Poll::Pending;
+        // Register only in order to wait. Otherwise every sent slice would wake the connection for nothing.
+        if self.window.is_full() {
+            self.window.waker.register(cx.waker());
+            if self.window.is_full() {
+                return Poll::Pending;
+            }
         }
         while self.rest.is_empty() {
             match ready!(Pin::new(&mut self.inner).poll_frame(cx)) {
