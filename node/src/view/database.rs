@@ -1,5 +1,6 @@
 //! Opens and writes the sled database with bounded memory use.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -17,6 +18,19 @@ pub(super) fn open(folder: &Path) -> sled::Result<sled::Db> {
         .flush_every_ms(None)
         .mode(sled::Mode::LowSpace)
         .open()
+}
+
+/// Keeps a database open, and closes it safely. sled syncs its file when the last handle is dropped, and panics if that
+/// fails. On a failing disk, that panic would replace the reason why the node is stopping.
+#[derive(Debug)]
+pub(super) struct LastHandle(pub(super) Option<sled::Db>);
+
+impl Drop for LastHandle {
+    fn drop(&mut self) {
+        if catch_unwind(AssertUnwindSafe(|| self.0 = None)).is_err() {
+            tracing::warn!("the index could not be synced as it closed");
+        }
+    }
 }
 
 /// Applies a batch atomically and writes it to the database file. The caller must sync that file.

@@ -23,7 +23,7 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
 
-use super::database::{commit, open};
+use super::database::{LastHandle, commit, open};
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
@@ -112,6 +112,8 @@ impl ViewStore for MemViews {
 #[derive(Debug)]
 pub struct SledViews {
     database: sled::Db,
+    /// Must follow `database`, so that it is dropped later.
+    _last_handle: LastHandle,
     folder: PathBuf,
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
@@ -190,6 +192,7 @@ impl SledViews {
     pub fn open(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
         let database = open(folder).map_err(|source| ViewStoreError::Database { path: folder.to_owned(), source })?;
         Ok(Self {
+            _last_handle: LastHandle(Some(database.clone())),
             database,
             folder: folder.to_owned(),
             disk,
