@@ -61,6 +61,9 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
         "/tile/entries/000.p/3",
         "/api/v1/proofs/inclusion?leaf=5&size=60",
         "/api/v1/proofs/inclusion?leaf=5",
+        "/checkpoint",
+        "/ru/",
+        "/ky/stations/1",
     ] {
         let long = http::ask(address, "HEAD", path, &[]).await.unwrap();
         let first = http::found(address, path).await;

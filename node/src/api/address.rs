@@ -10,7 +10,7 @@ use axum::extract::FromRequestParts;
 use axum::response::Response;
 use http::header::{CACHE_CONTROL, HOST, HeaderMap, VARY};
 use http::request::Parts;
-use http::{HeaderValue, Uri};
+use http::{Extensions, HeaderValue, Uri};
 use serde_json::{Value, json};
 use tamga_ledger::summary::paper_address;
 
@@ -18,8 +18,11 @@ use super::Site;
 use crate::server::Secure;
 use crate::view::UnitView;
 
+/// The length of the longest DNS name with a port. Some pages repeat the address a hundred times.
+const HOST_BYTES_MAX: usize = 253 + ":65535".len();
+
 /// The site's public address, as determined for the current request.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct OwnAddress {
     /// The site's public URL, such as `https://example.org`. `None` if neither the configuration nor the request gives
     /// one, for example in a gRPC request.
@@ -31,10 +34,7 @@ impl FromRequestParts<Arc<Site>> for OwnAddress {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, site: &Arc<Site>) -> Result<Self, Infallible> {
-        let configured = site.address.as_ref().map(|address| address.as_str().to_owned());
-        let is_configured = configured.is_some();
-        let secure = parts.extensions.get() == Some(&Secure(true));
-        Ok(Self { url: configured.or_else(|| asked_at(&parts.headers, &parts.uri, secure)), is_configured })
+        Ok(Self::new(site, &parts.headers, &parts.uri, &parts.extensions))
     }
 }
 
@@ -48,10 +48,17 @@ fn asked_at(headers: &HeaderMap, uri: &Uri, secure: bool) -> Option<String> {
     let plain = |sign: char| sign.is_ascii_alphanumeric() || ".-:[]".contains(sign);
     let scheme = first("x-forwarded-proto").filter(|scheme| ["http", "https"].contains(scheme));
     let scheme = scheme.unwrap_or(if secure { "https" } else { "http" });
-    (!host.is_empty() && host.chars().all(plain)).then(|| format!("{scheme}://{host}"))
+    ((1..=HOST_BYTES_MAX).contains(&host.len()) && host.chars().all(plain)).then(|| format!("{scheme}://{host}"))
 }
 
 impl OwnAddress {
+    pub(super) fn new(site: &Site, headers: &HeaderMap, uri: &Uri, extensions: &Extensions) -> Self {
+        let configured = site.address.as_ref().map(|address| address.as_str().to_owned());
+        let is_configured = configured.is_some();
+        let secure = extensions.get() == Some(&Secure(true));
+        Self { url: configured.or_else(|| asked_at(headers, uri, secure)), is_configured }
+    }
+
     /// Prevents shared caches from storing a response if the site's address was taken from the request rather than from
     /// the configuration.
     pub(crate) fn restrict_caching(&self, mut response: Response) -> Response {
@@ -104,5 +111,7 @@ mod tests {
         assert_eq!(asked_at(&headers, &path, false).as_deref(), Some("https://results.example"), "two proxies");
         headers.insert("x-forwarded-host", HeaderValue::from_static("a\"><script>"));
         assert_eq!(asked_at(&headers, &path, false), None, "it goes into pages");
+        headers.insert("x-forwarded-host", HeaderValue::try_from("a".repeat(HOST_BYTES_MAX + 1)).unwrap());
+        assert_eq!(asked_at(&headers, &path, false), None, "it would inflate pages");
     }
 }

@@ -20,6 +20,7 @@ use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TilePath, TileWidth, TreeSize};
 
 use super::metering::{REQUEST_BYTES, StreamLease};
 use super::problem::Problem;
+use super::sized_cache::SizedCache;
 use super::{Site, tiles};
 use crate::server::Caller;
 
@@ -60,20 +61,13 @@ impl BundleLayout {
 /// A cache of recently read bundles of ledger entries. A published bundle never changes.
 #[derive(Debug)]
 pub(super) struct BundleCache {
-    whole: Mutex<WholeBundles>,
+    whole: Mutex<SizedCache<u64, Bytes>>,
     layouts: Mutex<LruCache<TilePath, Arc<BundleLayout>>>,
-}
-
-#[derive(Debug)]
-struct WholeBundles {
-    by_index: LruCache<u64, Bytes>,
-    bytes: usize,
 }
 
 impl Default for BundleCache {
     fn default() -> Self {
-        let whole = WholeBundles { by_index: LruCache::unbounded(), bytes: 0 };
-        Self { whole: Mutex::new(whole), layouts: Mutex::new(LruCache::new(LAYOUTS_KEPT)) }
+        Self { whole: Mutex::new(SizedCache::new(CACHE_BYTES_MAX)), layouts: Mutex::new(LruCache::new(LAYOUTS_KEPT)) }
     }
 }
 
@@ -82,7 +76,7 @@ impl BundleCache {
     /// cached.
     pub(super) fn whole(&self, path: &TilePath) -> Option<Bytes> {
         let is_full = path.width() == TileWidth::Full;
-        is_full.then(|| self.whole.lock().by_index.get(&path.index()).cloned()).flatten()
+        is_full.then(|| self.whole.lock().get(&path.index()).cloned()).flatten()
     }
 
     fn get(&self, path: &TilePath) -> Option<CachedBundle> {
@@ -99,24 +93,12 @@ impl BundleCache {
         let bundle = scan(store, path)?;
         match &bundle {
             CachedBundle::Whole(bytes) if path.width() == TileWidth::Full => {
-                self.whole.lock().insert(path.index(), bytes)
+                self.whole.lock().insert(path.index(), bytes.clone(), bytes.len());
             }
             CachedBundle::Whole(_) => {}
             CachedBundle::Streamed(layout) => drop(self.layouts.lock().put(*path, Arc::clone(layout))),
         }
         Ok(bundle)
-    }
-}
-
-impl WholeBundles {
-    fn insert(&mut self, index: u64, bundle: &Bytes) {
-        self.bytes += bundle.len();
-        self.bytes -= self.by_index.put(index, bundle.clone()).map_or(0, |replaced| replaced.len());
-        while self.bytes > CACHE_BYTES_MAX
-            && let Some((_, evicted)) = self.by_index.pop_lru()
-        {
-            self.bytes -= evicted.len();
-        }
     }
 }
 
@@ -237,16 +219,5 @@ mod tests {
             assert_eq!(served.len() > 1, is_streamed, "{width}");
             assert!(served.concat() == store.entry_bundle(0, path.width()).unwrap(), "{width}");
         }
-    }
-
-    #[test]
-    fn the_cache_is_bounded_in_bytes() {
-        let cache = BundleCache::default();
-        let bundle = Bytes::from(vec![0; WHOLE_BYTES_MAX]);
-        let mut whole = cache.whole.lock();
-        for index in (0..100).chain([99, 99]) {
-            whole.insert(index, &bundle);
-        }
-        assert_eq!((whole.bytes, whole.by_index.len()), (CACHE_BYTES_MAX, CACHE_BYTES_MAX / WHOLE_BYTES_MAX));
     }
 }

@@ -1,23 +1,29 @@
-//! Keeps made-up addresses out of shared caches.
+//! Keeps made-up addresses out of shared caches, and out of the node's own.
 //!
 //! Caches store one copy per address, so `?x=1`, `?x=2`, … could fill them with the same response. Refusing such
 //! requests would break links to which social networks add a tracking parameter. They are answered with `no-store`.
 
-use axum::extract::{MatchedPath, Request};
+use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
-use http::{HeaderValue, Uri, header};
+use http::{HeaderValue, Method, Uri, header};
 
-/// Adds `Cache-Control: no-store` to the response if the request's URL is not in canonical form. This stops clients
-/// from filling shared caches with arbitrary variants of a URL.
-pub(super) async fn uncached_if_made_up(request: Request, next: Next) -> Response {
+use super::{SiteState, response_cache};
+
+/// Uses the node's response cache if the request's URL is in canonical form. Otherwise adds `Cache-Control: no-store`,
+/// which stops clients from filling shared caches with arbitrary variants of a URL.
+pub(super) async fn cache_if_canonical(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let is_canonical = is_canonical(route, request.uri());
-    let mut response = next.run(request).await;
-    if !is_canonical {
+    if !is_canonical(route, request.uri()) {
+        let mut response = next.run(request).await;
         response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        return response;
     }
-    response
+    let cached_route = response_cache::cached_route(route).filter(|_| request.method() == Method::GET);
+    match cached_route {
+        Some(route) => response_cache::respond(&site, route, request, next).await,
+        None => next.run(request).await,
+    }
 }
 
 /// Returns whether a URL has the canonical form that the site and its clients use.

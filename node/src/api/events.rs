@@ -141,19 +141,19 @@ impl Feed {
         }
         let view = &published.view;
         let nation = figures::cumulative(&view.turnout, published.sequenced_ms);
-        let assign_request_id = nation.last().map_or(0, |row| row.total);
+        let identified = nation.last().map_or(0, |row| row.total);
         let source = CheckpointInfo::new(&published);
         self.ready.push_back((
             "checkpoint",
             json!({
                 "checkpoint": source,
                 "roll": view.turnout.roll,
-                "identified": assign_request_id,
+                "identified": identified,
                 "machine_protocols": view.results.machine_protocols,
                 "hand_protocols": view.results.hand_protocols,
             }),
         ));
-        let now = Some((assign_request_id, view.turnout.roll));
+        let now = Some((identified, view.turnout.roll));
         if self.sent_turnout != now {
             self.sent_turnout = now;
             let turnout = json!({ "checkpoint": source, "roll": view.turnout.roll, "nation_cumulative": nation });

@@ -1,22 +1,22 @@
-//! Serves tiles and proofs from memory before the router runs. They are the bulk of the traffic on election night.
+//! Serves tiles, proofs and cached pages before the router runs. They are the bulk of the traffic on election night.
 //!
 //! The router's layers (timeout, ETags, compression, CORS) cost more than such a response, so the headers that they
-//! would add are added here. Any request that is not in memory, not found, over budget or otherwise unusual falls
-//! through to the router. A test compares the two paths header by header.
+//! would add are added here, or were cached with the page. Any request that is not in memory, not found, over budget or
+//! otherwise unusual falls through to the router. A test compares the two paths header by header.
 
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
-use http::{HeaderValue, Method, Request, header};
+use http::{HeaderValue, Method, Request, StatusCode, header};
 use tamga_ledger::store::StoredTree;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
 use tokio::time::Instant;
 
 use super::metering::REQUEST_BYTES;
 use super::middleware::{self, RouteMetrics};
-use super::{Site, caching, proofs, tiles};
+use super::{Site, caching, proofs, response_cache, tiles};
 use crate::server::Caller;
 
 const SHA256: &str = "/tile/{*path}";
@@ -24,7 +24,7 @@ const BLAKE3: &str = "/blake3/tile/{*path}";
 const JSON: &str = "application/json";
 const INCLUSION: &str = "/api/v1/proofs/inclusion";
 
-/// Answers requests for Merkle tree tiles and proofs directly from memory, bypassing the router.
+/// Answers requests for Merkle tree tiles, proofs and pages directly from memory, bypassing the router.
 pub(crate) struct FastPath {
     site: Arc<Site>,
     sha256: RouteMetrics,
@@ -32,8 +32,8 @@ pub(crate) struct FastPath {
     inclusion: RouteMetrics,
 }
 
-/// A cached response body and its specific headers. The headers common to all responses are added later.
-struct CachedResponse {
+/// A tile or a proof, with its specific headers. The headers common to all responses are added later.
+struct TreeData {
     content_type: &'static str,
     cache: &'static str,
     body: Bytes,
@@ -63,23 +63,39 @@ impl FastPath {
             (&self.blake3, self.tile::<Blake3Tree>(tile)?)
         } else if path == INCLUSION && !accepts_compressed(request) {
             let (json, cache) = proofs::inclusion_from_memory(&self.site, request.uri())?;
-            (&self.inclusion, CachedResponse { content_type: JSON, cache, body: json.into() })
+            (&self.inclusion, TreeData { content_type: JSON, cache, body: json.into() })
         } else {
-            return None;
+            return self.page(request, started);
         };
         if !caching::is_canonical(counted.route, request.uri()) {
             return None;
         }
-        let caller = request.extensions().get::<Caller>().copied();
-        let Site { capacity, budgets, .. } = &*self.site;
-        let lease = capacity.responses.lease(caller, REQUEST_BYTES + found.body.len()).ok()?;
-        budgets.charge(caller, middleware::cost(counted.route) + budgets.price_of_bytes(found.body.len())).ok()?;
-        found.body = Arc::new(lease).attach(found.body);
+        let price = middleware::cost(counted.route) + self.site.budgets.price_of_bytes(found.body.len());
+        found.body = self.charge(request, price, found.body)?;
         counted.answered(started);
-        Some(self.complete(found))
+        Some(self.with_request_id(found.into_response()))
     }
 
-    fn tile<H: StoredTree>(&self, path: &str) -> Option<CachedResponse> {
+    fn page<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
+        let cached = response_cache::find(&self.site, request)?;
+        let body = self.charge(request, middleware::cost(cached.route), cached.body.clone())?;
+        let response = cached.to_response(request.headers(), body);
+        match response.status() {
+            StatusCode::NOT_MODIFIED => cached.metrics().not_modified(started),
+            _ => cached.metrics().answered(started),
+        }
+        Some(self.with_request_id(response))
+    }
+
+    /// Takes `price` from the caller's rate limit, and counts `body` against the memory quota until it has been sent.
+    fn charge<B>(&self, request: &Request<B>, price: u32, body: Bytes) -> Option<Bytes> {
+        let caller = request.extensions().get::<Caller>().copied();
+        let lease = self.site.capacity.responses.lease(caller, REQUEST_BYTES + body.len()).ok()?;
+        self.site.budgets.charge(caller, price).ok()?;
+        Some(Arc::new(lease).attach(body))
+    }
+
+    fn tile<H: StoredTree>(&self, path: &str) -> Option<TreeData> {
         let published = self.site.published_size().ok()?;
         let tile = tiles::parse(path, published).ok()?;
         let body = match tile.kind() {
@@ -87,22 +103,28 @@ impl FastPath {
             TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.bundles.whole(&tile)?,
             TileKind::Entries => return None,
         };
-        Some(CachedResponse { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })
+        Some(TreeData { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })
     }
 
-    fn complete(&self, found: CachedResponse) -> Response {
-        let mut answer = Response::new(Body::from(found.body));
+    fn with_request_id(&self, mut response: Response) -> Response {
+        if let Ok(id) = HeaderValue::try_from(self.site.requests.next_id()) {
+            response.headers_mut().insert(middleware::REQUEST_ID, id);
+        }
+        response
+    }
+}
+
+impl TreeData {
+    fn into_response(self) -> Response {
+        let mut answer = Response::new(Body::from(self.body));
         let fields = answer.headers_mut();
-        fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(found.content_type));
-        fields.insert(header::CACHE_CONTROL, HeaderValue::from_static(found.cache));
+        fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(self.content_type));
+        fields.insert(header::CACHE_CONTROL, HeaderValue::from_static(self.cache));
         fields.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
         fields.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
-        if found.content_type == JSON {
+        if self.content_type == JSON {
             // Callers that accept compression get another answer, from the router.
             fields.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-        }
-        if let Ok(id) = HeaderValue::try_from(self.site.requests.next_id()) {
-            fields.insert(middleware::REQUEST_ID, id);
         }
         answer
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
@@ -18,7 +18,7 @@ use hyper::body::{Body as HttpBody, Frame, SizeHint};
 
 use super::problem::Problem;
 use super::quota::Lease;
-use super::{Site, SiteState, drafts, is_grpc, openapi};
+use super::{Site, drafts, is_grpc, openapi};
 use crate::server::Caller;
 
 /// The estimated memory for one reader's request, excluding its response.
@@ -80,9 +80,9 @@ fn classify(request: &Request) -> Traffic {
 }
 
 /// Refuses a request if its memory quota is exhausted. Otherwise reserves memory until the response is dropped.
-pub(super) async fn within_capacity(State(site): SiteState, request: Request, next: Next) -> Response {
+pub(super) async fn within_capacity(site: &Site, request: Request, next: Next) -> Response {
     let grpc = is_grpc(&request);
-    match respond(&site, request, next).await {
+    match respond(site, request, next).await {
         Ok(response) => response,
         Err(problem) if grpc => problem.into_grpc().into_http(),
         Err(problem) => {

@@ -11,6 +11,7 @@ use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use axum::body::Body;
 use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
@@ -46,7 +47,7 @@ impl Requests {
         self.0.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Allocates an id for a request that bypasses [`assign_request_id`].
+    /// Allocates an id for a request that bypasses the router.
     pub(crate) fn next_id(&self) -> String {
         format!("{:08x}", self.next())
     }
@@ -55,12 +56,6 @@ impl Requests {
 /// Returns the id of the current request, or `None` outside of one.
 pub(crate) fn request_id() -> Option<String> {
     CURRENT.try_with(|current| format!("{:08x}", current.get())).ok()
-}
-
-/// Gives each request an id. An id supplied by the client is ignored, because it would let anyone inject text into the
-/// server's log.
-pub(crate) async fn assign_request_id(State(site): SiteState, request: Request, next: Next) -> Response {
-    with_id(site.requests.next(), next.run(request)).await
 }
 
 /// Runs `answering` with `number` as the request id, and adds the id to the response.
@@ -75,6 +70,7 @@ pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) ->
 }
 
 /// The metric handles for one route, used to count successful responses that bypass the router.
+#[derive(Debug)]
 pub(super) struct RouteMetrics {
     pub(super) route: &'static str,
     requests: Counter,
@@ -92,6 +88,11 @@ impl RouteMetrics {
 
     pub(super) fn answered(&self, started: Instant) {
         self.requests.increment(1);
+        self.seconds.record(started.elapsed());
+    }
+
+    pub(super) fn not_modified(&self, started: Instant) {
+        metrics::counter!("tamga_public_requests_total", "route" => self.route, "status" => "304").increment(1);
         self.seconds.record(started.elapsed());
     }
 }
@@ -227,6 +228,29 @@ pub(crate) fn conditional(
     response
 }
 
+/// Turns a response into 304 Not Modified if the client already has the version that its ETag names.
+pub(super) fn unless_known(headers: &HeaderMap, mut response: Response) -> Response {
+    let tag = || response.headers().get(header::ETAG)?.to_str().ok();
+    if headers.contains_key(header::IF_NONE_MATCH) && tag().is_some_and(|tag| is_known(headers, tag)) {
+        *response.status_mut() = StatusCode::NOT_MODIFIED;
+        *response.body_mut() = Body::empty();
+        for name in [header::CONTENT_TYPE, header::CONTENT_ENCODING, header::CONTENT_LENGTH] {
+            response.headers_mut().remove(name);
+        }
+    }
+    response
+}
+
+/// Whether `Accept-Encoding` lists gzip with a weight above zero (RFC 9110 §12.5.3).
+pub(super) fn accepts_gzip(headers: &HeaderMap) -> bool {
+    let values = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
+    values.flat_map(|value| value.split(',')).any(|coding| {
+        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
+        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
+        name.trim().eq_ignore_ascii_case("gzip") && weight.is_some_and(|weight| weight > 0.0)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -273,6 +297,14 @@ mod tests {
         assert_eq!(media(StatusCode::PAYLOAD_TOO_LARGE), "application/problem+json");
         assert_eq!(media(StatusCode::BAD_REQUEST), "application/problem+json");
         assert_eq!(media(StatusCode::OK), "text/plain; charset=utf-8", "a signed note");
+    }
+
+    #[test]
+    fn gzip_is_sent_only_to_readers_who_accept_it() {
+        let accepts =
+            |value| accepts_gzip(&[(header::ACCEPT_ENCODING, HeaderValue::from_static(value))].into_iter().collect());
+        assert!(accepts("gzip") && accepts("br, GZIP;q=0.5"));
+        assert!(!accepts("br") && !accepts("gzip; q=0") && !accepts("") && !accepts_gzip(&HeaderMap::new()));
     }
 
     #[test]

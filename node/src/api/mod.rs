@@ -8,7 +8,9 @@
 //! | `bundles` | entry bundles: cached if small, streamed if large |
 //! | `tables` | `/{lang}/tables/{file}`: each table is built once and shared |
 //! | `tile_cache` | the in-memory cache for tiles and proofs |
-//! | `fast_path` | cached tiles and proofs, before the router runs |
+//! | `response_cache`, `page_inputs` | finished pages, and what each of them depends on |
+//! | `sized_cache` | a cache with a limit in bytes, for bundles and pages |
+//! | `fast_path` | cached tiles, proofs and pages, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
@@ -27,7 +29,7 @@
 //! | `openapi` | `/api/openapi.json`, and the table of routes it is checked against |
 //! | `middleware` | request ids, rate limits and ETags for all responses |
 //! | `capacity`, `quota`, `metering` | limits on the memory and threads that readers use at once |
-//! | `caching` | keeps made-up addresses out of shared caches |
+//! | `caching` | keeps made-up addresses out of every cache |
 //! | [`peer`] | the gRPC service for the other nodes |
 //! | `grpc` | the gRPC services for authors and readers |
 //! | `submit` | the gRPC call `Submit`, bypassing the router |
@@ -66,15 +68,18 @@ mod inquiry;
 mod metering;
 mod middleware;
 mod openapi;
+mod page_inputs;
 pub mod peer;
 mod printed;
 mod problem;
 mod proofs;
 mod quota;
 mod receipts;
+mod response_cache;
 mod shares;
 mod signers;
 mod site;
+mod sized_cache;
 pub(crate) mod submit;
 mod tables;
 mod territories;
@@ -87,7 +92,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{MatchedPath, Query, Request, State};
-use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use http::{HeaderValue, Method, Uri, header};
@@ -154,6 +159,7 @@ pub struct Site {
     tile_cache: Arc<tile_cache::TileCache>,
     bundles: bundles::BundleCache,
     tables: tables::TableCache,
+    responses: response_cache::ResponseCache,
 }
 
 pub(crate) type SiteState = State<Arc<Site>>;
@@ -183,6 +189,22 @@ impl Site {
         stop: Stop,
         address: Option<PublicAddress>,
     ) -> Arc<Self> {
+        let site = Self::without_tasks(core, blocking, clock, limits, stop, address);
+        // Run it as a non-essential task. A record that made it panic would do so on every node, and must not stop
+        // them.
+        let lists = Arc::clone(&site);
+        site.core.supervisor().side("site lists", &site.stop, move || Arc::clone(&lists).keep_lists());
+        site
+    }
+
+    fn without_tasks(
+        core: Arc<Core>,
+        blocking: Arc<dyn BlockingExecutor>,
+        clock: Arc<dyn Clock>,
+        limits: Limits,
+        stop: Stop,
+        address: Option<PublicAddress>,
+    ) -> Arc<Self> {
         let budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let device_budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let capacity = capacity::Capacity::new(&blocking, limits.cost_per_second > 0);
@@ -196,7 +218,7 @@ impl Site {
             moments: Arc::clone(&moments),
             is_mirror: false,
         });
-        let site = Arc::new(Self {
+        Arc::new(Self {
             core,
             blocking,
             clock,
@@ -215,12 +237,8 @@ impl Site {
             tile_cache,
             bundles: bundles::BundleCache::default(),
             tables: tables::TableCache::default(),
-        });
-        // Run it as a non-essential task. A record that made it panic would do so on every node, and must not stop
-        // them.
-        let lists = Arc::clone(&site);
-        site.core.supervisor().side("site lists", &site.stop, move || Arc::clone(&lists).keep_lists());
-        site
+            responses: response_cache::ResponseCache::default(),
+        })
     }
 
     /// Returns an error if this node has found damage in its ledger. A damaged ledger is not served until it is
@@ -366,19 +384,20 @@ pub fn router(site: &Arc<Site>) -> Router {
         // Set this before the layers. No route accepts a browser's preflight (OPTIONS), and the CORS layer has to see
         // it.
         .method_not_allowed_fallback(wrong_method)
-        .layer(from_fn_with_state(Arc::clone(site), middleware::within_budget))
-        .layer(from_fn(caching::uncached_if_made_up))
-        .layer(CompressionLayer::new().compress_when(worth_compressing()))
-        .layer(reading)
+        // The outermost comes first. Each call of `layer` adds a boxed service that every request has to clone.
+        .layer((
+            from_fn_with_state(Arc::clone(site), caching::cache_if_canonical),
+            reading,
+            CompressionLayer::new().compress_when(worth_compressing()),
+            from_fn_with_state(Arc::clone(site), middleware::within_budget),
+        ))
         .with_state(Arc::clone(site));
     let not_found = Arc::clone(site);
     services(site)
         .merge(pages)
         .fallback(async move |request: Request| no_such_route(not_found, request).await)
         .method_not_allowed_fallback(wrong_method)
-        .layer(from_fn_with_state(Arc::clone(site), metering::within_capacity))
-        .layer(from_fn_with_state(Arc::clone(site), with_timeout))
-        .layer(from_fn_with_state(Arc::clone(site), middleware::assign_request_id))
+        .layer(from_fn_with_state(Arc::clone(site), admit))
 }
 
 /// Returns a predicate that compresses only text responses. Hashes and signed binary data compress poorly, and tiles
@@ -462,14 +481,20 @@ async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
     }
 }
 
-/// Middleware that fails a request if its response does not start in time, and records the request's metrics.
-async fn with_timeout(State(site): SiteState, request: Request, next: Next) -> Response {
+/// Middleware for every request: gives it an id, a time limit and a share of the memory quotas. An id supplied by the
+/// client is ignored, because it would let anyone inject text into the server's log.
+async fn admit(State(site): SiteState, request: Request, next: Next) -> Response {
+    middleware::with_id(site.requests.next(), with_timeout(&site, request, next)).await
+}
+
+/// Fails a request if its response does not start in time, and records the request's metrics.
+async fn with_timeout(site: &Site, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let grpc = is_grpc(&request);
     let started = Instant::now();
     let is_upload = request.uri().path() == documents::UPLOAD;
     let limit = if is_upload { documents::UPLOAD_WAIT } else { Duration::from_millis(site.limits.request_timeout_ms) };
-    let response = match tokio::time::timeout(limit, next.run(request)).await {
+    let response = match tokio::time::timeout(limit, metering::within_capacity(site, request, next)).await {
         Ok(response) => response,
         Err(_) if grpc => grpc_too_slow(),
         Err(_) => Problem::too_slow().into_response(),

@@ -14,16 +14,20 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_site::download::TableFile;
-use tamga_site::{Lang, Ledger, Page, Scene, SeenNode, encoded};
+use tamga_site::view::CountersignedView;
+use tamga_site::{Lang, Ledger, Page, SeenNode, encoded};
 
 use super::address::OwnAddress;
+use super::page_inputs::PageJob;
 use super::problem::Problem;
 use super::tables::{self, TableRequest};
 use super::{Site, SiteState, middleware};
 use crate::core::Core;
 use crate::server::Caller;
 
-const TABLES: &str = "/{lang}/tables/{file}";
+pub(super) const ASSETS: &str = "/site/{file}";
+pub(super) const TABLES: &str = "/{lang}/tables/{file}";
+const STATION: &str = "/{lang}/stations/{number}";
 const CHARTS: &str = "/{lang}/chart/{file}";
 const CHANGES: &str = "/{lang}/changes";
 
@@ -35,7 +39,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
             get(move |State(site): SiteState, request: Request| async move { show(site, path, page, request).await }),
         )
     });
-    let others = [("/", get(choose)), ("/{lang}", get(home)), ("/p/{code}", get(short)), ("/site/{file}", get(asset))];
+    let others = [("/", get(choose)), ("/{lang}", get(home)), ("/p/{code}", get(short)), (ASSETS, get(asset))];
     others.into_iter().chain(pages).collect()
 }
 
@@ -115,7 +119,7 @@ pub(crate) fn not_found(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Re
     to_http_response(headers, tamga_site::lost(&site.pages, lang))
 }
 
-/// Renders a page on a blocking thread, because some pages read the ledger.
+/// Renders a page, and tells the response cache what it depends on.
 async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Response {
     let (mut parts, _) = request.into_parts();
     let segments = match RawPathParams::from_request_parts(&mut parts, &site).await {
@@ -123,7 +127,7 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
         Err(refused) => return refused.into_response(),
     };
     let lang = segments.iter().find(|(name, _)| name == "lang").and_then(|(_, value)| Lang::parse(value));
-    let Ok(address) = OwnAddress::from_request_parts(&mut parts, &site).await;
+    let address = OwnAddress::new(&site, &parts.headers, &parts.uri, &parts.extensions);
     let caller = parts.extensions.get::<Caller>().copied();
     let headers = parts.headers;
     let Some(lang) = lang else { return not_found(&site, &headers, parts.uri.path()) };
@@ -145,12 +149,35 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if let Err(busy) = load_moments(&site, route, &request, caller).await {
         return busy.into_response();
     }
-    let pages = Arc::clone(&site.pages);
-    let other_round = site.address.as_ref().and_then(|address| address.other_round.clone());
-    let render = move |scene: Scene| page(scene.with_other_round(other_round));
-    let rendered = site.read(move |_| Scene::new(&pages, published, request).map_or_else(|refused| *refused, render));
-    let response = to_http_response(&headers, rendered.await);
-    if shows_address { address.restrict_caching(response) } else { response }
+    let job = PageJob { page, published, request };
+    let at_once = is_light(route, &job).then(|| job.clone().render_from_memory(&site)).flatten();
+    let (rendered, mut inputs) = match at_once {
+        Some(rendered) => rendered,
+        None => {
+            let shared = Arc::clone(&site);
+            site.read(move |_| job.render(&shared)).await
+        }
+    };
+    let mut response = to_http_response(&headers, rendered);
+    if shows_address {
+        response = address.restrict_caching(response);
+        inputs.address = Some(address);
+    }
+    response.extensions_mut().insert(inputs);
+    response
+}
+
+/// Returns whether to try rendering a page without a blocking thread.
+///
+/// Stations are too many for the cache, and switching threads would add much to the little that their pages cost.
+/// Observers' statements are read from the disk, so a station that has any goes straight to a thread.
+fn is_light(route: &str, job: &PageJob) -> bool {
+    let segments = &job.request.segments;
+    let station = segments.iter().find(|(name, _)| name == "number").and_then(|(_, number)| number.parse().ok());
+    let has_no_statements = |station| {
+        job.published.view.units_of(station).iter().all(|unit| unit.countersigned == CountersignedView::default())
+    };
+    route == STATION && job.request.query.is_empty() && station.is_some_and(has_no_statements)
 }
 
 /// Preloads the moments (snapshots of past views) that a page needs. Otherwise they would be loaded during rendering,
@@ -176,15 +203,7 @@ async fn load_moments(
 /// Converts a page from the site to an HTTP response. Responds with 304 Not Modified if the client already has this
 /// version.
 fn to_http_response(headers: &HeaderMap, answer: tamga_site::Response) -> Response {
-    let tag = answer.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
-    let known = tag.is_some_and(|tag| middleware::is_known(headers, tag));
-    let (mut parts, body) = answer.into_parts();
-    if known {
-        parts.status = StatusCode::NOT_MODIFIED;
-        parts.headers.remove(header::CONTENT_TYPE);
-        return Response::from_parts(parts, Body::empty());
-    }
-    Response::from_parts(parts, Body::from(body))
+    middleware::unless_known(headers, answer.map(Body::from))
 }
 
 impl Ledger for Core {

@@ -148,7 +148,7 @@ impl AsRef<[u8]> for Download {
 
 fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<CachedTable>) -> Result<Response, Problem> {
     let mut headers = table.headers.clone();
-    let decompress = table.plain_length.filter(|_| !accepts_gzip(asked));
+    let decompress = table.plain_length.filter(|_| !middleware::accepts_gzip(asked));
     if table.plain_length.is_some() {
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         if decompress.is_none() {
@@ -174,27 +174,4 @@ fn decompressed(compressed: Bytes) -> Body {
         decoder.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut piece)?;
         Ok::<_, io::Error>((!piece.is_empty()).then_some((piece, decoder)))
     }))
-}
-
-/// Whether `Accept-Encoding` lists gzip with a weight above zero (RFC 9110 §12.5.3).
-fn accepts_gzip(headers: &HeaderMap) -> bool {
-    let values = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
-    values.flat_map(|value| value.split(',')).any(|coding| {
-        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
-        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
-        name.trim().eq_ignore_ascii_case("gzip") && weight.is_some_and(|weight| weight > 0.0)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn gzip_is_sent_only_to_readers_who_accept_it() {
-        let accepts =
-            |value| accepts_gzip(&[(header::ACCEPT_ENCODING, HeaderValue::from_static(value))].into_iter().collect());
-        assert!(accepts("gzip") && accepts("br, GZIP;q=0.5"));
-        assert!(!accepts("br") && !accepts("gzip; q=0") && !accepts("") && !accepts_gzip(&HeaderMap::new()));
-    }
 }

@@ -3,7 +3,7 @@
 //! The restrictions are checked on every read, because a correction or a takedown can come after the upload.
 
 use bytes::Bytes;
-use tamga_ledger::documents::{AccessToken, ListedDocument, MediaType, NamedDocument, Page, Withheld};
+use tamga_ledger::documents::{AccessToken, DocumentFilter, ListedDocument, MediaType, NamedDocument, Withheld};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::state::State;
 
@@ -24,14 +24,20 @@ pub(crate) enum ReadRefusal {
 impl Documents {
     /// Lists the documents that `select` takes from the state, with the status of their files on this node.
     pub(crate) fn list(&self, select: impl FnOnce(&State) -> Vec<NamedDocument>) -> Vec<ListedDocument> {
-        let files = self.files.get();
-        let has = |page: &Page| files.is_some_and(|files| files.has_page(page));
         let selected = select(&self.ledger.state.read());
-        let list = |named: &NamedDocument| {
-            let pages = files.map(|files| files.pages(&named.digest)).unwrap_or_default();
-            self.ledger.state.read().list_document(named, &pages, has)
-        };
-        selected.iter().map(list).collect()
+        selected.iter().map(|named| self.describe(&self.ledger.state.read(), named)).collect()
+    }
+
+    /// Lists the documents of one station or record, unless that would mean waiting for a batch to be applied.
+    pub(crate) fn try_list(&self, filter: DocumentFilter) -> Option<Vec<ListedDocument>> {
+        let state = self.ledger.state.try_read()?;
+        Some(state.select_documents(filter).into_iter().map(|named| self.describe(&state, named)).collect())
+    }
+
+    fn describe(&self, state: &State, named: &NamedDocument) -> ListedDocument {
+        let files = self.files.get();
+        let pages = files.map(|files| files.pages(&named.digest)).unwrap_or_default();
+        state.list_document(named, &pages, |page| files.is_some_and(|files| files.has_page(page)))
     }
 
     /// Checks that a record below the leaf `published` allows a file to be served, and returns its type and size.

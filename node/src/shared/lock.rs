@@ -21,4 +21,9 @@ impl<T> ReadOnly<T> {
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, T> {
         self.0.read()
     }
+
+    /// Acquires a read guard, unless that would mean waiting for a writer.
+    pub(crate) fn try_read(&self) -> Option<RwLockReadGuard<'_, T>> {
+        self.0.try_read()
+    }
 }
