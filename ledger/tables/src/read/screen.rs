@@ -74,6 +74,9 @@ pub struct UnreadColumn {
     pub is_sparse: bool,
     /// Whether a cell of the column says "no", as under a heading such as "checked" or "confirmed".
     pub says_no: bool,
+    /// Whether a cell of the column is a whole number, so that the column may hold counts.
+    #[doc(hidden)]
+    pub has_figures: bool,
 }
 
 impl UnreadColumn {
@@ -92,6 +95,7 @@ impl UnreadColumn {
     }
 
     /// Returns whether `ignored` has the column's heading or number.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_among(&self, ignored: &[String]) -> bool {
         let patterns: Vec<&str> = ignored.iter().map(String::as_str).collect();
@@ -175,6 +179,7 @@ struct UnreadColumnScan {
     cells_seen: u32,
     mentions_removal: bool,
     says_no: bool,
+    has_figures: bool,
     /// Hashes of the first few different values. The values themselves may be personal data.
     values: BTreeSet<u64>,
 }
@@ -339,6 +344,7 @@ impl Screen {
             name: self.names.get(unread.place).cloned().unwrap_or_default(),
             mentions_removal: unread.mentions_removal,
             says_no: unread.says_no,
+            has_figures: unread.has_figures,
             has_few_values: unread.values.len() <= FEW_VALUES_MAX,
             is_sparse: unread.cells_seen < self.cells_searched_max
                 && u64::from(unread.cells_seen) * 2 <= self.totals.rows(),
@@ -396,6 +402,7 @@ impl Screen {
                 unread.cells_seen += 1;
                 unread.mentions_removal |= mentions_removal(&text);
                 unread.says_no |= NO.contains(&text.to_lowercase().as_str());
+                unread.has_figures = unread.has_figures || row.figure(unread.place).is_ok();
                 if unread.values.len() <= FEW_VALUES_MAX {
                     unread.values.insert(BuildHasherDefault::<DefaultHasher>::new().hash_one(same(&text)));
                 }

@@ -26,7 +26,8 @@ impl OfficialTable {
     /// Reads a table with one row for each station. `ignored` lists the unread columns that the user has confirmed.
     ///
     /// # Errors
-    /// [`ImportError`] if the table cannot be read, lacks a ballot position or has invalid rows.
+    /// [`ImportError`] if the table cannot be read, lacks a ballot position, has invalid rows, or has an unread
+    /// column of figures that is not confirmed.
     pub fn read(
         table: Table<impl Read>,
         known: &Definition,

@@ -136,6 +136,9 @@ pub fn read_confirmed_protocols(
 }
 
 /// Like [`protocols`], but skips the rows of unknown stations, and lists them in [`TypedProtocols::illegible`].
+///
+/// An unread column of figures stops the import, unless `ignored` has its heading or number. Its heading may be
+/// mistyped or name an unknown candidate, and no relation of a form would notice the missing votes.
 pub(super) fn read_known_protocols(
     table: Table<impl Read>,
     known: &Definition,
@@ -143,7 +146,7 @@ pub(super) fn read_known_protocols(
     ignored: &[String],
 ) -> Result<TypedProtocols, ImportError> {
     let layout = Layout { several: false, allows_hidden: false, skips_unknown: true };
-    let is_important = |column: &UnreadColumn| column.mentions_removal;
+    let is_important = |column: &UnreadColumn| column.mentions_removal || column.has_figures;
     import_protocols(table, known, form, layout, &is_important, ignored).map(|((typed, _), _)| typed)
 }
 
