@@ -43,11 +43,15 @@ impl Rehearsal {
         write_clock_offset(&self.reader.desk().join("clock"), offset_ms).unwrap();
     }
 
+    /// Runs a command that must end with `code`, and returns its output.
+    async fn print(&mut self, command: &str, code: i32) -> String {
+        let step = Step { place: file!().to_owned(), command: command.to_owned(), code, prints: Vec::new() };
+        self.reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}")).out
+    }
+
     /// Runs a command that must end with `code`, and returns its output if that is JSON.
     async fn run(&mut self, command: &str, code: i32) -> Value {
-        let step = Step { place: file!().to_owned(), command: command.to_owned(), code, prints: Vec::new() };
-        let ran = self.reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
-        serde_json::from_str(&ran.out).unwrap_or_default()
+        serde_json::from_str(&self.print(command, code).await).unwrap_or_default()
     }
 
     async fn tamga(&mut self, arguments: &str) -> Value {
@@ -178,6 +182,12 @@ async fn parallel_count_of_three_organisations_keeps_the_embargo_and_survives_an
     let founded = rehearsal.tamga("inbox found inbox founding --key cec/organisation/record.key").await;
     rehearsal.reader.set("TAMGA_GENESIS", founded["election_id"].as_str().unwrap());
     rehearsal.tamga("inbox found inbox late --voters-max 2500 --key cec/organisation/record.key").await;
+    // No commission takes part. The first organisation of a rehearsal only has that name.
+    rehearsal.run("cp -r early undrafted && rm undrafted/draft.cbor", 0).await;
+    for command in ["ceremony show founding", "ceremony undrafted", "election show founding/election"] {
+        let text = rehearsal.print(&format!("tamga --lang en {command}"), 0).await;
+        assert!(text.contains("the first organisation") && !text.contains("the commission"), "{command}: {text}");
+    }
     rehearsal.tamga("ceremony sign founding --key {university,observers}/organisation/record.key").await;
     assert_eq!(rehearsal.fail("inbox found inbox founding").await["code"], "cli.already_founded");
     rehearsal.start_nodes().await;
@@ -225,6 +235,14 @@ async fn check_official_versions(rehearsal: &mut Rehearsal) {
     };
     let import =
         |time: &str| format!("inbox official inbox official.csv --source 'the site' --date '2027-01-24 {time}'");
+    // An unknown candidate or a mistyped name files nothing: the import below finds no station already there.
+    for (heading, column) in [("Исаков;Осмонов", "Осмонов"), ("Исаокв;Осмонов", "Исаков")]
+    {
+        let heading = format!("УИК;Бекова;Асанов;{heading};Против всех;Недействительные");
+        rehearsal.write("official.csv", format!("{heading}\n1001;250;200;50;9;0;0\n"));
+        let error = rehearsal.fail(&import("22:00")).await.to_string();
+        assert!(error.contains(column), "{error}");
+    }
     rehearsal.write("official.csv", table("УИК №1002;322;211;55;7;5"));
     assert_eq!(rehearsal.fail(&import("23:59")).await["code"], "filing.future_date");
     assert_eq!(rehearsal.fail(&import("22:00").replace("2027", "2026")).await["code"], "filing.early_date");
@@ -243,6 +261,10 @@ async fn check_official_versions(rehearsal: &mut Rehearsal) {
     let report = rehearsal.tamga(&import("22:30").replace("the site", "another site")).await;
     assert_eq!(report["recorded"], 3, "a new source replaces every row");
     assert_eq!(held(&report)["above-ceiling"], json!([1002]));
+    let heading = "УИК;Район;Бекова;Асанов;Исаков;Против всех;Недействительные;Всего голосов";
+    rehearsal.write("official.csv", format!("{heading}\n1001;Сокулук;250;200;50;0;0;500\n"));
+    let report = rehearsal.tamga(&format!("{} --ignore-column 8", import("22:40"))).await;
+    assert_eq!([&report["recorded"], &report["unused_columns"]], [&json!(1), &json!(["Район", "Всего голосов"])]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -35,7 +35,11 @@ pub fn describe_choices(definition: &Definition, language: Language) -> Vec<Stri
         ));
     }
     let grace = describe_duration(choices.closing_grace_ms, language);
-    lines.push(say!(language, "  Time after closing before a quorum can act without the commission: {grace}", grace));
+    lines.push(if definition.is_parallel() {
+        say!(language, "  Time after closing before a quorum can act without the first organisation: {grace}", grace)
+    } else {
+        say!(language, "  Time after closing before a quorum can act without the commission: {grace}", grace)
+    });
     lines
 }
 

@@ -42,7 +42,11 @@ pub(super) fn describe_draft(
             election.origin_prefix,
             language.say("first 16 digits of the id")
         ),
-        say!(language, "{quorum} of {all} organisations publish together; the first is the commission", quorum, all),
+        if definition.is_parallel() {
+            say!(language, "{quorum} of {all} organisations publish together", quorum, all)
+        } else {
+            say!(language, "{quorum} of {all} organisations publish together; the first is the commission", quorum, all)
+        },
     ];
     lines.splice(1..1, weaknesses(election, language));
     for organisation in &election.organisations {

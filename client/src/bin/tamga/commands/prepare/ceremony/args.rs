@@ -67,8 +67,8 @@ pub(crate) struct CeremonyFilesArgs {
     /// The ceremony folder, or just the draft if the other files are given as options.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) draft: PathBuf,
-    /// Each organisation's key card, as received, starting with the commission's. In a ceremony folder, the commission
-    /// is the organisation with the lowest node id.
+    /// Each organisation's key card, as received, in order. In an official election, the commission's comes first. In a
+    /// ceremony folder, the organisation with the lowest node id is first.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
     /// The election definition: its folder, its main file, or the code of a built-in one. The parts are built from it,

@@ -109,6 +109,9 @@ impl CeremonyStatus {
             return Ok(false);
         };
         let plan = read_plan(NAME, election, &**disk, output)?;
+        if plan.definition().is_parallel() {
+            self.who = language.say("the first organisation");
+        }
         let title = &plan.file().title;
         self.add_line("✓", label, language.select(&title.ky, &title.ru, &title.en));
         for (file, card) in &folder.cards {
