@@ -50,6 +50,8 @@ fn presidential_inbox_is_made_from_two_tables_and_its_contacts_are_erased_even_i
     let links = run(&folder, "inbox invite inbox --table people.csv --cards cards.html", 0)["links"].take();
     assert_eq!((&links[0]["stations"], &links[1]["role"]), (&json!([1001]), &json!("typist")));
     assert!(read("cards.html").contains(links[0]["link"].as_str().unwrap()) && !read("cards.html").contains("Айгүл"));
+    assert_eq!(run(&folder, "inbox invite inbox --table people.csv", 2)["code"], "inbox.maybe_invited");
+    assert_eq!(run(&folder, "inbox invite inbox --table people.csv --again", 0)["links"][0]["person"], 4);
     assert_eq!(run(&folder, "inbox invite inbox --station 7", 2)["code"], "inbox.unknown_station");
     run(&folder, "inbox revoke inbox 2", 0);
 

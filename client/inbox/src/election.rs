@@ -22,7 +22,7 @@ impl Election {
     }
 
     #[must_use]
-    pub const fn plan(&self) -> &ElectionPlan {
+    pub(crate) const fn plan(&self) -> &ElectionPlan {
         &self.plan
     }
 
@@ -68,7 +68,7 @@ impl Election {
 
     /// Returns the control relations that a station's figures violate.
     #[must_use]
-    pub fn remarks(&self, station: u32, figures: &[u32]) -> Vec<Remark<'_>> {
+    pub(crate) fn remarks(&self, station: u32, figures: &[u32]) -> Vec<Remark<'_>> {
         let Some(sheet) = self.sheet(station) else { return Vec::new() };
         let figures: Figures = sheet.fields().into_iter().zip(figures.iter().copied()).collect();
         sheet.remarks(&figures)

@@ -56,6 +56,13 @@ pub enum InboxError {
     UnknownPerson { person: u32 },
     #[error("an inbox has at most {max} links")]
     TooManyPeople { max: usize },
+    #[error("everybody in this table already has a link. To replace a lost link, revoke it first")]
+    AllInvited,
+    #[error(
+        "no links were made, because people in this table may have one already (stations: {stations}). Remove their \
+         rows, or choose to invite everybody again (--again)"
+    )]
+    MaybeInvited { stations: String },
     #[error("the name or the phone number is too long")]
     ContactTooLong,
     #[error("there is no copy number {copy}")]
@@ -71,7 +78,7 @@ pub enum InboxError {
 impl InboxError {
     /// Returns whether the same request may succeed later.
     #[must_use]
-    pub const fn is_temporary(&self) -> bool {
+    pub(crate) const fn is_temporary(&self) -> bool {
         matches!(
             self,
             Self::Io(_)

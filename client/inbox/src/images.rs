@@ -17,7 +17,7 @@ use tamga_platform::entropy::random_bytes;
 const FREE_BYTES_MIN: u64 = 64 << 20;
 
 /// A temporary file, which keeps a slow upload out of memory. It is removed when it is dropped.
-pub struct Spool {
+pub(crate) struct Spool {
     // The file is closed before it is removed, as Windows requires.
     file: Box<dyn DiskFile>,
     size: u64,
@@ -37,18 +37,13 @@ impl Drop for TemporaryName {
 }
 
 impl Spool {
-    pub fn append(&mut self, bytes: &[u8]) -> Result<(), InboxError> {
+    pub(crate) fn append(&mut self, bytes: &[u8]) -> Result<(), InboxError> {
         self.file.write_all_at(bytes, self.size)?;
         self.size += bytes.len() as u64;
         Ok(())
     }
 
-    #[must_use]
-    pub const fn size(&self) -> u64 {
-        self.size
-    }
-
-    pub fn read(&self) -> Result<Vec<u8>, InboxError> {
+    pub(crate) fn read(&self) -> Result<Vec<u8>, InboxError> {
         let mut bytes = vec![0; self.size as usize];
         self.file.read_exact_at(&mut bytes, 0)?;
         Ok(bytes)
@@ -56,7 +51,7 @@ impl Spool {
 }
 
 impl Inbox {
-    pub fn spool(&self) -> Result<Spool, InboxError> {
+    pub(crate) fn spool(&self) -> Result<Spool, InboxError> {
         // Windows does not report the free space.
         if self.disk().free_bytes(self.folder()).is_ok_and(|free| free < FREE_BYTES_MIN) {
             return Err(InboxError::DiskFull);

@@ -63,8 +63,7 @@ struct Settings {
 
 /// The stations that were drawn for the estimate.
 #[derive(Debug, Clone)]
-pub struct DrawnSample {
-    pub at_ms: u64,
+pub(crate) struct DrawnSample {
     pub stations: BTreeSet<u32>,
 }
 
@@ -181,7 +180,7 @@ impl Inbox {
     }
 
     #[must_use]
-    pub fn election_folder(&self) -> PathBuf {
+    pub(crate) fn election_folder(&self) -> PathBuf {
         self.folder().join(ELECTION_FOLDER)
     }
 
@@ -231,12 +230,12 @@ impl Inbox {
         Ok(sample)
     }
 
-    pub fn drawn_sample(&self) -> Result<Option<DrawnSample>, InboxError> {
+    pub(crate) fn drawn_sample(&self) -> Result<Option<DrawnSample>, InboxError> {
         self.read(|state| state.sample.clone())
     }
 
     /// Returns the sample with the file that proves how it was drawn.
-    pub fn sample(&self) -> Result<Option<Sample>, InboxError> {
+    pub(crate) fn sample(&self) -> Result<Option<Sample>, InboxError> {
         let read = |_| {
             let bytes = self.disk().read(&self.folder().join(SAMPLE_FILE), SAMPLE_BYTES_MAX)?;
             Ok(Sample::from_bytes(bytes, None)?)
@@ -317,8 +316,8 @@ impl Inbox {
                 }
                 state.copies.change(copy, change).ok_or_else(|| self.journal().damage())?;
             }
-            Event::SampleDrawn { at_ms, stations } => {
-                state.sample = Some(DrawnSample { at_ms, stations: stations.into_iter().collect() });
+            Event::SampleDrawn { stations, .. } => {
+                state.sample = Some(DrawnSample { stations: stations.into_iter().collect() });
             }
             Event::OriginalsErased => state.copies.forget_originals(),
             Event::PeopleChanged => state.are_people_current = false,

@@ -16,7 +16,6 @@
 //! | `phone` | the volunteers' page and uploads, and masking |
 //! | `ledger` | files confirmed copies on a ledger, and founds a parallel count |
 //! | `pages`, `server` | the typists' and coordinators' pages, and the web server |
-//! | [`ledger`] | filing on an official ledger or a parallel count |
 //!
 //! Invariants: nothing is acknowledged before it is durable. No name, phone number or link is stored in the clear, and
 //! no request or network address is logged.
@@ -46,12 +45,15 @@ pub use contacts::erase_contacts;
 pub use copies::{CopyStatus, ProtocolCopy, SetAsideReason, Submission};
 pub use election::Election;
 pub use error::InboxError;
-pub use images::Spool;
-pub use inbox::{DrawnSample, Inbox, Platform, read_plan};
-pub use pages::{describe_progress, render_cards_file};
-pub use people::{ErasureReport, Invitation, Invitee, Person, Role};
+pub(crate) use images::Spool;
+pub use inbox::{Inbox, Platform, read_plan};
+pub use pages::{describe_progress, describe_repeated_rows, render_cards_file};
+pub(crate) use people::Person;
+pub use people::{ErasureReport, Invitation, Invitee, Role};
 pub use people_table::{PEOPLE_TABLE_BYTES_MAX, PeopleTableError, read_people_table};
 pub use progress::{Coverage, Estimate, Progress, RunningTotal};
-pub use review::{COPIES_PER_LINK_MAX, IMAGES_MAX};
-pub use server::{FilingPanel, Server, ServerError, read_certificate, router};
+pub(crate) use review::IMAGES_MAX;
+#[cfg(test)]
+pub(crate) use server::router;
+pub use server::{FilingPanel, Server, ServerError, read_certificate};
 pub use template::ElectionTemplate;

@@ -11,6 +11,7 @@ use crate::{Inbox, InboxError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
+use tamga_author::election::import::list_rows;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::random_bytes;
@@ -21,7 +22,7 @@ pub(crate) const PEOPLE_MAX: usize = 20_000;
 pub(crate) const CONTACT_BYTES_MAX: usize = 200;
 
 /// The rights of a link's holder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     /// Sends copies.
@@ -34,7 +35,7 @@ pub enum Role {
 
 /// The holder of a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Person {
+pub(crate) struct Person {
     /// The link's number, from 1.
     pub id: u32,
     pub role: Role,
@@ -59,6 +60,19 @@ impl Invitee {
     #[must_use]
     pub const fn new(role: Role) -> Self {
         Self { role, name: String::new(), phone: String::new(), stations: Vec::new() }
+    }
+}
+
+/// What the folder reveals about a link's holder.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Duty {
+    role: Role,
+    stations: BTreeSet<u32>,
+}
+
+impl Duty {
+    fn new(role: Role, stations: &[u32]) -> Self {
+        Self { role, stations: stations.iter().copied().collect() }
     }
 }
 
@@ -150,8 +164,44 @@ impl Inbox {
         })
     }
 
+    /// Leaves out the rows of a table whose people already have a valid link, or are in an earlier row.
+    ///
+    /// Only a coordinator's link, `by_token`, opens the names and phone numbers. A link whose holder is unknown can be
+    /// compared by role and stations alone, which is too little to leave somebody out. Such a match is therefore an
+    /// error, as is a table in which nobody is new.
+    pub fn select_uninvited(&self, table: &[Invitee], by_token: Option<&str>) -> Result<Vec<Invitee>, InboxError> {
+        let contacts = by_token.map(|token| self.read_contacts(token)).transpose()?.unwrap_or_default();
+        let people = self.read(|state| state.people.0.clone())?;
+        let mut invited = BTreeSet::new();
+        let mut anonymous = BTreeSet::new();
+        for person in people.iter().filter(|person| !person.is_revoked) {
+            let duty = Duty::new(person.role, &person.stations);
+            match contacts.get(&person.id) {
+                Some(Contact { name, phone }) => invited.insert((duty, normalise_contact(name, phone))),
+                None => anonymous.insert(duty),
+            };
+        }
+        let duty_of = |row: &Invitee| Duty::new(row.role, &row.stations);
+        let is_new = |row: &&Invitee| {
+            let contact = normalise_contact(&row.name, &row.phone);
+            contact.is_empty() || invited.insert((duty_of(row), contact))
+        };
+        let new: Vec<Invitee> = table.iter().filter(is_new).cloned().collect();
+        if new.is_empty() && !table.is_empty() {
+            return Err(InboxError::AllInvited);
+        }
+        let doubtful: Vec<&Invitee> = new.iter().filter(|row| anonymous.contains(&duty_of(row))).collect();
+        let stations: BTreeSet<u64> = doubtful.iter().flat_map(|row| &row.stations).map(|&one| one.into()).collect();
+        // Typists and coordinators have no stations, so they only look familiar if the whole table does.
+        if stations.is_empty() && (doubtful.is_empty() || doubtful.len() < table.len()) {
+            return Ok(new);
+        }
+        let stations = if stations.is_empty() { "–".to_owned() } else { list_rows(&Vec::from_iter(stations)) };
+        Err(InboxError::MaybeInvited { stations })
+    }
+
     /// Returns the holder of a valid link.
-    pub fn find_link(&self, token: &str) -> Result<Person, InboxError> {
+    pub(crate) fn find_link(&self, token: &str) -> Result<Person, InboxError> {
         // Comparing hashes reveals nothing about a token through timing.
         let hash = Some(hash_token(token));
         let is_holder = |person: &&Person| person.token_hash == hash && !person.is_revoked;
@@ -216,6 +266,11 @@ fn erase_volunteers(people: &mut People) -> usize {
         person.stations.clear();
     }
     erased
+}
+
+/// Joins a name and a phone number for comparison, ignoring case, spaces and punctuation.
+fn normalise_contact(name: &str, phone: &str) -> String {
+    name.chars().chain(phone.chars()).filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 fn hash_token(token: &str) -> Digest {

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use tamga_ledger::ids::Digest;
 
 /// The maximum number of photographs in one copy.
-pub const IMAGES_MAX: usize = 4;
+pub(crate) const IMAGES_MAX: usize = 4;
 /// The maximum number of copies from one link, which limits the harm that a leaked link can do.
-pub const COPIES_PER_LINK_MAX: usize = 200;
+const COPIES_PER_LINK_MAX: usize = 200;
 const SUBMISSION_ID_BYTES_MAX: usize = 64;
 /// How long a copy is kept from the other typists after it was given to one.
 const ASSIGNMENT_MS: u64 = 10 * 60_000;
@@ -72,7 +72,7 @@ impl Inbox {
     }
 
     /// Returns one volunteer's copies, in the order of their arrival. All of them are durable.
-    pub fn copies_from(&self, person: u32) -> Result<Vec<(ProtocolCopy, CopyStatus)>, InboxError> {
+    pub(crate) fn copies_from(&self, person: u32) -> Result<Vec<(ProtocolCopy, CopyStatus)>, InboxError> {
         let mut copies: Vec<_> =
             self.read(|state| state.copies.sent_by(person).map(|copy| with_status(&state.copies, copy)).collect())?;
         self.journal().sync()?;
@@ -82,7 +82,7 @@ impl Inbox {
 
     /// Replaces a photograph with its masked version, which must be stored already. Once a copy is confirmed, only a
     /// coordinator may do this.
-    pub fn replace_image(&self, by: u32, copy: u32, old: Digest, masked: Digest) -> Result<(), InboxError> {
+    pub(crate) fn replace_image(&self, by: u32, copy: u32, old: Digest, masked: Digest) -> Result<(), InboxError> {
         self.write(|transaction| {
             let current = transaction.state.copies.get(copy).ok_or(InboxError::UnknownCopy { copy })?;
             let is_done = current.images.contains(&masked) && (old == masked || !current.images.contains(&old));
@@ -175,7 +175,7 @@ impl Inbox {
     }
 
     /// Returns the copy that is in use for each unit. All of them are durable.
-    pub fn list_confirmed(&self) -> Result<Vec<ProtocolCopy>, InboxError> {
+    pub(crate) fn list_confirmed(&self) -> Result<Vec<ProtocolCopy>, InboxError> {
         let confirmed = self.read(|state| {
             let all = state.copies.all().iter();
             all.filter(|copy| state.copies.status(copy) == CopyStatus::Confirmed).cloned().collect()
@@ -185,7 +185,7 @@ impl Inbox {
     }
 
     /// Ends the masking and retyping of copies that are about to be filed. Returns those that are still in use.
-    pub fn freeze(&self, copies: &[u32]) -> Result<Vec<ProtocolCopy>, InboxError> {
+    pub(crate) fn freeze(&self, copies: &[u32]) -> Result<Vec<ProtocolCopy>, InboxError> {
         self.write(|transaction| {
             let mut frozen = Vec::new();
             for id in copies {
@@ -203,7 +203,7 @@ impl Inbox {
     }
 
     /// Notes the record in which each copy was filed on a ledger.
-    pub fn mark_filed(&self, ledger: &str, copies: &[(u32, String)]) -> Result<(), InboxError> {
+    pub(crate) fn mark_filed(&self, ledger: &str, copies: &[(u32, String)]) -> Result<(), InboxError> {
         self.write(|transaction| {
             copies.iter().try_for_each(|(copy, record)| {
                 transaction.change(*copy, Change::Filed { ledger: ledger.to_owned(), record: record.clone() })

@@ -126,7 +126,7 @@ impl Server {
 }
 
 /// Returns all the inbox's routes.
-pub fn router(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Router {
+pub(crate) fn router(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Router {
     let routes = pages::routes(inbox, filing).merge(phone::routes()).with_state(inbox.clone());
     let routes = routes.merge(tamga_web::kit_routes(Language::En));
     routes.layer(DefaultBodyLimit::max(FORM_BYTES_MAX)).layer(map_response(add_security_headers))

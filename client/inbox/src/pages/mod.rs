@@ -16,7 +16,7 @@ mod overview;
 mod people;
 
 pub use overview::describe_progress;
-pub use people::render_cards_file;
+pub use people::{describe_repeated_rows, render_cards_file};
 
 use crate::{FilingPanel, Inbox, InboxError, PEOPLE_TABLE_BYTES_MAX, Person, Role, phone};
 use axum::extract::{DefaultBodyLimit, FromRequestParts, Path, Request, State};

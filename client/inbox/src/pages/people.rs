@@ -7,7 +7,7 @@ use crate::{InboxError, Invitation, Invitee, Role, read_people_table};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_site::qr_svg;
 use tamga_web::{FormData, FormField, language_code, notice, redirect, url};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 const ROLES: [(&str, Role); 3] =
     [("volunteer", Role::Volunteer), ("typist", Role::Typist), ("coordinator", Role::Coordinator)];
@@ -35,6 +35,7 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
                 h2 { (language.say("Many people")) }
                 @let label = language.say("A table with the columns Name, Phone, Station and Role");
                 (FormField::file("table", label).state(form))
+                (FormField::checkbox("again", language.say("Invite everybody again")).state(form))
                 button #invite-table name="step" value="table" { (language.say("Make the links")) }
             }
         }
@@ -104,13 +105,30 @@ fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)
 
 fn read_table(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)> {
     let language = visit.language;
-    match read_people_table(form.file("table").unwrap_or_default(), visit.inbox.election(), &[]) {
-        Ok((invitees, omitted)) => Some((invitees, omitted.text(language))),
+    let (rows, omitted) = match read_people_table(form.file("table").unwrap_or_default(), visit.inbox.election(), &[]) {
+        Ok(table) => table,
         Err(errors) => {
             let errors = errors.iter().take(ERRORS_SHOWN_MAX).map(|error| language.translate_error(error));
             form.reject("table", errors.collect::<Vec<_>>().join("\n"));
-            None
+            return None;
         }
+    };
+    if form.has("again") {
+        return Some((rows, omitted.text(language)));
+    }
+    let invitees = visit.inbox.select_uninvited(&rows, Some(&visit.token));
+    let invitees = invitees.map_err(|error| form.reject("table", language.translate_error(&error))).ok()?;
+    let text = omitted.text(language) + &describe_repeated_rows(rows.len() - invitees.len(), language);
+    Some((invitees, text))
+}
+
+/// Says how many rows of a table were left out because their people have a link. Returns an empty string for none.
+#[must_use]
+pub fn describe_repeated_rows(count: usize, language: Language) -> String {
+    if count == 0 {
+        String::new()
+    } else {
+        say!(language, "rows left out, because the person has a link: {count}", count)
     }
 }
 

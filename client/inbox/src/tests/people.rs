@@ -28,6 +28,28 @@ fn new_coordinator_reads_earlier_contacts_only_if_another_coordinator_made_the_l
 }
 
 #[test]
+fn table_that_is_invited_again_gives_links_only_to_new_people() {
+    let test = TestInbox::new(&presidential_files());
+    let select = |rows: &str, by| {
+        let table = format!("Name;Phone;Station;Role\n{rows}");
+        let rows = read_people_table(table.as_bytes(), test.inbox.election(), &[]).unwrap().0;
+        let new = test.inbox.select_uninvited(&rows, by)?;
+        Ok::<_, InboxError>(new.into_iter().map(|one| one.name).collect::<Vec<_>>())
+    };
+    let coordinator = Some(test.token(COORDINATOR));
+    let known = "AIGUL;+996555123456;101;\n";
+    let longer = format!("Bermet;;101;\n{known}Nurlan;;;typist\nBermet;;101;\n");
+    assert!(matches!(select(known, coordinator), Err(InboxError::AllInvited)));
+    assert_eq!(select(&longer, coordinator).unwrap(), ["Bermet", "Nurlan"]);
+    // Without the names, nobody can tell which of a station's volunteers is new.
+    assert!(matches!(select(&longer, None), Err(InboxError::MaybeInvited { stations }) if stations == "101"));
+    assert!(matches!(select("Nurlan;;;typist\n", None), Err(InboxError::MaybeInvited { .. })));
+    assert_eq!(select("Bermet;;102;\nNurlan;;;typist\n", None).unwrap(), ["Bermet", "Nurlan"]);
+    test.inbox.revoke(VOLUNTEER).unwrap();
+    assert_eq!(select(known, coordinator).unwrap(), ["AIGUL"]);
+}
+
+#[test]
 fn link_revoked_by_another_process_stops_working_at_once() {
     let test = TestInbox::new(&presidential_files());
     assert_eq!(test.inbox.find_link(test.token(VOLUNTEER)).unwrap().stations, [101]);

@@ -132,6 +132,9 @@ pub(crate) struct InboxInviteArgs {
     /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN", requires = "table")]
     pub(crate) ignore_column: Vec<String>,
+    /// Make a link for every row of the table, even for people who may have one already.
+    #[arg(long, requires = "table")]
+    pub(crate) again: bool,
     /// Write the links with their QR codes into this HTML file, for printing.
     #[arg(long, value_name = "FILE")]
     pub(crate) cards: Option<PathBuf>,

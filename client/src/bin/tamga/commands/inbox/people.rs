@@ -10,8 +10,8 @@ use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_inbox::{
-    ErasureReport, Inbox, Invitation, Invitee, PEOPLE_TABLE_BYTES_MAX, Role, erase_contacts, read_people_table,
-    render_cards_file,
+    ErasureReport, Inbox, Invitation, Invitee, PEOPLE_TABLE_BYTES_MAX, Role, describe_repeated_rows, erase_contacts,
+    read_people_table, render_cards_file,
 };
 use tamga_platform::disk::Disk;
 use tamga_words::say;
@@ -77,9 +77,12 @@ fn read_invitees(
         return Ok(vec![Invitee { role, name, phone, stations: arguments.station.clone() }]);
     };
     let bytes = read_file(disk, path, PEOPLE_TABLE_BYTES_MAX as u64)?;
-    let (invitees, omitted) = read_people_table(&bytes, inbox.election(), &arguments.ignore_column)
+    let (rows, omitted) = read_people_table(&bytes, inbox.election(), &arguments.ignore_column)
         .map_err(|errors| join_errors(errors.iter().take(ERRORS_SHOWN_MAX).map(|error| invalid_file(path, error))))?;
-    omitted.text(output.language()).lines().for_each(|line| output.print_notice(line));
+    let count = rows.len();
+    let invitees = if arguments.again { rows } else { inbox.select_uninvited(&rows, None).map_err(library_error)? };
+    let text = omitted.text(output.language()) + &describe_repeated_rows(count - invitees.len(), output.language());
+    text.lines().for_each(|line| output.print_notice(line));
     Ok(invitees)
 }
 
