@@ -28,6 +28,7 @@ pub use crate::rules::paper_audit::{
     AUDIT_DICE, AUDIT_DRAWS_MAX, AUDIT_PLANS_MAX, AUDIT_STAKE_PPM, AuditCount, AuditMethod, AuditPlan, AuditSeed,
     BallotCondition, BettingPlan, PileCount, RISK_LIMIT_PPM_MAX,
 };
+pub use crate::rules::parallel::OfficialFigures;
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
 pub use crate::rules::protocols::{
     CELL_BALLOTS_MAX, EXPLANATION_MAX, HAND_PROTOCOLS_MAX, LineValue, Protocol, ProtocolBasis,

@@ -119,7 +119,7 @@ pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'sta
 /// Lists the units that registering `grants` would take beyond their seats or desks, or leave with too few members to
 /// sign a protocol. Keys that are already registered are ignored.
 #[must_use]
-pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Language) -> Vec<String> {
+pub(crate) fn registration_warnings(state: &State, grants: &[KeyGrant], language: Language) -> Vec<String> {
     let Some(election) = state.election() else { return Vec::new() };
     let mut by_unit: BTreeMap<UnitId, Vec<&KeyGrant>> = BTreeMap::new();
     for grant in grants.iter().filter(|grant| grant.scope.station().is_some() && state.key(&grant.key.id()).is_none()) {

@@ -25,6 +25,8 @@
 //! Every step can be repeated, so a stop at any moment loses nothing. A round whose set-up was interrupted is deleted
 //! and founded again. `tamga_platform::practice` keeps all of this apart from real elections.
 
+#![doc(hidden)]
+
 mod cluster;
 mod commissions;
 mod director;

@@ -54,13 +54,15 @@ pub use estimate::{Estimate, Workload, estimate, estimate_plan};
 pub use forecast::forecast;
 #[doc(hidden)]
 pub use forecast::{ExpectedElection, ExpectedVotes, forecast_default_method};
-pub use method::{DEFAULT_STAKE_PPM, default_method};
+pub use method::default_method;
 pub use report::{
     AssertionStatus, AuditCoverage, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount,
     format_risk,
 };
 pub use status::{majority_line, status, status_from_certain};
-pub use tasks::{PendingCount, Recount, pending_counts, recounts_called_for, remaining_units};
+pub use tasks::{PendingCount, pending_counts, remaining_units};
+#[doc(hidden)]
+pub use tasks::{Recount, recounts_called_for};
 
 /// The fixed-point representation of 1. Weights, errors and risks have twelve decimal places.
 const ONE: u128 = 1_000_000_000_000;

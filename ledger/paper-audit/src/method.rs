@@ -8,7 +8,7 @@ use tamga_ledger::tally::certain_results;
 
 /// The default stake, in parts per million. It costs a ninth more draws than staking everything, and an unusable bag
 /// then multiplies the risk by ten instead of ending the sample. Only a close election gets a lower stake.
-pub const DEFAULT_STAKE_PPM: u32 = 900_000;
+const DEFAULT_STAKE_PPM: u32 = 900_000;
 
 const PER_CENT: u32 = MILLION / 100;
 

@@ -188,9 +188,7 @@ impl ActEffect {
 
     /// Returns whether the act vouches for a unit's ballots. Such an act needs two organisations, and takes effect at
     /// once.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn vouches_for_ballots(&self) -> bool {
+    const fn vouches_for_ballots(&self) -> bool {
         matches!(self, Self::RaiseCapacity { .. } | Self::Confirm { .. })
     }
 

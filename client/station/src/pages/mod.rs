@@ -199,8 +199,7 @@ impl StationPages {
     }
 
     /// Sets the appointed members who have no key, so that the printed protocol has a line for their signatures.
-    #[doc(hidden)]
-    pub fn set_members_without_keys(&self, members: Vec<(String, MemberRole)>) {
+    pub(crate) fn set_members_without_keys(&self, members: Vec<(String, MemberRole)>) {
         *lock(&self.0.members_without_keys) = members;
     }
 

@@ -1,6 +1,6 @@
 //! Reports what is worth checking although no verdict flags it: unusual figures, keys and signers.
 //!
-//! These notes are never audit findings. An honest ledger can have any of them.
+//! These notes are never audit findings. An honest ledger can have any of them. This module is not part of the API.
 
 use super::corrections::{OtherSigners, find_other_signers};
 use crate::verify::VerifiedSource;

@@ -203,6 +203,7 @@ impl State {
     }
 
     /// Returns whether `key` is a delegated key that may now sign an audit count of `unit`.
+    #[doc(hidden)]
     #[must_use]
     pub fn may_count(&self, key: &KeyId, unit: UnitId) -> bool {
         let may_sign = |key: &&KeyEntry| key.revoked.is_none() && key.kinds.contains(&(Kind::AuditCount as u16));

@@ -94,6 +94,7 @@ impl PaperAudit {
     /// # Errors
     /// [`Refusal::AuditExists`] if the pile takes no more counts, and [`Refusal::KeyNotAuthorised`] if one of the keys
     /// signed its first count.
+    #[doc(hidden)]
     pub fn check_board(&self, unit: UnitId, constituency: u32, board: &[KeyId]) -> Result<(), Refusal> {
         let mut earlier = self.counts_of(unit, constituency);
         let Some(first) = earlier.next() else { return Ok(()) };

@@ -39,6 +39,14 @@ pub struct OfficialFigures {
     pub counts: Vec<u64>,
 }
 
+impl OfficialFigures {
+    /// Creates the body. `counts` must be empty if they would reveal too few ballots, or the record is refused.
+    #[must_use]
+    pub fn new(as_of_ms: u64, source: &str, counts: Vec<u64>) -> Self {
+        Self { as_of_ms, source: source.to_owned(), counts }
+    }
+}
+
 impl Body for OfficialFigures {
     const KIND: Kind = Kind::Countersign;
     const VERSION: u16 = 2;
@@ -111,7 +119,7 @@ impl State {
         if self.definition.shown_constituency(station) == 0 || self.reveals_few_ballots(station, &counts) {
             counts.clear();
         }
-        OfficialFigures { as_of_ms, source: source.to_owned(), counts }
+        OfficialFigures::new(as_of_ms, source, counts)
     }
 
     /// Returns whether `counts` reveal too few ballots, by themselves or when compared with the station's other

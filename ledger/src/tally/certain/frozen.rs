@@ -42,6 +42,7 @@ pub struct FrozenResults {
 
 impl FrozenResults {
     /// Returns the number of voters on a station's roll, or 0 if the snapshot was taken without rolls.
+    #[doc(hidden)]
     #[must_use]
     pub fn roll_of(&self, station: u32) -> u64 {
         self.rolls.as_ref().and_then(|rolls| rolls.get(&station).copied()).unwrap_or(0)
