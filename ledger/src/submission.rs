@@ -4,7 +4,7 @@
 //! key, so the result depends only on the bytes and on *which keys are known*. Authentication can therefore run early
 //! and in parallel, and only has to be repeated if a key was not yet known.
 
-use crate::batch_verify::BatchVerifier;
+use crate::batch_verify::{BatchVerifier, Cores};
 use crate::codec;
 use crate::entry::{Entry, Payload};
 use crate::ids::{ElectionId, KeyId, RecordId, Signature};
@@ -14,6 +14,7 @@ use crate::rules::identification::read_secret;
 use crate::sign::{Domain, SignatureCheck, VerificationKey};
 use crate::state::State;
 use crate::verdict::Verdict;
+use rayon::prelude::*;
 
 pub use crate::batch_verify::RandomnessSource;
 #[doc(hidden)]
@@ -200,33 +201,94 @@ pub fn authenticate_all<T>(
     policy: Confidential,
     randomness: RandomnessSource,
 ) -> Authenticated<T> {
-    let parse = |(submission, election): (Submission, ElectionId)| parse(submission, &election, keys, policy);
-    let mut all: Authenticated<T> = items.into_iter().map(|(item, due)| (item, due.map(parse))).collect();
-    let parsed = all.iter_mut().filter_map(|(_, parsed)| parsed.as_mut()?.as_mut().ok());
-    let mut parsed: Vec<&mut Authentic> = parsed.collect();
-    // An identification has one more signature, in its confidential body.
-    let signatures: usize =
-        parsed.iter().map(|one| one.signed.signatures.len() + usize::from(!one.confidential.is_empty())).sum();
-    let mut verify_each = |holds: &mut SignatureCheck<'_>| -> Vec<Result<(), Rejection>> {
-        parsed.iter_mut().map(|authentic| verify(authentic, keys, holds)).collect()
-    };
-    let verified = if signatures < randomness.group_min() {
-        None
-    } else {
-        let mut verifier = BatchVerifier::new(randomness);
-        let verified = verify_each(&mut |key, domain, bytes, signature| verifier.add(key, domain, bytes, signature));
-        verifier.verify().then_some(verified)
-    };
-    let verified = verified.unwrap_or_else(|| verify_each(&mut single_check(keys)));
-    let mut verified = verified.into_iter();
-    for (_, result) in &mut all {
-        if let Some(Ok(_)) = result
-            && let Some(Err(rejection)) = verified.next()
-        {
-            *result = Some(Err(rejection));
-        }
+    let mut parsed = ParsedGroup::new(items, keys, policy);
+    let batched = (parsed.signatures() >= randomness.group_min()).then(|| parsed.collect_batch(keys, randomness));
+    match batched.filter(|(_, batch)| batch.verify(Cores::One)) {
+        Some((results, _)) => parsed.finish(results),
+        None => parsed.verify_singly(keys),
     }
-    all
+}
+
+/// Like [`authenticate_all`] for an audit, but on all cores. `read` returns the item at each index below `count`.
+/// The results come in consecutive parts.
+pub(crate) fn authenticate_in_parallel<T: Send>(
+    count: usize,
+    read: impl Fn(usize) -> (T, Option<(Submission, ElectionId)>) + Sync,
+    keys: &KeyRing,
+) -> Vec<Authenticated<T>> {
+    /// The number of items in one task. Small tasks keep all cores busy.
+    const PART: usize = 256;
+    let randomness = RandomnessSource::Public;
+    let prepare = |first: usize| {
+        let items = (first..count.min(first + PART)).map(&read);
+        let mut parsed = ParsedGroup::new(items, keys, Confidential::MayBeWithheld);
+        let (results, batch) = parsed.collect_batch(keys, randomness);
+        ((parsed, results), batch)
+    };
+    let (parts, batches): (Vec<_>, Vec<_>) = (0..count).into_par_iter().step_by(PART).map(prepare).unzip();
+    let signatures: usize = parts.iter().map(|(parsed, _)| parsed.signatures()).sum();
+    let are_valid =
+        signatures >= randomness.group_min() && BatchVerifier::from_parts(randomness, batches).verify(Cores::All);
+    let finish = |(parsed, results): (ParsedGroup<T>, _)| {
+        if are_valid { parsed.finish(results) } else { parsed.verify_singly(keys) }
+    };
+    parts.into_par_iter().map(finish).collect()
+}
+
+/// Submissions that are parsed, but whose signatures are not verified yet.
+struct ParsedGroup<T>(Authenticated<T>);
+
+/// The outcome of the signature checks for each record of a [`ParsedGroup`] that could be parsed.
+type SignatureResults = Vec<Result<(), Rejection>>;
+
+impl<T> ParsedGroup<T> {
+    fn new(
+        items: impl IntoIterator<Item = (T, Option<(Submission, ElectionId)>)>,
+        keys: &impl KeySource,
+        policy: Confidential,
+    ) -> Self {
+        let parse = |(submission, election): (Submission, ElectionId)| parse(submission, &election, keys, policy);
+        Self(items.into_iter().map(|(item, submission)| (item, submission.map(parse))).collect())
+    }
+
+    fn signatures(&self) -> usize {
+        let records = self.0.iter().filter_map(|(_, parsed)| parsed.as_ref()?.as_ref().ok());
+        // An identification has one more signature, in its confidential body.
+        records.map(|one| one.signed.signatures.len() + usize::from(!one.confidential.is_empty())).sum()
+    }
+
+    fn check_each(&mut self, keys: &impl KeySource, holds: &mut SignatureCheck<'_>) -> SignatureResults {
+        let records = self.0.iter_mut().filter_map(|(_, parsed)| parsed.as_mut()?.as_mut().ok());
+        records.map(|authentic| verify(authentic, keys, holds)).collect()
+    }
+
+    /// Collects the signatures in a batch. The results only hold if that batch passes verification.
+    fn collect_batch(
+        &mut self,
+        keys: &impl KeySource,
+        randomness: RandomnessSource,
+    ) -> (SignatureResults, BatchVerifier) {
+        let mut batch = BatchVerifier::new(randomness);
+        let results = self.check_each(keys, &mut |key, domain, bytes, one| batch.add(key, domain, bytes, one));
+        (results, batch)
+    }
+
+    fn verify_singly(mut self, keys: &impl KeySource) -> Authenticated<T> {
+        let results = self.check_each(keys, &mut single_check(keys));
+        self.finish(results)
+    }
+
+    fn finish(mut self, results: SignatureResults) -> Authenticated<T> {
+        let mut results = results.into_iter();
+        for (_, outcome) in &mut self.0 {
+            if let Some(Ok(_)) = outcome
+                && let Some(Err(rejection)) = results.next()
+            {
+                *outcome = Some(Err(rejection));
+            }
+        }
+        self.0
+    }
 }
 
 /// Returns a callback that verifies each signature individually.

@@ -6,35 +6,35 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `chunk` | the checks that run in parallel: encodings, signatures and cell proofs |
 //! | `finding` | findings: numbered checks, their classes and their descriptions |
 //! | `report` | the final report, and the progress that a later run resumes from |
 //! | `unseen` | checks on stubs and on identifications without their confidential body |
 //! | `mod` | the pass over the entries |
 
+mod chunk;
 mod finding;
 mod report;
 mod unseen;
 
+pub use chunk::Chunk;
 pub use finding::{Check, Class, Finding, NotProven};
 pub use report::{CheckCount, Progress, Report};
 
-use crate::entry::{Entry, EntryError, Payload, Stub};
-use crate::ids::ElectionId;
+use crate::entry::{Entry, Payload, Stub};
 use crate::judge::NewLeaf;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::Scope;
-use crate::rules::remote::ProofCheck;
 use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
-    Authentic, Confidential, Content, KeyRing, RandomnessSource, Rejection, Secret, Submission, authenticate_all,
-    authenticate_submission, record_of,
+    Authentic, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
 };
 use crate::tally::{Tally, tally};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
-use crate::verdict::{Refusal, Verdict};
+use chunk::{CheckedChunk, CheckedEntry};
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -43,13 +43,6 @@ use tamga_platform::disk::DiskFile;
 /// The maximum number of findings that are kept. Further ones are only counted, except that the first finding of each
 /// check is always kept.
 pub const FINDINGS_MAX: usize = 1_000;
-/// The minimum number of entries whose signatures are verified as one batch on one core. Larger batches are faster per
-/// entry but keep fewer cores busy.
-const GROUP_MIN: usize = 128;
-const GROUP_MAX: usize = 2_048;
-/// The maximum number of cell proofs that are verified as one batch on one core. Each proof needs up to 5 MiB of
-/// memory.
-const PROOF_BATCH_MAX: usize = 8;
 
 /// An audit in progress.
 #[derive(Debug, Clone)]
@@ -79,86 +72,6 @@ struct BodyCount {
     present: u64,
     missing: u64,
     first_missing: Option<u64>,
-}
-
-/// Consecutive entries to audit, with their confidential bodies and stored leaf hashes.
-#[derive(Debug, Clone, Default)]
-pub struct Chunk {
-    /// The encoded entries, in leaf order.
-    pub entries: Vec<Vec<u8>>,
-    /// Each entry's confidential body. A body is empty if the entry has none or the body is withheld. This list may be
-    /// shorter than `entries`.
-    pub confidential: Vec<Vec<u8>>,
-    /// The entries' leaf hashes, read from the audited copy's intact Merkle tree tiles. The list may be shorter than
-    /// `entries`.
-    pub hashes: Vec<LeafHashes>,
-}
-
-/// A chunk of consecutive entries, and the results of checking them in parallel.
-struct CheckedChunk {
-    chunk: Chunk,
-    checked: Vec<CheckedEntry>,
-}
-
-impl CheckedChunk {
-    fn len(&self) -> u64 {
-        self.checked.len() as u64
-    }
-}
-
-impl Chunk {
-    /// Runs the checks that need no state other than the registered keys. `start` is the first entry's leaf index.
-    fn check(self, election: &ElectionId, keys: &KeyRing, start: u64) -> CheckedChunk {
-        let read = |offset: usize| {
-            let bytes = &self.entries[offset];
-            let entry = Entry::from_bytes(bytes);
-            let submission = match &entry {
-                Ok(Entry { payload: Payload::Full(signed), .. }) => {
-                    let confidential = self.confidential.get(offset).cloned().unwrap_or_default();
-                    // The genesis record precedes the election id, so it carries the zero id.
-                    let election = if start + offset as u64 == 0 { ElectionId::ZERO } else { *election };
-                    Some((Submission { signed: signed.clone(), confidential }, election))
-                }
-                _ => None,
-            };
-            let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::from_entry(bytes));
-            ((entry, differs), submission)
-        };
-        // Size the groups so that every core gets work.
-        let size = self.entries.len().div_ceil(rayon::current_num_threads()).clamp(GROUP_MIN, GROUP_MAX);
-        let check_group = |first: usize| {
-            let group = (first..self.entries.len().min(first + size)).map(read);
-            let checked =
-                authenticate_all(group, keys, Confidential::MayBeWithheld, RandomnessSource::Public).into_iter();
-            checked.map(|((entry, differs), authentic)| CheckedEntry { entry, authentic, differs })
-        };
-        let groups = (0..self.entries.len()).into_par_iter().step_by(size);
-        let checked: Vec<CheckedEntry> = groups.flat_map_iter(check_group).collect();
-        // One proof takes as long as a whole group of signatures, so each batch of proofs gets its own task.
-        let proofs: Vec<&Authentic> = checked.iter().filter_map(CheckedEntry::proof_to_verify).collect();
-        let size = proofs.len().div_ceil(rayon::current_num_threads()).clamp(1, PROOF_BATCH_MAX);
-        proofs.par_chunks(size).with_max_len(1).for_each(ProofCheck::verify_batch);
-        CheckedChunk { chunk: self, checked }
-    }
-}
-
-/// The result of checking one entry in isolation.
-struct CheckedEntry {
-    entry: Result<Entry, EntryError>,
-    authentic: Option<Result<Authentic, Rejection>>,
-    /// Whether the entry's hash differs from the leaf hash stored in the audited copy's tiles.
-    differs: bool,
-}
-
-impl CheckedEntry {
-    /// Returns the record if it is a cell proof and the entry's stated verdict depends on the proof's validity. Such
-    /// proofs are verified in advance as an optimisation. Any other proof is verified during judging, if needed.
-    fn proof_to_verify(&self) -> Option<&Authentic> {
-        let authentic = self.authentic.as_ref()?.as_ref().ok()?;
-        let stated = &self.entry.as_ref().ok()?.verdict;
-        let is_needed = stated.is_accepted() || *stated == Verdict::Refused(Refusal::ProofInvalid);
-        (is_needed && matches!(authentic.content(), Content::CellProof(..))).then_some(authentic)
-    }
 }
 
 impl Auditor {
@@ -429,7 +342,7 @@ impl Auditor {
 
     fn add_checked_chunk(&mut self, chunk: CheckedChunk) {
         let CheckedChunk { chunk: Chunk { entries, confidential, .. }, checked } = chunk;
-        for (offset, (bytes, checked)) in entries.iter().zip(checked).enumerate() {
+        for (offset, (bytes, checked)) in entries.iter().zip(checked.into_iter().flatten()).enumerate() {
             let body = confidential.get(offset).map_or(&[][..], Vec::as_slice);
             self.add_checked(bytes, checked, body);
             self.check_step_back(bytes);

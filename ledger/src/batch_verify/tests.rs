@@ -57,14 +57,23 @@ fn group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> Option<BatchVer
     noted.then_some(verifier)
 }
 
-/// Verifies the signatures as a batch, with both public and secret randomness, and asserts that the results agree.
+/// Verifies the signatures as one batch with public randomness, in parallel parts, and with secret randomness. Asserts
+/// that the results agree.
 fn verify_group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> bool {
-    let Some(verifier) = group(all) else { return false };
-    let publicly = verifier.verify();
+    let all: Vec<_> = all.into_iter().collect();
+    let Some(verifier) = group(all.iter().copied()) else { return false };
+    let publicly = verifier.verify(Cores::One);
+    let parts = all.chunks(103).map(|part| group(part.iter().copied()).unwrap()).collect();
+    assert_eq!(BatchVerifier::from_parts(RandomnessSource::Public, parts).verify(Cores::All), publicly);
     let randomness = RandomnessSource::Secret([7; 32]);
     let secretly = BatchVerifier { hasher: randomness.hasher(), randomness, ..verifier };
-    assert_eq!(secretly.verify(), publicly);
+    assert_eq!(secretly.verify(Cores::One), publicly);
     publicly
+}
+
+/// Returns whether the batch's equation holds, whatever the order of its points.
+fn errors_vanish(verifier: &BatchVerifier) -> bool {
+    verifier.combine(Cores::One).unwrap().1.is_identity()
 }
 
 #[test]
@@ -75,7 +84,7 @@ fn batch_of_valid_signatures_verifies() {
 
 #[test]
 fn batch_with_one_altered_signature_fails() {
-    let honest = honest();
+    let honest = &honest()[..16];
     for bit in 0..512 {
         let mut altered = honest[7].signature;
         altered.0[bit / 8] ^= 1 << (bit % 8);
@@ -117,9 +126,8 @@ fn small_order_errors_that_cancel_out_are_detected() {
         let pair = [seed, seed + 100].map(|seed| SignedSample::made_up(seed, none, EIGHT_TORSION[4], Scalar::ZERO));
         assert!(pair.iter().all(|one| !one.holds_alone()));
         let verifier = group(honest.iter().chain(&pair)).unwrap();
-        let nonces: Vec<_> = verifier.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
-        cancelled += u32::from(verifier.errors_vanish(&nonces, &mut verifier.hasher.finalize_xof()));
-        assert!(!verifier.verify());
+        cancelled += u32::from(errors_vanish(&verifier));
+        assert!(!verifier.verify(Cores::One));
     }
     assert!(cancelled > 2, "{cancelled} of 16");
 }
@@ -156,44 +164,51 @@ fn non_canonical_encodings_are_rejected_in_a_batch_as_they_are_alone() {
 
 #[test]
 fn prime_order_test_agrees_with_is_torsion_free() {
-    let mut random = Hasher::new().finalize_xof();
     let sound: Vec<EdwardsPoint> = (1..40_u8).map(|seed| B * Scalar::from_bytes_mod_order([seed; 32])).collect();
-    assert!(have_prime_order(sound.iter(), 64, &mut random));
     for (at, part) in EIGHT_TORSION.into_iter().enumerate() {
         let mut points = sound.clone();
         points[at * 5] += part;
         let expected = points.iter().all(EdwardsPoint::is_torsion_free);
-        assert_eq!(have_prime_order(points.iter(), 64, &mut random), expected);
+        assert_eq!(have_prime_order(&points, Cores::All), expected);
         assert_eq!(expected, at == 0);
     }
 }
 
 #[test]
 fn subset_sums_match_naive_summation() {
-    let mut random = Hasher::new().finalize_xof();
+    let mut random = vec![[0; 16]; 300];
+    Hasher::new().finalize_xof().fill(random.as_flattened_mut());
+    let factors: Vec<u128> = random.into_iter().map(u128::from_le_bytes).collect();
     let points: Vec<EdwardsPoint> = (1..=300_u64).map(|number| B * Scalar::from(number.pow(5))).collect();
-    for (count, choices) in [0, 1, 7, 300].into_iter().flat_map(|count| (1..=8).map(move |choices| (count, choices))) {
-        let (points, mut patterns): (Vec<_>, _) = (points[..count].iter().collect(), vec![0; count]);
-        random.fill(&mut patterns);
-        let plain = |bit: usize| -> EdwardsPoint {
-            points.iter().zip(&patterns).filter(|(_, pattern)| *pattern >> bit & 1 == 1).map(|(point, _)| *point).sum()
-        };
-        assert_eq!(chosen_sums(&points, &patterns, choices), (0..choices).map(plain).collect::<Vec<_>>());
+    let naive = |count: usize, bit: u32| -> EdwardsPoint {
+        points[..count].iter().zip(&factors).filter(|(_, factor)| *factor >> bit & 1 == 1).map(|(point, _)| point).sum()
+    };
+    for (count, bits) in [0, 1, 7, 300].into_iter().flat_map(|count| [(count, 64), (count, 128)]) {
+        let expected: Vec<_> = (0..bits).map(|bit| naive(count, bit)).collect();
+        assert_eq!(sum_by_bits(&points[..count], &factors, bits, Cores::All), expected, "{count} points, {bits} bits");
+    }
+    for bits in 1..=ROUND_BITS_MAX {
+        let expected: Vec<_> = (100..100 + bits).map(|bit| naive(300, bit)).collect();
+        assert_eq!(sum_round(&points, &factors, 100, bits), expected, "{bits} bits");
     }
 }
 
-/// The security bound of the prime-order test assumes that every random subset is tested, each with independent random
-/// bits.
+/// The security bound assumes that each point is in a random half of the subsets, whichever part it was collected in.
 #[test]
-fn torsion_point_escapes_each_random_subset_half_of_the_time() {
-    let mut random = Hasher::new().finalize_xof();
-    // With 16 points, two subsets are tested per round.
-    let mut points = vec![B; 16];
-    points[5] += EIGHT_TORSION[4];
-    for (choices, due) in [(1, 170..230), (2, 75..125), (3, 32..68), (5, 3..24)] {
-        let escaped = (0..400).filter(|_| have_prime_order(points.iter(), choices, &mut random)).count();
-        assert!(due.contains(&escaped), "{escaped} of 400 with {choices} choices");
+fn torsion_in_a_nonce_or_key_shows_in_about_half_of_the_subsets() {
+    let honest = honest();
+    let [none, of_order_two] = [EIGHT_TORSION[0], EIGHT_TORSION[4]];
+    let mut ever_shown = [false; 128];
+    for seed in 10..26 {
+        let (of_key, of_nonce) = if seed % 2 == 0 { (none, of_order_two) } else { (of_order_two, none) };
+        let forged = SignedSample::made_up(seed, of_key, of_nonce, Scalar::ZERO);
+        let parts = vec![group(&honest[..9]).unwrap(), group([&forged]).unwrap()];
+        let (sums, _) = BatchVerifier::from_parts(RandomnessSource::Public, parts).combine(Cores::One).unwrap();
+        let shown: Vec<usize> = (0..sums.len()).filter(|bit| !sums[*bit].is_torsion_free()).collect();
+        assert!((44..=84).contains(&shown.len()), "{} of {} subsets", shown.len(), sums.len());
+        shown.into_iter().for_each(|bit| ever_shown[bit] = true);
     }
+    assert_eq!(ever_shown, [true; 128]);
 }
 
 /// A signature whose nonce point R is the identity satisfies the verification equation with S = k·a, but must be
@@ -210,7 +225,6 @@ fn a_nonce_of_zero_is_refused() {
     let made = SignedSample { key: VerificationKey::new(&PublicKey(key)), message: Vec::new(), signature };
     assert!(!made.holds_alone());
     let verifier = group(honest.iter().chain([&made])).unwrap();
-    let nonces: Vec<_> = verifier.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
-    assert!(verifier.errors_vanish(&nonces, &mut verifier.hasher.finalize_xof()), "the equation holds");
-    assert!(!verifier.verify());
+    assert!(errors_vanish(&verifier), "the equation holds");
+    assert!(!verifier.verify(Cores::One));
 }

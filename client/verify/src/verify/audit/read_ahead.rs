@@ -18,9 +18,9 @@ use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TileKind, TilePath, TreeSize};
 /// The number of lanes for each kind of file. In total, they use as many connections as a download does.
 const LANES_PER_KIND: usize = 2;
 /// The capacity of a lane's channel. It lets the lanes fetch one chunk of the audit while another is verified.
-const SLOTS: usize = 8;
+const SLOTS: usize = 16;
 /// A file takes an extra slot for each multiple of this size. A lane thus holds at most 2 MiB plus one file.
-const SLOT_BYTES: usize = 256 << 10;
+const SLOT_BYTES: usize = 128 << 10;
 /// The minimum number of unread bundles that justifies starting threads.
 const BUNDLES_MIN: u64 = 4;
 

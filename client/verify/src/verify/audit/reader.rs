@@ -8,8 +8,9 @@ use std::vec::IntoIter;
 use tamga_ledger::audit::{Check, Chunk, Finding};
 use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSize};
 
-/// The maximum number of entry bundles to read in one chunk. A chunk of this size is enough to keep all CPU cores busy.
-const BUNDLES_AT_ONCE: u64 = 16;
+/// The maximum number of entry bundles to read in one chunk. Its signatures are verified as one batch, which pays
+/// off once most stations occur in it several times.
+const BUNDLES_AT_ONCE: u64 = 32;
 /// The maximum size of a chunk of entries, in bytes. It bounds memory use even if entries are large: a single bundle of
 /// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
 const BYTES_AT_ONCE: usize = 4 << 20;

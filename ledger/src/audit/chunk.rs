@@ -1,0 +1,105 @@
+//! The checks that need no state except the registered keys: encodings, hashes, signatures and cell proofs. They run
+//! on all cores, ahead of the judging.
+
+use crate::entry::{Entry, EntryError, Payload};
+use crate::ids::ElectionId;
+use crate::rules::remote::ProofCheck;
+use crate::submission::{Authentic, Content, KeyRing, Rejection, Submission, authenticate_in_parallel};
+use crate::tree::LeafHashes;
+use crate::verdict::{Refusal, Verdict};
+use rayon::prelude::*;
+
+/// The number of range proofs after which a batch of cell proofs is closed. A batch is verified on one core, and needs
+/// about 160 KiB of memory for each range proof.
+const RANGE_PROOFS_PER_BATCH: usize = 128;
+
+/// Consecutive entries to audit, with their confidential bodies and stored leaf hashes.
+#[derive(Debug, Clone, Default)]
+pub struct Chunk {
+    /// The encoded entries, in leaf order.
+    pub entries: Vec<Vec<u8>>,
+    /// Each entry's confidential body. A body is empty if the entry has none or the body is withheld. This list may be
+    /// shorter than `entries`.
+    pub confidential: Vec<Vec<u8>>,
+    /// The entries' leaf hashes, read from the audited copy's intact Merkle tree tiles. The list may be shorter than
+    /// `entries`.
+    pub hashes: Vec<LeafHashes>,
+}
+
+/// A chunk of consecutive entries, and the results of checking them in parallel.
+pub(super) struct CheckedChunk {
+    pub(super) chunk: Chunk,
+    /// The results, in consecutive parts. They are large, so joining the parts would cost time.
+    pub(super) checked: Vec<Vec<CheckedEntry>>,
+}
+
+impl CheckedChunk {
+    pub(super) fn len(&self) -> u64 {
+        self.chunk.entries.len() as u64
+    }
+}
+
+impl Chunk {
+    /// Runs the checks that need no state other than the registered keys. `start` is the first entry's leaf index.
+    pub(super) fn check(self, election: &ElectionId, keys: &KeyRing, start: u64) -> CheckedChunk {
+        let read = |offset: usize| {
+            let bytes = &self.entries[offset];
+            let entry = Entry::from_bytes(bytes);
+            let submission = match &entry {
+                Ok(Entry { payload: Payload::Full(signed), .. }) => {
+                    let confidential = self.confidential.get(offset).cloned().unwrap_or_default();
+                    // The genesis record precedes the election id, so it carries the zero id.
+                    let election = if start + offset as u64 == 0 { ElectionId::ZERO } else { *election };
+                    Some((Submission { signed: signed.clone(), confidential }, election))
+                }
+                _ => None,
+            };
+            let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::from_entry(bytes));
+            ((entry, differs), submission)
+        };
+        let parts = authenticate_in_parallel(self.entries.len(), read, keys).into_par_iter();
+        let to_checked = |((entry, differs), authentic)| CheckedEntry { entry, authentic, differs };
+        let checked: Vec<Vec<_>> = parts.map(|part| part.into_iter().map(to_checked).collect()).collect();
+        verify_proofs(&checked.iter().flatten().filter_map(CheckedEntry::proof_to_verify).collect::<Vec<_>>());
+        CheckedChunk { chunk: self, checked }
+    }
+}
+
+/// Verifies cell proofs in batches, so that judging finds their results cached.
+fn verify_proofs(records: &[&Authentic]) {
+    let range_proofs = |record: &Authentic| match record.content() {
+        Content::CellProof(body, _) => body.proof.range_proofs.len(),
+        _ => 0,
+    };
+    let total: usize = records.iter().map(|record| range_proofs(record)).sum();
+    let target = total.div_ceil(rayon::current_num_threads()).min(RANGE_PROOFS_PER_BATCH);
+    let mut in_batch = 0;
+    let batches = records.split_inclusive(|record| {
+        in_batch += range_proofs(record);
+        let is_full = in_batch >= target;
+        if is_full {
+            in_batch = 0;
+        }
+        is_full
+    });
+    batches.collect::<Vec<_>>().into_par_iter().with_max_len(1).for_each(ProofCheck::verify_batch);
+}
+
+/// The result of checking one entry in isolation.
+pub(super) struct CheckedEntry {
+    pub(super) entry: Result<Entry, EntryError>,
+    pub(super) authentic: Option<Result<Authentic, Rejection>>,
+    /// Whether the entry's hash differs from the leaf hash stored in the audited copy's tiles.
+    pub(super) differs: bool,
+}
+
+impl CheckedEntry {
+    /// Returns the record if it is a cell proof and the entry's stated verdict depends on the proof's validity. Such
+    /// proofs are verified in advance as an optimisation. Any other proof is verified during judging, if needed.
+    fn proof_to_verify(&self) -> Option<&Authentic> {
+        let authentic = self.authentic.as_ref()?.as_ref().ok()?;
+        let stated = &self.entry.as_ref().ok()?.verdict;
+        let is_needed = stated.is_accepted() || *stated == Verdict::Refused(Refusal::ProofInvalid);
+        (is_needed && matches!(authentic.content(), Content::CellProof(..))).then_some(authentic)
+    }
+}
