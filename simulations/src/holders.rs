@@ -15,7 +15,7 @@ use tamga_author::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
 use tamga_device::{DeviceClient, WantedShare};
 use tamga_keys::{KeyFileError, Passphrases};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::Holder as HolderCard;
+use tamga_ledger::kinds::{Holder as HolderCard, Stage};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
@@ -66,6 +66,8 @@ pub(crate) struct HolderOffice {
     record_builder: RecordBuilder,
     audited_entries: u64,
     audit_time: Duration,
+    /// The part of `audit_time` that was spent before the Voting seal.
+    audit_time_before_seal: Duration,
     release_time: Option<Duration>,
 }
 
@@ -86,12 +88,13 @@ impl HolderOffice {
             folder: folder.to_owned(),
             election,
             source: HttpSource::new(&format!("http://{address}"))?,
-            cache: AuditCache::new(Arc::new(OsDisk), &folder.join("audit-cache")),
+            cache: AuditCache::new(Arc::new(OsDisk), &folder.join("audit-cache")).without_bodies(),
             client,
             clock,
             record_builder: RecordBuilder::new(election, Arc::new(OsEntropy)),
             audited_entries: 0,
             audit_time: Duration::ZERO,
+            audit_time_before_seal: Duration::ZERO,
             release_time: None,
         })
     }
@@ -101,10 +104,12 @@ impl HolderOffice {
     }
 
     pub(crate) fn figures(&self) -> HolderFigures {
+        let after_seal = self.audit_time.saturating_sub(self.audit_time_before_seal);
         HolderFigures {
             organisation: self.organisation.clone(),
             audit_seconds: self.audit_time.as_secs_f64(),
             release_seconds: self.release_time.map(|time| time.as_secs_f64()),
+            seal_to_release_seconds: self.release_time.map(|time| (after_seal + time).as_secs_f64()),
         }
     }
 
@@ -147,6 +152,9 @@ impl HolderOffice {
             let began = Instant::now();
             let audited = audit_with_cache(&opened, &mut self.cache, |entries, _| show_progress(entries))?;
             self.audit_time += began.elapsed();
+            if audited.state.seal(Stage::Voting).is_none() {
+                self.audit_time_before_seal = self.audit_time;
+            }
             if let Some(finding) = audited.report.findings.first() {
                 return Err(HolderError::Finding(finding.text.clone()));
             }

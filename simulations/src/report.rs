@@ -112,6 +112,8 @@ pub(crate) struct HolderFigures {
     pub(crate) audit_seconds: f64,
     /// The time from the end of the holder's audit until all totals were open, or `None` if the holder was absent.
     pub(crate) release_seconds: Option<f64>,
+    /// All the time that the holder spent auditing and releasing after the Voting seal, or `None` if it was absent.
+    pub(crate) seal_to_release_seconds: Option<f64>,
 }
 
 /// Statistics on the requests made by simulated anonymous readers.

@@ -184,7 +184,12 @@ mod tests {
             results_match_simulation: true,
             audit: AuditReport { ok: true, entries: ROLL_2025, seconds: 3_600.0, findings: Vec::new() },
         };
-        let holder = HolderFigures { organisation: "cec".to_owned(), audit_seconds: 1.0, release_seconds: Some(1.0) };
+        let holder = HolderFigures {
+            organisation: "cec".to_owned(),
+            audit_seconds: 1.0,
+            release_seconds: Some(1.0),
+            seal_to_release_seconds: Some(1.5),
+        };
         RoundReport {
             day,
             election,

@@ -44,9 +44,12 @@ impl Day {
         self.enrol_and_open(console).await?;
         self.vote(console).await?;
 
+        // Holders follow the day, as the guide advises. One after the other, because each audit uses all cores.
+        for office in &mut offices {
+            self.audit(office, "audit before the Voting seal", console, has_admission_tables)?;
+        }
         // The second organisation checks what the commission signs, using its holder's audit.
         let second = first_office(&mut offices)?;
-        self.audit(second, "audit before the Voting seal", console, has_admission_tables)?;
         self.seal_voting(console).await?;
         self.send_machine_counts(console).await?;
         let proofs = self.prove_and_submit(recipients, &folder.join("proven"), console).await?;
@@ -153,7 +156,6 @@ impl Day {
         mut offices: Vec<HolderOffice>,
         console: &Console,
     ) -> Result<Vec<HolderOffice>, DayError> {
-        // One after the other, because each audit uses all cores.
         for office in &mut offices {
             self.audit(office, "a holder's audit", console, |_| true)?;
         }

@@ -53,6 +53,8 @@ pub struct AuditCache {
     /// The timestamp to record when the cache is saved, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
+    /// Whether audits with this cache read the identifications' confidential bodies once those are public.
+    reads_bodies: bool,
     /// The latest ledger time that a cosigner's clock has confirmed, as saved by the previous audit.
     pub(super) confirmed_time: ConfirmedTime,
 }
@@ -113,6 +115,7 @@ impl AuditCache {
             key: None,
             now_ms: None,
             afresh: false,
+            reads_bodies: true,
             confirmed_time: ConfirmedTime::default(),
         }
     }
@@ -140,6 +143,20 @@ impl AuditCache {
     pub const fn afresh(mut self) -> Self {
         self.afresh = true;
         self
+    }
+
+    /// Makes audits with this cache ignore confidential bodies, so that they continue across the Voting seal instead of
+    /// starting again. The result is the same, but the verdicts that depend on a voter's identity are taken on trust,
+    /// as they are from any source that withholds the bodies. The report says so.
+    #[must_use]
+    pub const fn without_bodies(mut self) -> Self {
+        self.reads_bodies = false;
+        self
+    }
+
+    /// Returns the position from which an audit with this cache starts if nothing is saved.
+    pub(super) const fn first_position(&self) -> ReadPosition {
+        ReadPosition { confidential: self.reads_bodies, ..ReadPosition::new() }
     }
 
     /// Returns when the cache was last saved, in milliseconds since the Unix epoch.
@@ -202,6 +219,9 @@ impl AuditCache {
         }
         let Some(file) = self.file()? else { return Ok(None) };
         let (state, found, mut reading) = self.load_file(file, ledger)?;
+        if !self.reads_bodies {
+            return Ok(Some((state, found, ReadPosition { confidential: false, ..reading })));
+        }
         // Nodes erase confidential bodies once the ledger is archived, and a full rerun would not bring those back.
         let erased = state.seal(Stage::Archive).is_some() && reading.confidential && found.findings_total() == 0;
         if found.withheld > 0 && !erased && bodies_public(ledger) {

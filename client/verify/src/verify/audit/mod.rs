@@ -125,7 +125,7 @@ fn audit_cached(
             (cache.load_for_comparison(ledger), CacheError::Smaller { shown: ledger.size(), seen: size })
         }
     };
-    let mut audited = walk(ledger, auditor, ReadPosition::new(), CacheUse { cache: None, known }, &mut progress)?;
+    let mut audited = walk(ledger, auditor, cache.first_position(), CacheUse { cache: None, known }, &mut progress)?;
     audited.memory_unused = Some(unused.to_string());
     Ok(audited)
 }
@@ -168,7 +168,7 @@ fn resume(
     };
     let (auditor, position) = start.unwrap_or_else(|| {
         cache.forget();
-        (fresh, ReadPosition::new())
+        (fresh, cache.first_position())
     });
     if let Err(error) = cache.remember(ledger) {
         unused = Some(CacheError::write_failed(error));

@@ -47,10 +47,11 @@ pub(super) fn audit_as_holder(
         }
         lock => lock.ok(),
     };
-    let mut memory =
-        AuditCache::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE)).at(SystemClock.now_ms());
+    let cache = AuditCache::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE));
+    // A release depends only on public records, so a holder has no reason to read who voted.
+    let mut cache = cache.without_bodies().at(SystemClock.now_ms());
     let bar = output.progress("auditing entries");
-    let audited = audit_with_cache(opened, &mut memory, |done, all| advance(&bar, done, all));
+    let audited = audit_with_cache(opened, &mut cache, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let audited = audited?;
     if let Some(why) = &audited.memory_unused {
