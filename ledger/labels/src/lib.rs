@@ -7,8 +7,8 @@
 pub mod parallel;
 
 use tamga_ledger::kinds::{
-    CaseState, ClosureReason, CountersignFinding, CustodyEvent, EquipmentKind, HolderClass, Issuer, Kind, Phase,
-    ProtocolBasis,
+    CaseState, ClosureReason, Constituency, CountersignFinding, CustodyEvent, EquipmentKind, HolderClass, Issuer, Kind,
+    Phase, ProtocolBasis,
 };
 use tamga_ledger::state::{CustodyStatus, UnitStatus};
 use tamga_ledger::tally::{Cause, Effect, Reason};
@@ -231,6 +231,13 @@ pub fn unit(number: u32, language: Language) -> String {
         0 | 1 => language.say_as("unit", "polling room").to_owned(),
         _ => say!(language, "unit" => "mobile box {number}", number = number - 1),
     }
+}
+
+/// Names each position of a ballot: the candidates, "against all" and "invalid".
+#[must_use]
+pub fn positions(constituency: &Constituency, language: Language) -> Vec<&str> {
+    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
+    names.chain([language.say("against all"), language.say("invalid")]).collect()
 }
 
 /// Names the ballots behind a cause of uncertainty. Hidden ballots are accounted for, so they are never "missing".

@@ -7,7 +7,7 @@ use crate::report::is_single_office;
 use crate::words::{TextOptions, is_figure, record_in_wording};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Body as _, Constituency, Countersign, Kind, LegalAct, LineValue, Protocol, TotalOpening};
+use tamga_ledger::kinds::{Body as _, Countersign, Kind, LegalAct, LineValue, Protocol, TotalOpening};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
 
@@ -63,16 +63,10 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
         // A refused record can have more or fewer counts than the ballot has positions. Assigning them in order would
         // attribute votes to the wrong candidates.
         let constituency = definition.constituency(constituency).filter(|one| one.positions() == counts.len())?;
-        let labels = position_labels(constituency, language);
+        let labels = tamga_labels::positions(constituency, language);
         figures.extend(labels.iter().zip(&counts).map(|(name, count)| format!("{name}: {count}")));
     }
     Some(figures)
-}
-
-/// Returns the label of each ballot position: the candidates, "against all" and "invalid".
-pub(super) fn position_labels(constituency: &Constituency, language: Language) -> Vec<&str> {
-    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
-    names.chain([language.say("against all"), language.say("invalid")]).collect()
 }
 
 /// Describes the station or constituency that a court bundle is about, if the definition includes it.

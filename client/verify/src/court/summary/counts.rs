@@ -2,7 +2,6 @@
 
 use super::{CountRow, CountTable, Section, abbreviate, absence, from_entries, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts, UnitCounts};
-use crate::court::figures::position_labels;
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
@@ -21,7 +20,7 @@ const UNITS_LISTED_MAX: usize = 4;
 /// Sums the counts of the units that have both a machine and a hand count. If no unit has both, sums only the public
 /// hand counts.
 pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable> {
-    let labels = position_labels(facts.constituency()?, language);
+    let labels = tamga_labels::positions(facts.constituency()?, language);
     let latest = facts.latest_counts();
     let (machine, mut hand): (Vec<&CountEntry>, Vec<&CountEntry>) =
         latest.values().filter_map(|unit| unit.comparable()).unzip();
@@ -219,7 +218,7 @@ fn describe_change(facts: &Facts<'_>, change: &FigureChange, language: Language)
     let label = match &change.figure {
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
         ProtocolFigure::Position(position) => {
-            let labels = facts.constituency().map(|known| position_labels(known, language)).unwrap_or_default();
+            let labels = facts.constituency().map(|known| tamga_labels::positions(known, language)).unwrap_or_default();
             let label = (1..).zip(labels).find(|(at, _)| at == position).map(|(_, label)| label.to_owned());
             label.unwrap_or_else(|| format!("{} {position}", language.say("position")))
         }

@@ -19,6 +19,7 @@ use tamga_client::election::import::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_client::report::notes::hides_large_cell;
 use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_labels::parallel::words::choice;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Body as _, Form, Kind, LineValue, Protocol, ProtocolBasis};
@@ -296,14 +297,8 @@ fn figure_label(
             format!("{code}. {title}")
         }
         ProtocolFigure::Position(position) => {
-            let home = definition.constituency(definition.shown_constituency(unit.station));
-            let candidates = home.map_or(&[][..], |home| &home.candidates);
             let place = (*position as usize).saturating_sub(1);
-            match candidates.get(place) {
-                Some(one) => language.select(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
-                None if place == candidates.len() => language.say("against all").to_owned(),
-                None => language.say("invalid").to_owned(),
-            }
+            choice(definition, definition.shown_constituency(unit.station), place, language).to_owned()
         }
         ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
         ProtocolFigure::Papers(number) if *number != definition.shown_constituency(unit.station) => {

@@ -25,12 +25,6 @@ pub(super) fn constituency_heading(constituency: &Constituency, definition: &Def
     }
 }
 
-/// Returns the label of each ballot position: the candidates, "against all" and "invalid".
-pub(super) fn position_labels(constituency: &Constituency, language: Language) -> Vec<&str> {
-    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
-    names.chain([language.say("against all"), language.say("invalid")]).collect()
-}
-
 /// Everything that is printed about one constituency.
 pub(super) struct ConstituencySection<'a> {
     pub(super) definition: &'a Definition,
@@ -149,7 +143,7 @@ impl ConstituencySection<'_> {
                 "{mark} {position:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}  {by_machine} {machine:>8}{struck}"
             )
         };
-        position_labels(known, language).into_iter().enumerate().map(line).collect()
+        tamga_labels::positions(known, language).into_iter().enumerate().map(line).collect()
     }
 }
 

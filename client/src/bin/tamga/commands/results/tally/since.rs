@@ -144,10 +144,7 @@ fn format_changes(changes: &ChangesOutput, definition: &Definition, language: La
             let was = before.coverage;
             let is = after.coverage;
             let _ = writeln!(text, "  {word}: {} {} / {} → {} / {}", language.say("units"), was.n, was.of, is.n, is.of);
-            let names =
-                constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
-            let names = names.chain([language.say("against all"), language.say("invalid")]);
-            for (place, name) in names.enumerate() {
+            for (place, name) in tamga_labels::positions(constituency, language).into_iter().enumerate() {
                 let count = |counts: &[u64]| counts.get(place).copied().unwrap_or(0);
                 let was = count(&before.counts);
                 let is = count(&after.counts);

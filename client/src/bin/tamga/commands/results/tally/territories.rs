@@ -1,6 +1,6 @@
 //! Prints turnout and the shown counts by territory.
 
-use super::constituency::{format_share, position_labels, turnout_line};
+use super::constituency::{format_share, turnout_line};
 use super::format_coverage;
 use std::fmt::Write as _;
 use tamga_ledger::definition::{Definition, Territory};
@@ -69,7 +69,8 @@ fn format_counts(shown: &TerritoryCounts, definition: &Definition, language: Lan
     }
     let base = words::base(shown.base.kind.slug(), language);
     let _ = writeln!(text, "  {} ({base}): {}", language.say("Percentage base"), shown.base.value);
-    for (place, (name, votes)) in position_labels(defined, language).into_iter().zip(&shown.counts).enumerate() {
+    for (place, (name, votes)) in tamga_labels::positions(defined, language).into_iter().zip(&shown.counts).enumerate()
+    {
         let share = format_share(&shown.shares, place, language);
         let _ = writeln!(text, "    {:>3}  {name:<32}  {votes:>8} {share:>8}", place + 1);
     }
