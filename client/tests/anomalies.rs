@@ -205,9 +205,7 @@ fn build_report(world: &World, listed: usize) -> Anomalies {
 
 #[test]
 fn after_hours_voting_and_late_protocols_are_reported() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let early = world.identify(1, "10000000000001");
     world.accept(early);
     world.time_ms = CLOSES_MS - 101;
@@ -248,9 +246,7 @@ fn after_hours_voting_and_late_protocols_are_reported() {
 #[test]
 fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
     const UNTIL_MS: u64 = EMBARGO_MS + 3_600_000;
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let act = LegalAct {
         number: "12/3".to_owned(),
         date: "2025-11-30".to_owned(),
@@ -279,9 +275,7 @@ fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
 /// that names both stations, and do not blame it.
 #[test]
 fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let first = world.identify(1, "10000000000001");
     world.accept(first);
     let offline = world.report(4, &phase(Phase::OfflineStart));
@@ -332,9 +326,7 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
 
 #[test]
 fn every_backward_step_of_ledger_time_is_reported() {
-    let mut world = World::founded(0, common::Setting { rules: 3, ..common::Setting::default() });
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::founded(0, common::Setting { rules: 3, ..common::Setting::default() }).opened();
     let start_ms = world.time_ms;
     let mut steps = Vec::new();
     for _ in 0..2 {

@@ -89,9 +89,7 @@ fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
 
 #[test]
 fn offline_collision_is_accepted_with_a_flag() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let elsewhere = world.identify(3, "40000000000002");
     world.accept(elsewhere);
     let report = world.report(4, &phase(Phase::OfflineStart));
@@ -106,9 +104,7 @@ fn offline_collision_is_accepted_with_a_flag() {
 
 #[test]
 fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let mut leaves = Vec::new();
     for number in ["10000000000003", "10000000000001"] {
         let submission = world.identify(1, number);
@@ -120,9 +116,7 @@ fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
 
 #[test]
 fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     world.vote();
     let builders = world.count_and_close();
     let [chair, secretary] = World::members(1);
@@ -144,9 +138,7 @@ fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
 /// The check runs at the unit, where the part can still be remade, and it reveals no counts.
 #[test]
 fn part_is_checked_against_the_ledger_before_it_is_encrypted() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     world.vote();
     let builders = world.count_and_close();
     let part = |station: u32, counted_at: u32| Part {
@@ -170,9 +162,7 @@ fn part_is_checked_against_the_ledger_before_it_is_encrypted() {
 
 #[test]
 fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     world.vote();
     let _ = world.count_and_close();
     world.time_ms = common::EMBARGO_MS;
@@ -226,9 +216,7 @@ fn genesis_needs_every_organisation_and_their_own_signatures() {
 
 #[test]
 fn plaintext_voter_tag_never_reaches_the_ledger() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let mut submission = world.identify(1, "10000000000001");
     submission.confidential.push(0);
     let election = world.state.election_id();

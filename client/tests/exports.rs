@@ -203,9 +203,7 @@ fn units_sheet_adds_up_to_the_result_and_machine_readable_output_has_only_units(
 /// A journalist opens the table on election night, when one of two units has reported.
 #[test]
 fn partial_counts_are_not_exported_as_the_final_result() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     world.vote();
     world.count_and_close();
     world.time_ms = EMBARGO_MS;

@@ -155,9 +155,7 @@ fn kinds(round: &Round) -> Vec<AlarmKind> {
 
 /// A world with more than one bundle of entries.
 fn world() -> World {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     phase_filler(&mut world, 300);
     world
 }

@@ -52,7 +52,7 @@ fn register(world: &mut World, grant: Grant, name: &str) {
     }
 }
 
-fn revoke(world: &mut World, name: &str) {
+pub(crate) fn revoke(world: &mut World, name: &str) {
     let commission = key("cec/record");
     let revoked = [public_key(&key(name)).id()];
     let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();

@@ -8,26 +8,14 @@ use tamga_client::author::Draft;
 use tamga_ledger::kinds::{ActEffect, Body as _, Issuer, LegalAct, Stage};
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::OsDisk;
-use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
+use tamga_test_election::doubts::counted;
+use tamga_test_election::version_4::{legal_act, members, protocol_4};
 use tamga_test_election::{World, public, record_key, unit};
 
 const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
 const BY_TWO: &str = "--by org1 --by org2";
 /// A time in the year 2100, at which an act is still pending when the test runs.
 const FAR_FUTURE_MS: u64 = 4_102_444_800_000;
-
-/// Returns an election whose only station admitted 12 voters, and whose protocol has these `counts`.
-fn counted(rules: u32, counts: &[u64]) -> World {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
-    plan.founding.rules = rules;
-    plan.founding.stations.truncate(1);
-    let mut world = World::open_4(&plan, &[1]);
-    world.admit(1, 1, 0..12);
-    world.close_4(1, [12, 0]);
-    assert!(world.seal_voting_4().is_accepted());
-    assert!(world.file_protocol(1, &protocol_4(1, counts, &[])).is_accepted());
-    world
-}
 
 /// Runs `tamga record draft WHAT` on a fresh copy of the ledger, and writes `draft.cbor`.
 fn draft(desk: &Desk, world: &World, what: &str) -> Ran {

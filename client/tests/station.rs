@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 use crate::common::{self, mirror};
+use crate::registry_service::revoke;
 
 use common::{ORGANISATIONS, ROLL, World, key};
 use mirror::StoreSource;
@@ -13,8 +14,6 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use tamga_client::source::download;
 use tamga_keys::{Purpose, write_key};
-use tamga_ledger::kinds::RotationReason;
-use tamga_ledger::sign::public_key;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tempfile::TempDir;
 
@@ -195,13 +194,6 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     std::fs::rename(path.join("copy"), path.join("away")).unwrap();
     assert!(refused(path, &with("stranger.pack")).contains("must be checked against the ledger"));
     assert_eq!(serve(path, &with("station-1.pack")).printed["pack_signed"], true, "the pack in use keeps working");
-}
-
-fn revoke(world: &mut World, name: &str) {
-    let commission = key("cec/record");
-    let revoked = [public_key(&key(name)).id()];
-    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();
-    world.accept(draft.sign(&[&commission]).unwrap());
 }
 
 #[test]

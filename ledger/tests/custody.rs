@@ -10,14 +10,7 @@ use tamga_ledger::state::{CustodyStatus, Piece};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
 
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-fn codes(verdict: &Verdict) -> Vec<u16> {
-    assert!(verdict.is_accepted(), "{verdict}");
-    verdict.flags().iter().map(|flag| flag.code).collect()
-}
+use crate::verdicts::{clean, codes};
 
 fn event(event: CustodyEvent) -> Custody {
     Custody {

@@ -11,9 +11,7 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::history::{History, HistoryError};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::*;
-use tamga_ledger::note::{
-    Checkpoint, CheckpointVerifyError, CosignerKey, KeyName, KeyRole, LogKey, UnverifiedCheckpoint, VerifierKey,
-};
+use tamga_ledger::note::{CheckpointVerifyError, KeyName, KeyRole, LogKey, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::{IntersectionError, Name, Policy, Witness, tolerated_liars};
 use tamga_ledger::promise::Promise;
 use tamga_ledger::receipt::Receipt;
@@ -23,19 +21,14 @@ use tamga_ledger::state_cache::{Mark, load};
 use tamga_ledger::store::repair::Proofs as _;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{LeafIndex, TreeSize, TwinInclusionProof};
+use tamga_ledger::tree::{LeafIndex, TreeHead, TreeSize, TwinInclusionProof};
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::MemDisk;
+use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::*;
 
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
+use crate::verdicts::{clean, refused};
 
 /// A cosigner's name and key.
 type Cosigner = (String, SigningKey);
@@ -349,14 +342,8 @@ impl Publisher {
     fn note(&self, size: u64, cosigners: &[Cosigner]) -> String {
         let size = TreeSize::new(size).unwrap();
         let roots = self.store.roots_at(size).unwrap();
-        let origin = self.trust.origin().clone();
-        let mut note = UnverifiedCheckpoint::new_unsigned(Checkpoint { origin: origin.clone(), size, roots }).unwrap();
-        for (name, key) in cosigners {
-            let key = CosignerKey::new(KeyName::new(name).unwrap(), key.clone()).unwrap();
-            note.add(key.cosign(note.note(), 1_764_489_600).unwrap()).unwrap();
-        }
-        note.add(LogKey::new(origin, log_key(1)).unwrap().sign(note.note())).unwrap();
-        note.note().to_string()
+        let cosigners = cosigners.iter().map(|(name, key)| (name.clone(), key.clone()));
+        sign_checkpoint(&self.trust, &TreeHead { size, roots }, cosigners, 1_764_489_600, log_key(1))
     }
 
     fn step(&self, leaf: u64, note: &str) -> Receipt {

@@ -8,7 +8,6 @@ use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::*;
-use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::promise::{Promise, PromiseError};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::Scope;
@@ -18,15 +17,10 @@ use tamga_ledger::tree::{LeafIndex, TwinInclusionProof};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::disk::MemDisk;
+use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::*;
 
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
+use crate::verdicts::{clean, refused};
 
 const ALL: [u32; 3] = [1, 2, 3];
 
@@ -299,24 +293,13 @@ fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey
     let head = store.append(LogPosition::default(), &entries).unwrap();
     assert_eq!(head, world.state.head());
     let leaf = LeafIndex::new(head.size.get() - 1).unwrap();
-    let mut note = UnverifiedCheckpoint::new_unsigned(Checkpoint {
-        origin: trust.origin().clone(),
-        size: head.size,
-        roots: head.roots,
-    })
-    .unwrap();
-    for number in ALL {
-        let name = KeyName::new(&format!("node{number}.example/cosigner")).unwrap();
-        let line = CosignerKey::new(name, cosigner_key(number)).unwrap().cosign(note.note(), 1_764_489_600).unwrap();
-        note.add(line).unwrap();
-    }
-    let line = LogKey::new(trust.origin().clone(), log.clone()).unwrap().sign(note.note());
-    note.add(line).unwrap();
+    let cosigners = ALL.map(|number| (founding::cosigner_name(number), cosigner_key(number)));
+    let checkpoint = sign_checkpoint(trust, &head, cosigners, 1_764_489_600, log.clone());
     let proof = TwinInclusionProof {
         sha256: store.inclusion_proof(leaf, head.size).unwrap(),
         blake3: store.inclusion_proof(leaf, head.size).unwrap(),
     };
-    Receipt { leaf, entry: store.entry(leaf).unwrap(), proof, checkpoint: note.note().to_string() }
+    Receipt { leaf, entry: store.entry(leaf).unwrap(), proof, checkpoint }
 }
 
 #[test]

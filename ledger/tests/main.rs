@@ -26,3 +26,4 @@ mod stations;
 mod store;
 mod stories;
 mod tally;
+mod verdicts;

@@ -8,20 +8,10 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::{check_table, paper_code, paper_qr};
 use tamga_ledger::tally::tally;
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
 
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
-    Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
-}
+use crate::verdicts::{clean, flagged, refused};
 
 /// Returns a world in which the embargo has ended and no unit has any ballots in its batches.
 fn evening() -> World {

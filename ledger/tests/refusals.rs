@@ -6,8 +6,10 @@
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::verdict::Refusal;
 use tamga_test_election::*;
+
+use crate::verdicts::{clean, refused};
 
 fn row(author: Option<u32>, code: &str, count: u64) -> RefusalCount {
     RefusalCount { author: Maybe(author.map(|number| id(&key(number)))), code: code.to_owned(), count }
@@ -19,14 +21,6 @@ fn summary(node: u32, rows: Vec<RefusalCount>) -> RefusalSummary {
 
 fn one(node: u32) -> RefusalSummary {
     summary(node, vec![row(None, "too-long", 3)])
-}
-
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
 }
 
 #[test]

@@ -3,34 +3,22 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use proptest::prelude::*;
-use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Digest, Maybe, Nonce};
+use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RecordError, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{NoKeys, Rejection, Submission, authenticate};
 use tamga_ledger::tally::{Seats, tally};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
-use tamga_test_election::blinding as blinding_of;
+use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
+use tamga_test_election::counted::opening;
 use tamga_test_election::*;
 
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
+use crate::verdicts::{clean, codes, refused};
 
 fn flagged(flags: &[FlagCode]) -> Vec<u16> {
     flags.iter().map(|flag| flag.number()).collect()
-}
-
-fn codes(verdict: &Verdict) -> Vec<u16> {
-    assert!(verdict.is_accepted(), "{verdict}");
-    verdict.flags().iter().map(|flag| flag.code).collect()
 }
 
 #[test]
@@ -326,20 +314,6 @@ fn close_all(world: &mut World) {
     }
 }
 
-fn opening(constituency: u32, counts: [u64; 5], cells: &[(u32, u32)], basis: Basis) -> TotalOpening {
-    let blinding = |(station, number): &(u32, u32)| match basis {
-        Basis::Machine => blinding_of(*station, *number, constituency),
-        Basis::Hand => hand_blinding(*station, constituency),
-    };
-    let openings: Vec<_> = cells.iter().map(|cell| (Counts::new(vec![0; 5]).unwrap(), blinding(cell))).collect();
-    let (_, sum) = commitment::sum_openings(&openings).unwrap().unwrap();
-    TotalOpening { basis: basis as u8, constituency, counts: counts.to_vec(), blinding: Digest(sum.reveal()) }
-}
-
-fn hand_blinding(station: u32, constituency: u32) -> Blinding {
-    Blinding::derive(&[station as u8; 32], 1, constituency as u16, BlindingPurpose::Protocol)
-}
-
 #[test]
 fn total_opens_only_when_complete_correct_and_past_the_embargo() {
     let mut world = voted();
@@ -389,28 +363,7 @@ fn more_ballots_than_voters_and_gaps_are_flagged() {
 }
 
 fn hand_protocol(station: u32, own: &[u64], cells: &[(u32, [u64; 5])], lines: [u64; 4]) -> Protocol {
-    let codes = ["1", "2", "9", "10"];
-    Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: Basis::Hand as u8,
-        lines: codes.iter().zip(lines).map(|(code, value)| LineValue { code: (*code).to_owned(), value }).collect(),
-        counts: own.to_vec(),
-        cells: cells
-            .iter()
-            .map(|(constituency, counts)| Cell {
-                constituency: *constituency,
-                papers: counts.iter().sum::<u64>() as u32,
-                commitment: commit(&Counts::new(counts.to_vec()).unwrap(), &hand_blinding(station, *constituency)),
-            })
-            .collect(),
-        seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
-    }
+    Protocol { seals: vec![], ..counted::hand_protocol(station, lines, own, cells) }
 }
 
 #[test]

@@ -11,18 +11,7 @@ use tamga_ledger::state::Collision;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
 
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn codes(verdict: &Verdict) -> Vec<u16> {
-    assert!(verdict.is_accepted(), "{verdict}");
-    verdict.flags().iter().map(|flag| flag.code).collect()
-}
+use crate::verdicts::{clean, codes, refused};
 
 fn numbers(flags: &[FlagCode]) -> Vec<u16> {
     flags.iter().map(|flag| flag.number()).collect()

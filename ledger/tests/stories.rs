@@ -18,14 +18,7 @@ use tamga_ledger::tree::{Blake3Tree, Hash, TreeHash};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
 
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-fn codes(verdict: &Verdict) -> Vec<u16> {
-    assert!(verdict.is_accepted(), "{verdict}");
-    verdict.flags().iter().map(|flag| flag.code).collect()
-}
+use crate::verdicts::{clean, codes};
 
 fn blinding_of(seed: u8, constituency: u32) -> Blinding {
     Blinding::derive(&[seed; 32], 1, constituency as u16, BlindingPurpose::Protocol)

@@ -183,9 +183,7 @@ async fn stream_times_out_when_no_node_accepts_the_record() {
 
 #[tokio::test]
 async fn receipt_is_accepted_only_for_the_requested_record() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     phase_filler(&mut world, 20);
     let [a, b, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
@@ -275,9 +273,7 @@ fn endpoints_are_checked_when_they_are_configured() {
 
 #[tokio::test]
 async fn device_keeps_a_record_across_restarts_until_it_has_the_receipt() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     let record = records(&world, 1).remove(0);
     let id = record.signed.id();
     world.accept(record.clone());

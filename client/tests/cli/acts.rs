@@ -22,9 +22,7 @@ struct Commission {
 
 impl Commission {
     fn new() -> Self {
-        let mut world = World::prepared();
-        world.seal_roll();
-        world.open_all();
+        let mut world = World::prepared().opened();
         world.vote();
         let builders = world.count_and_close();
         world.seal_voting();

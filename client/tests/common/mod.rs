@@ -29,7 +29,6 @@ use tamga_ledger::kinds::{
     Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
     HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
 };
-use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::state::State;
@@ -37,6 +36,7 @@ use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::entropy::SeededEntropy;
+use tamga_test_election::audited::sign_checkpoint;
 pub use tamga_test_election::unit;
 use tamga_test_election::{relation, title};
 
@@ -367,22 +367,20 @@ impl World {
         }
     }
 
+    /// Seals the roll and opens all units.
+    pub fn opened(mut self) -> Self {
+        self.seal_roll();
+        self.open_all();
+        self
+    }
+
     /// The checkpoint of the state, cosigned by `organisations` and signed as the log by the first node.
     pub fn checkpoint(&self, organisations: &[&str]) -> String {
-        let head = self.state.head();
-        let checkpoint = Checkpoint { origin: self.trust.origin().clone(), size: head.size, roots: head.roots };
-        let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
-        for name in organisations {
+        let cosigners = organisations.iter().map(|name| {
             let number = ORGANISATIONS.iter().position(|one| one == name).unwrap() + 1;
-            let cosigner = KeyName::new(&format!("{name}-{number}")).unwrap();
-            let cosigner = CosignerKey::new(cosigner, key(&format!("{name}/cosigner"))).unwrap();
-            let signature = cosigner.cosign(note.note(), self.time_ms / 1000).unwrap();
-            note.add(signature).unwrap();
-        }
-        let log = LogKey::new(self.trust.origin().clone(), key("cec/log")).unwrap();
-        let signature = log.sign(note.note());
-        note.add(signature).unwrap();
-        note.note().to_string()
+            (format!("{name}-{number}"), key(&format!("{name}/cosigner")))
+        });
+        sign_checkpoint(&self.trust, &self.state.head(), cosigners, self.time_ms / 1000, key("cec/log"))
     }
 }
 
@@ -553,9 +551,7 @@ impl World {
     }
 
     pub fn finished_in(setting: Setting) -> Self {
-        let mut world = Self::founded(0, setting);
-        world.seal_roll();
-        world.open_all();
+        let mut world = Self::founded(0, setting).opened();
         world.vote();
         let builders = world.count_and_close();
         world.seal_voting();

@@ -44,20 +44,8 @@ use kit::World;
 use kit::audited::audited;
 use kit::version_2::election_under;
 use tamga_ledger::state_cache::{self, Mark};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-/// Flags with their details, ascending.
-fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
-    Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
-}
+use crate::verdicts::{clean, flagged, refused};
 
 /// Checks the invariants at the end of a scenario: an auditor, with or without confidential bodies, finds the same
 /// verdicts and roots, and a node that restarts from its saved state has exactly the same state.

@@ -29,20 +29,8 @@ use kit::World;
 use kit::audited::audited;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::state_cache::{self, Mark};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
-pub(crate) fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
-
-pub(crate) fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-/// Returns an acceptance with these flags and details, which must be in ascending order.
-pub(crate) fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
-    Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
-}
+pub(crate) use crate::verdicts::{clean, flagged, refused};
 
 /// Returns the id of the last record.
 pub(crate) fn last_id(world: &World) -> RecordId {

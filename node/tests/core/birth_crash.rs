@@ -27,6 +27,8 @@ use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 use tonic::service::Routes;
 use tonic::{Request, Response, Status};
 
+use crate::crash_points::block_on;
+
 const START_MS: u64 = 1_760_000_000_000;
 const NODE: u32 = 1;
 
@@ -117,11 +119,6 @@ impl Peer for Other {
     async fn take_entries(&self, _: Request<TakeEntriesRequest>) -> Result<Response<Self::TakeEntriesStream>, Status> {
         Err(Status::unavailable(""))
     }
-}
-
-fn block_on<T>(work: impl Future<Output = T>) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-    runtime.block_on(work)
 }
 
 async fn start(election: &TestElection, disk: &SimDisk, others: &Others) -> Arc<Core> {

@@ -37,6 +37,7 @@ use tokio::io::DuplexStream;
 use tokio::task::JoinSet;
 
 use crate::catchup::shaped;
+use crate::crash_points::block_on;
 
 const START_MS: u64 = 1_760_000_000_000;
 /// A time step longer than the checkpoint interval.
@@ -46,11 +47,6 @@ const VOTERS: u32 = 12;
 const SOURCE: u32 = 1;
 const LATE: u32 = 2;
 const VERDICT: Duration = Duration::from_secs(10);
-
-fn block_on<T>(work: impl Future<Output = T>) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-    runtime.block_on(work)
-}
 
 fn folder_of(node: u32) -> PathBuf {
     Path::new("/data").join(format!("node-{node}"))

@@ -28,7 +28,8 @@ const VOTERS: u32 = 12;
 const LATE_VOTER: u32 = VOTERS - 1;
 const VERDICT: Duration = Duration::from_secs(10);
 
-fn block_on<T>(work: impl Future<Output = T>) -> T {
+/// Runs `work` on a runtime of its own, whose clock is paused.
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     runtime.block_on(work)
 }

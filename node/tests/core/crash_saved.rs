@@ -17,6 +17,8 @@ use tamga_platform::disk::Disk as _;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
+use crate::crash_points::block_on;
+
 const START_MS: u64 = 1_760_000_000_000;
 /// A time step longer than the checkpoint interval.
 const STEP_MS: u64 = 700;
@@ -24,11 +26,6 @@ const NODES: u32 = 3;
 const VOTERS: u32 = 16;
 const SAVE_ENTRIES: u64 = 3;
 const VERDICT: Duration = Duration::from_secs(10);
-
-fn block_on<T>(work: impl Future<Output = T>) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-    runtime.block_on(work)
-}
 
 fn state_folder() -> PathBuf {
     Path::new("/data/node/state").to_owned()

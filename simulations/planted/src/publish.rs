@@ -3,9 +3,10 @@
 use crate::day::Day;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
-use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
+use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::tree::{Hash, InclusionProof, LeafIndex, TreeHash, TwinFrontier, TwinInclusionProof};
+use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::copy::Copy;
 use tamga_test_election::founding::{cosigner_name, standby_name};
 use tamga_test_election::{cosigner_key, log_key, standby_key};
@@ -27,25 +28,16 @@ pub(crate) fn note(day: &Day, entries: &[Vec<u8>], size: u64, by: Signers) -> St
     for entry in &entries[..size as usize] {
         frontier.push_entry(entry).unwrap();
     }
-    let head = frontier.head();
-    let origin = day.trust.origin().clone();
-    let mut note =
-        UnverifiedCheckpoint::new_unsigned(Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots })
-            .unwrap();
     // The cosigners' clocks are correct, so they show the latest time of any entry.
     let readable = entries[..size as usize].iter().filter_map(|entry| Entry::from_bytes(entry).ok());
     let time_s = readable.map(|entry| entry.time_ms).max().unwrap() / 1_000 + 1;
     let spare = size > day.published[0] && by != Signers::LostKey;
-    for number in 1..=if by == Signers::Commission { 1 } else { 3 } {
-        let (name, key) = match number {
-            3 if spare => (standby_name(3), standby_key(3)),
-            _ => (cosigner_name(number), cosigner_key(number)),
-        };
-        let cosigner = CosignerKey::new(KeyName::new(&name).unwrap(), key).unwrap();
-        note.add(cosigner.cosign(note.note(), time_s).unwrap()).unwrap();
-    }
-    note.add(LogKey::new(origin, log_key(1)).unwrap().sign(note.note())).unwrap();
-    note.note().to_string()
+    let organisations = if by == Signers::Commission { 1 } else { 3 };
+    let cosigners = (1..=organisations).map(|number| match number {
+        3 if spare => (standby_name(3), standby_key(3)),
+        _ => (cosigner_name(number), cosigner_key(number)),
+    });
+    sign_checkpoint(&day.trust, &frontier.head(), cosigners, time_s, log_key(1))
 }
 
 /// Returns a day's ledger as honest nodes would publish it.

@@ -27,6 +27,7 @@ pub mod counted;
 mod delegation;
 #[cfg(feature = "shelved")]
 pub mod disk_index;
+pub mod doubts;
 pub mod founding;
 pub mod parallel;
 pub mod remote;

@@ -5,9 +5,7 @@ use tamga_ledger::kinds::{Governance, RemovalReason};
 
 #[tokio::test]
 async fn records_that_a_recovery_moved_or_lost_are_submitted_again_and_get_receipts() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let world = World::prepared().opened();
     let sent = records(&world, 3);
     let ids: Vec<_> = sent.iter().map(|record| record.signed.id()).collect();
     let [node, ..] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;

@@ -21,10 +21,7 @@ use super::evening::{EVENING, history, last_record, lone_setup, mirror, start_lo
 use super::*;
 use crate::catchup::{Shape, shaped};
 use crate::cluster::{Cluster, eventually};
-
-fn block_on<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap().block_on(work)
-}
+use crate::crash_points::block_on;
 
 #[test]
 fn a_promised_proof_keeps_its_shares_through_any_crash() {

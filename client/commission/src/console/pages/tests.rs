@@ -6,7 +6,8 @@ use super::{describe, result};
 use crate::service::Party;
 use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage};
 use tamga_ledger::record::Scope;
-use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, protocol_4};
+pub(super) use tamga_test_election::doubts::counted;
+use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
 use tamga_test_election::{World, key, public, record_key, unit};
 use tamga_words::Language;
 use tempfile::TempDir;
@@ -17,19 +18,6 @@ pub(super) fn open_page(world: &World) -> (Page, TempDir) {
     let console = open_console(folder.path(), world).unwrap();
     let view = console.view();
     (Page { console, view, language: Language::En, now_ms: world.time_ms, party: Some(Party::Central) }, folder)
-}
-
-/// Returns an election whose only station admitted 12 voters, and whose protocol has these `counts`.
-pub(super) fn counted(rules: u32, counts: &[u64]) -> World {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
-    plan.founding.rules = rules;
-    plan.founding.stations.truncate(1);
-    let mut world = World::open_4(&plan, &[1]);
-    world.admit(1, 1, 0..12);
-    world.close_4(1, [12, 0]);
-    assert!(world.seal_voting_4().is_accepted());
-    assert!(world.file_protocol(1, &protocol_4(1, counts, &[])).is_accepted());
-    world
 }
 
 /// Returns the description that the second signer of a record reads.
