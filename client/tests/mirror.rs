@@ -8,10 +8,8 @@ use common::copy::{files_in, publish};
 use common::{ORGANISATIONS, World, key, phase_filler};
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
 use store::StoreSource;
 use tamga_client::author::{archive_seal, results_seal};
 use tamga_client::mirror::{Mirror, MirrorError, Update};
@@ -21,7 +19,8 @@ use tamga_client::verify::{FailureKind, VerifiedSource, audit};
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::{Digest, ElectionId, RecordId};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
-use tamga_platform::disk::{Disk, DiskFile, MemDisk, Open, OsDisk};
+use tamga_platform::disk::{Disk, MemDisk, OsDisk};
+use tamga_platform::failing_disk::FailingDisk;
 use tempfile::TempDir;
 
 /// One election at three points: within a bundle, later in the same bundle, and sealed several bundles later.
@@ -31,9 +30,7 @@ struct LedgerSnapshots {
 }
 
 fn days() -> LedgerSnapshots {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     phase_filler(&mut world, 60);
     world.vote();
     let mut archive = BTreeMap::new();
@@ -387,80 +384,6 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
     }
 }
 
-/// A disk that fails every operation after a chosen write, as if the process had crashed there.
-#[derive(Debug)]
-struct CrashingDisk(Arc<AtomicI64>);
-
-impl CrashingDisk {
-    fn step(&self) -> io::Result<()> {
-        if self.0.fetch_sub(1, Ordering::Relaxed) > 0 { Ok(()) } else { Err(io::Error::other("the process has died")) }
-    }
-}
-
-#[derive(Debug)]
-struct CrashingFile(Box<dyn DiskFile>, CrashingDisk);
-
-impl DiskFile for CrashingFile {
-    fn len(&self) -> io::Result<u64> {
-        self.0.len()
-    }
-
-    fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buf, offset)
-    }
-
-    fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        if let Err(died) = self.1.step() {
-            // Half of it may have reached the disk.
-            self.0.write_all_at(&bytes[..bytes.len() / 2], offset)?;
-            return Err(died);
-        }
-        self.0.write_all_at(bytes, offset)
-    }
-
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.1.step()?;
-        self.0.set_len(len)
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
-    }
-}
-
-impl Disk for CrashingDisk {
-    fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(CrashingFile(OsDisk.open(path, how)?, Self(Arc::clone(&self.0)))))
-    }
-
-    fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-        OsDisk.list(folder)
-    }
-
-    fn create_dir_all(&self, folder: &Path) -> io::Result<()> {
-        self.step()?;
-        OsDisk.create_dir_all(folder)
-    }
-
-    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        self.step()?;
-        OsDisk.rename(from, to)
-    }
-
-    fn remove(&self, path: &Path) -> io::Result<()> {
-        self.step()?;
-        OsDisk.remove(path)
-    }
-
-    fn sync_dir(&self, folder: &Path) -> io::Result<()> {
-        OsDisk.sync_dir(folder)
-    }
-
-    fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
-        OsDisk.free_bytes(folder)
-    }
-}
-
 #[test]
 fn mirror_serves_a_complete_old_or_new_state_after_any_crash() {
     let days = days();
@@ -474,17 +397,17 @@ fn mirror_serves_a_complete_old_or_new_state_after_any_crash() {
     let needed = |name: &str| name.starts_with("tile/") || name.starts_with("blake3/") || name == "genesis";
     let count = {
         let place = TestMirror::new(days.election);
-        let left = Arc::new(AtomicI64::new(i64::MAX));
+        let disk = FailingDisk::after(OsDisk, i64::MAX);
         place.update(first).unwrap();
-        place.mirror(Arc::new(CrashingDisk(Arc::clone(&left)))).update(last, |_, _, _| {}).unwrap();
-        i64::MAX - left.load(Ordering::Relaxed)
+        place.mirror(Arc::new(disk.clone())).update(last, |_, _, _| {}).unwrap();
+        i64::MAX - disk.left()
     };
-    // Crash after every seventh write of the run, and after each of the last few.
-    let steps: BTreeSet<i64> = (0..count).step_by(7).chain(count - 4..=count).collect();
+    // Crash after every eleventh change of the run, and after each of the last few.
+    let steps: BTreeSet<i64> = (0..count).step_by(11).chain(count - 6..=count).collect();
     let died = |(number, step): (usize, i64)| {
         let place = TestMirror::new(days.election);
         place.update(first).unwrap();
-        let died = place.mirror(Arc::new(CrashingDisk(Arc::new(AtomicI64::new(step))))).update(last, |_, _, _| {});
+        let died = place.mirror(Arc::new(FailingDisk::after(OsDisk, step))).update(last, |_, _, _| {});
         assert_eq!(died.is_ok(), step >= count, "{step} of {count} changes");
         let files = place.files();
         let is_new = files["checkpoint"] != old["checkpoint"];
@@ -639,8 +562,7 @@ fn interrupted_download_resumes_and_repairs_damaged_files() {
     let last = days.moments.last().unwrap();
     let opened = VerifiedSource::open(last, &days.election).unwrap();
     let copy = tempfile::tempdir().unwrap();
-    let left = Arc::new(AtomicI64::new(60));
-    assert!(download(last, &opened.trust, &CrashingDisk(left), copy.path(), |_, _| {}).is_err());
+    assert!(download(last, &opened.trust, &FailingDisk::after(OsDisk, 90), copy.path(), |_, _| {}).is_err());
     let done = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(done.kept >= 3, "{done:?}");
     // All full files are kept, and a damaged bundle is fetched again.

@@ -4,7 +4,6 @@ mod crash;
 mod damage;
 mod disk_space;
 mod enumerate;
-mod failing;
 mod life;
 mod repair;
 

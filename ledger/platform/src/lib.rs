@@ -40,6 +40,9 @@ pub mod clock;
 mod compat;
 pub mod disk;
 pub mod entropy;
+#[cfg(any(test, feature = "testing"))]
+#[doc(hidden)]
+pub mod failing_disk;
 #[cfg(unix)]
 pub mod open_files;
 pub mod paths;

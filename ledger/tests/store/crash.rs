@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use tamga_ledger::store::{LogPosition, Options, Store, StoreError};
 use tamga_platform::disk::MemDisk;
+use tamga_platform::failing_disk::FailingDisk;
 
 use super::support::{
-    Batch, FailingDisk, SMALL_SEGMENTS, append, append_batch, assert_clean, batches, check_everything, copy, disk_with,
+    Batch, Meanwhile, SMALL_SEGMENTS, append, append_batch, assert_clean, batches, check_everything, copy, disk_with,
     files, folder, open, power_loss_keeping_some, roots, size,
 };
 
@@ -88,7 +89,8 @@ fn failure_at_any_disk_operation_loses_nothing_durable() {
     let all = batches(BATCHES);
     let mut changes = 0;
     loop {
-        let disk = FailingDisk::after(MemDisk::default(), changes);
+        let inner = MemDisk::default();
+        let disk = FailingDisk::after(inner.clone(), changes);
         let mut reached = ScenarioProgress::default();
         let opened = Store::open(Arc::new(disk.clone()), folder(), SMALL_SEGMENTS);
         let ended = opened.and_then(|(store, _)| {
@@ -102,11 +104,11 @@ fn failure_at_any_disk_operation_loses_nothing_durable() {
             }
             ended
         });
-        recover_and_finish(&copy(&disk.inner), &all, &reached, &format!("process killed after {changes} changes"));
-        let mixed = power_loss_keeping_some(&disk.inner, changes as u64);
+        recover_and_finish(&copy(&inner), &all, &reached, &format!("process killed after {changes} changes"));
+        let mixed = power_loss_keeping_some(&inner, changes as u64);
         recover_and_finish(&mixed, &all, &reached, &format!("power lost after {changes} changes, some blocks kept"));
         // `power_loss_keeping_some` has left only the durable data on this disk.
-        recover_and_finish(&copy(&disk.inner), &all, &reached, &format!("power lost after {changes} changes"));
+        recover_and_finish(&copy(&inner), &all, &reached, &format!("power lost after {changes} changes"));
         if ended.is_ok() {
             break;
         }
@@ -118,13 +120,13 @@ fn failure_at_any_disk_operation_loses_nothing_durable() {
 
 #[test]
 fn no_sync_succeeds_after_one_has_panicked() {
-    let disk = FailingDisk::after(MemDisk::default(), i64::MAX);
-    let (store, _) = Store::open(Arc::new(disk.clone()), folder(), SMALL_SEGMENTS).unwrap();
+    let meanwhile = Meanwhile::default();
+    let (store, _) = Store::open(Arc::new(meanwhile.wrap(MemDisk::default())), folder(), SMALL_SEGMENTS).unwrap();
     append_batch(&store, &batches(1)[0]).unwrap();
     fn fails() {
         panic!("in the middle of the sync");
     }
-    disk.meanwhile.set(Some(Arc::new(fails)));
+    meanwhile.set(Some(Arc::new(fails)));
     assert!(catch_unwind(AssertUnwindSafe(|| store.sync())).is_err());
     assert!(matches!(store.sync(), Err(StoreError::Poisoned { .. })));
 }
@@ -149,15 +151,16 @@ fn crash_while_erasing_a_class_leaves_it_intact_or_fully_erased() {
     let all = batches(BATCHES);
     let mut changes = 0;
     loop {
-        let disk = FailingDisk::after(MemDisk::default(), changes);
+        let inner = MemDisk::default();
+        let disk = FailingDisk::after(inner.clone(), changes);
         let mut reached = ScenarioProgress::default();
-        let opened = Store::open(Arc::new(disk.clone()), folder(), SMALL_SEGMENTS);
+        let opened = Store::open(Arc::new(disk), folder(), SMALL_SEGMENTS);
         let ended = opened.and_then(|(store, _)| story(&store, &all, true, &mut reached));
         let what = format!("erasing, failure after {changes} changes");
         if reached.appended == ERASE_AFTER {
-            recover_and_finish(&copy(&disk.inner), &all, &reached, &what);
-            disk.inner.power_loss();
-            recover_and_finish(&copy(&disk.inner), &all, &reached, &what);
+            recover_and_finish(&copy(&inner), &all, &reached, &what);
+            inner.power_loss();
+            recover_and_finish(&copy(&inner), &all, &reached, &what);
         }
         if ended.is_ok() {
             break;

@@ -7,7 +7,7 @@ use tamga_ledger::store::{Options, Store};
 use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 use super::support::{
-    Batch, FailingDisk, Work, append_batch, assert_clean, batches, check_everything, folder, leaf, open, roots, size,
+    Batch, Meanwhile, Work, append_batch, assert_clean, batches, check_everything, folder, leaf, open, roots, size,
 };
 
 /// Small enough for several segment rollovers.
@@ -59,8 +59,8 @@ fn busy_story() -> (SimDisk, Vec<Batch>, Vec<TimedStep>) {
     let disk = SimDisk::new(1);
     let all = batches(BATCHES);
     disk.record();
-    let busy = FailingDisk::after(disk.clone(), i64::MAX);
-    let (store, _) = Store::open(Arc::new(busy.clone()), folder(), Options::default()).unwrap();
+    let meanwhile = Meanwhile::default();
+    let (store, _) = Store::open(Arc::new(meanwhile.wrap(disk.clone())), folder(), Options::default()).unwrap();
     let first = TimedStep { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false };
     let store = Arc::new(store);
     let timeline = Arc::new(Mutex::new(vec![first]));
@@ -87,9 +87,9 @@ fn busy_story() -> (SimDisk, Vec<Batch>, Vec<TimedStep>) {
         let step = timeline.lock().unwrap().len() - 1;
         let now = store.size();
         store.archive_checkpoint(now, step as u64 * 1000, &format!("note {now}")).unwrap();
-        busy.meanwhile.set(Some(Arc::clone(&append_next)));
+        meanwhile.set(Some(Arc::clone(&append_next)));
         store.sync().unwrap();
-        busy.meanwhile.set(None);
+        meanwhile.set(None);
         let mut timeline = timeline.lock().unwrap();
         timeline[step].durable = disk.recorded();
         timeline[step].checkpoint = Some(now.get());

@@ -16,10 +16,11 @@ use tamga_ledger::store::repair::{
 use tamga_ledger::store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, MemDisk, Open};
+use tamga_platform::failing_disk::FailingDisk;
 
 use super::support::{
-    FailingDisk, SMALL_SEGMENTS, append, assert_clean, body, check_everything, disk_with, entry, files, folder, leaf,
-    open, roots, size,
+    SMALL_SEGMENTS, append, assert_clean, body, check_everything, disk_with, entry, files, folder, leaf, open, roots,
+    size,
 };
 
 type Files = Vec<(PathBuf, Vec<u8>)>;

@@ -1,16 +1,15 @@
-//! A deterministic ledger to store, an independent model of it, and failing disks.
+//! A deterministic ledger to store, an independent model of it, and damaged disks.
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::Duration;
-use std::{fmt, io};
 
 use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Recovery, Store, StoreError, fsck};
 use tamga_ledger::tree::{
     Blake3Tree, LeafHashes, LeafIndex, Roots, Sha256Tree, TileBuilder, TileWidth, TreeHash, TreeSize, TwinFrontier,
 };
-use tamga_platform::disk::{Disk, DiskFile, MemDisk, Open};
+use tamga_platform::disk::{Disk, MemDisk, Open};
+use tamga_platform::failing_disk::{FailingDisk, Operation};
 
 /// Returns the ledger's folder on every test disk.
 pub(crate) fn folder() -> &'static Path {
@@ -249,30 +248,24 @@ pub(crate) fn power_loss_keeping_some(disk: &MemDisk, seed: u64) -> MemDisk {
     disk_with(&mixed)
 }
 
-/// A disk that allows a fixed number of changes and fails all later ones.
-#[derive(Debug, Clone)]
-pub(crate) struct FailingDisk {
-    pub(crate) inner: MemDisk,
-    pub(crate) meanwhile: Meanwhile,
-    left: Arc<AtomicI64>,
-}
-
-#[derive(Debug)]
-struct FailingFile(Box<dyn DiskFile>, Arc<AtomicI64>, Meanwhile);
-
 pub(crate) type Work = Arc<dyn Fn() + Send + Sync>;
 
 /// Work that another thread runs to completion each time a file is about to be synced.
 #[derive(Clone, Default)]
 pub(crate) struct Meanwhile(Arc<Mutex<Option<Work>>>);
 
-impl fmt::Debug for Meanwhile {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("Meanwhile")
-    }
-}
-
 impl Meanwhile {
+    /// Wraps `disk`, so that its syncs wait for the work.
+    pub(crate) fn wrap(&self, disk: MemDisk) -> FailingDisk {
+        let meanwhile = self.clone();
+        FailingDisk::with_hook(disk, move |operation, _| {
+            if operation == Operation::Sync {
+                meanwhile.run();
+            }
+            Ok(())
+        })
+    }
+
     pub(crate) fn set(&self, work: Option<Work>) {
         *self.0.lock().unwrap() = work;
     }
@@ -288,76 +281,5 @@ impl Meanwhile {
         });
         is_done.recv_timeout(Duration::from_secs(30)).expect("the work does not wait for the sync");
         self.set(Some(work));
-    }
-}
-
-fn spend(left: &AtomicI64) -> io::Result<()> {
-    if left.fetch_sub(1, Ordering::SeqCst) > 0 { Ok(()) } else { Err(io::Error::other("simulated failure")) }
-}
-
-impl FailingDisk {
-    pub(crate) fn after(inner: MemDisk, changes: i64) -> Self {
-        Self { inner, meanwhile: Meanwhile::default(), left: Arc::new(AtomicI64::new(changes)) }
-    }
-
-    /// Returns the number of changes still allowed. A negative value counts refused changes.
-    pub(crate) fn left(&self) -> i64 {
-        self.left.load(Ordering::SeqCst)
-    }
-}
-
-impl Disk for FailingDisk {
-    fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
-        if how == Open::CreateNew {
-            spend(&self.left)?;
-        }
-        Ok(Box::new(FailingFile(self.inner.open(path, how)?, Arc::clone(&self.left), self.meanwhile.clone())))
-    }
-    fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-        self.inner.list(folder)
-    }
-    fn create_dir_all(&self, folder: &Path) -> io::Result<()> {
-        self.inner.create_dir_all(folder)
-    }
-    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        spend(&self.left)?;
-        self.inner.rename(from, to)
-    }
-    fn remove(&self, path: &Path) -> io::Result<()> {
-        spend(&self.left)?;
-        self.inner.remove(path)
-    }
-    fn sync_dir(&self, folder: &Path) -> io::Result<()> {
-        spend(&self.left)?;
-        self.inner.sync_dir(folder)
-    }
-    fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
-        self.inner.free_bytes(folder)
-    }
-}
-
-impl DiskFile for FailingFile {
-    fn len(&self) -> io::Result<u64> {
-        self.0.len()
-    }
-    fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buf, offset)
-    }
-    fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        if let Err(error) = spend(&self.1) {
-            // The failing write is partly applied.
-            self.0.write_all_at(&bytes[..bytes.len() / 2], offset)?;
-            return Err(error);
-        }
-        self.0.write_all_at(bytes, offset)
-    }
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        spend(&self.1)?;
-        self.0.set_len(len)
-    }
-    fn sync_data(&self) -> io::Result<()> {
-        self.2.run();
-        spend(&self.1)?;
-        self.0.sync_data()
     }
 }

@@ -1,7 +1,7 @@
 //! Tests of failing components: a node must either be healthy or report that it is not.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::RecvTimeoutError;
 use std::sync::{Arc, Mutex};
@@ -17,8 +17,9 @@ use tamga_node::core::{Answer, Core, Index, Stall};
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::{Disk, DiskFile, LockGuard, Open, OsDisk};
+use tamga_platform::disk::{Disk, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
+use tamga_platform::failing_disk::{FailingDisk, Operation};
 use tokio::time::timeout;
 use tower::ServiceExt as _;
 
@@ -43,16 +44,21 @@ pub(crate) enum Fault {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct FaultyDisk(Arc<Mutex<Option<Fault>>>);
 
-#[derive(Debug)]
-struct FaultyFile {
-    file: Box<dyn DiskFile>,
-    path: PathBuf,
-    disk: FaultyDisk,
-}
-
 impl FaultyDisk {
     pub(crate) fn has(&self, fault: Option<Fault>) {
         *self.0.lock().unwrap() = fault;
+    }
+
+    /// Returns the disk to give to a node.
+    pub(crate) fn mount(&self) -> Arc<dyn Disk> {
+        let disk = self.clone();
+        Arc::new(FailingDisk::with_hook(OsDisk, move |operation, path| match operation {
+            Operation::Write | Operation::Sync => disk.write_to(path),
+            Operation::FreeBytes if *disk.0.lock().unwrap() == Some(Fault::PanicOnFreeSpace) => {
+                panic!("the test's disk panics when it is asked for free space")
+            }
+            _ => Ok(()),
+        }))
     }
 
     fn write_to(&self, path: &Path) -> io::Result<()> {
@@ -75,69 +81,9 @@ impl FaultyDisk {
     }
 }
 
-impl Disk for FaultyDisk {
-    fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(FaultyFile { file: OsDisk.open(path, how)?, path: path.to_owned(), disk: self.clone() }))
-    }
-
-    fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-        OsDisk.list(folder)
-    }
-
-    fn create_dir_all(&self, folder: &Path) -> io::Result<()> {
-        OsDisk.create_dir_all(folder)
-    }
-
-    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        OsDisk.rename(from, to)
-    }
-
-    fn remove(&self, path: &Path) -> io::Result<()> {
-        OsDisk.remove(path)
-    }
-
-    fn sync_dir(&self, folder: &Path) -> io::Result<()> {
-        OsDisk.sync_dir(folder)
-    }
-
-    fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
-        let fault = *self.0.lock().unwrap();
-        assert!(fault != Some(Fault::PanicOnFreeSpace), "the test's disk panics when it is asked for room");
-        OsDisk.free_bytes(folder)
-    }
-
-    fn lock(&self, path: &Path) -> io::Result<LockGuard> {
-        OsDisk.lock(path)
-    }
-}
-
-impl DiskFile for FaultyFile {
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
-    }
-
-    fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.file.read_at(buf, offset)
-    }
-
-    fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        self.disk.write_to(&self.path)?;
-        self.file.write_all_at(bytes, offset)
-    }
-
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file.set_len(len)
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        self.disk.write_to(&self.path)?;
-        self.file.sync_data()
-    }
-}
-
 /// Sets up a single-node cluster on `disk`.
 async fn setup(election: &TestElection, folder: &Path, disk: &FaultyDisk) -> AloneSetup {
-    let deps = alone_deps(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let deps = alone_deps(disk.mount(), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
     let mut setup = AloneSetup::new(election, folder, deps);
     setup.tuning.ledger_reserve_bytes = 0;
     setup.begin().await.unwrap();
@@ -299,7 +245,7 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 10, now_ms()));
-    cluster.shared_disk = Some(Arc::new(disk.clone()));
+    cluster.shared_disk = Some(disk.mount());
     // The followers must not be the ones to depose the leader.
     cluster.tuning.starve_after = Duration::from_secs(600);
     for node in 1..=3 {

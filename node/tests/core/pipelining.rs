@@ -67,7 +67,7 @@ async fn only_batches_of_identifications_are_in_flight_together() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 20, now_ms()));
     let disk = FaultyDisk::default();
-    cluster.shared_disk = Some(Arc::new(disk.clone()));
+    cluster.shared_disk = Some(disk.mount());
     start(&mut cluster).await;
     let voter = |number| cluster.election.identification(1, 1, number, now_ms());
     let report = || cluster.election.phase(1, Phase::Open);
@@ -138,7 +138,7 @@ async fn records_survive_proposals_that_fail_with_later_batches_in_flight() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 20, now_ms()));
     let disk = FaultyDisk::default();
-    cluster.shared_disk = Some(Arc::new(disk.clone()));
+    cluster.shared_disk = Some(disk.mount());
     start(&mut cluster).await;
     let leader = cluster.core(cluster.leader().unwrap());
     wait_until_idle(leader).await;

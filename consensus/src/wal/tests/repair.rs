@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use tamga_platform::failing_disk::FailingDisk;
+
 use super::super::frame::{frame_bytes, used_bytes};
 use super::super::repair::{LogPlace, LogRemedy, LogRepair, LogRepairError, examine_log, repair_log};
 use super::*;
@@ -260,7 +262,7 @@ async fn log_repair_interrupted_at_any_point_can_be_rerun() {
     for changes in 0.. {
         let disk = copy(&sound);
         flip(&disk, &segment(2), start + length / 2, 0x21);
-        let failing = failing::FailingDisk::after(disk.clone(), changes);
+        let failing = FailingDisk::after(disk.clone(), changes);
         let entropy = SeededEntropy::new(5);
         let parts =
             LogRepair { applied: Some(at(1, 90)), quarantine: Path::new(QUARANTINE), entropy: &entropy, now_ms: 7 };

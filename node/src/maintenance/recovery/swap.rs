@@ -105,50 +105,10 @@ impl RecoveryFolders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::atomic::{AtomicU32, Ordering};
     use tamga_ledger::ids::RecordId;
     use tamga_ledger::tree::{Hash, Roots};
-    use tamga_platform::disk::{DiskFile, OsDisk};
-
-    /// A disk that simulates a crash at the nth modification.
-    #[derive(Debug)]
-    struct FailingDisk(AtomicU32);
-
-    impl FailingDisk {
-        fn step(&self) -> io::Result<()> {
-            let left = self.0.load(Ordering::SeqCst);
-            self.0.store(left.saturating_sub(1), Ordering::SeqCst);
-            if left == 0 { Err(io::Error::other("died")) } else { Ok(()) }
-        }
-    }
-
-    impl Disk for FailingDisk {
-        fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
-            OsDisk.open(path, how)
-        }
-        fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-            OsDisk.list(folder)
-        }
-        fn create_dir_all(&self, folder: &Path) -> io::Result<()> {
-            self.step()?;
-            OsDisk.create_dir_all(folder)
-        }
-        fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-            self.step()?;
-            OsDisk.rename(from, to)
-        }
-        fn remove(&self, path: &Path) -> io::Result<()> {
-            self.step()?;
-            OsDisk.remove(path)
-        }
-        fn sync_dir(&self, folder: &Path) -> io::Result<()> {
-            self.step()?;
-            OsDisk.sync_dir(folder)
-        }
-        fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
-            OsDisk.free_bytes(folder)
-        }
-    }
+    use tamga_platform::disk::OsDisk;
+    use tamga_platform::failing_disk::FailingDisk;
 
     fn decision(byte: u8) -> NewEpoch {
         let roots = Roots { sha256: Hash::new([0; 32]), blake3: Hash::new([0; 32]) };
@@ -179,7 +139,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let folders = laid_out(folder.path(), &epoch);
             assert!(is_unfinished(&OsDisk, folder.path()).unwrap());
-            let first = folders.change(&FailingDisk(AtomicU32::new(steps)));
+            let first = folders.change(&FailingDisk::after(OsDisk, steps));
             died += u32::from(first.is_err());
             // These files must not be used to complete a different decision.
             if is_unfinished(&OsDisk, folder.path()).unwrap() {
