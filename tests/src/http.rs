@@ -1,9 +1,11 @@
-//! A minimal HTTP/1.1 client that makes one request per connection.
+//! A minimal HTTP/1.1 client that makes one request per connection, and a server for mocks.
 
+use axum::Router;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 const WITHIN: Duration = Duration::from_secs(20);
@@ -73,7 +75,10 @@ pub async fn post(address: SocketAddr, path: &str, media: &str, body: &[u8]) -> 
 }
 
 /// Sends a request with a body, and waits up to `within` for the response.
-pub(crate) async fn send(
+///
+/// # Errors
+/// If no complete response arrives.
+pub async fn send(
     address: SocketAddr,
     (method, path): (&str, &str),
     headers: &[(&str, &str)],
@@ -109,6 +114,15 @@ pub async fn exchange(address: SocketAddr, bytes: &[u8]) -> std::io::Result<Vec<
     let mut answer = Vec::new();
     stream.read_to_end(&mut answer).await?;
     Ok(answer)
+}
+
+/// Serves `router` on a free loopback port. Returns the address, and the task that accepts connections.
+///
+/// # Panics
+/// If no port is free.
+pub async fn serve(router: Router) -> (SocketAddr, JoinHandle<()>) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    (listener.local_addr().unwrap(), tokio::spawn(async { axum::serve(listener, router).await.unwrap() }))
 }
 
 fn parse(bytes: &[u8]) -> Option<Answer> {

@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use axum::Router;
+use axum::routing::get;
 use hyper_util::rt::TokioIo;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -16,9 +18,7 @@ use tamga_node::proto::peer_client::PeerClient;
 use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer};
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
-use tamga_tests::{Plan, Rehearsal, Voter};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpListener;
+use tamga_tests::{Plan, Rehearsal, Voter, http};
 use tonic::transport::{Channel, Endpoint};
 
 const SOON: Duration = Duration::from_secs(15);
@@ -84,25 +84,9 @@ async fn watch(rehearsal: &Rehearsal, state: &Path, sources: &[String]) -> Progr
     run(tamga(), &arguments).await
 }
 
-/// A mirror that serves one checkpoint and nothing else.
+/// Starts a mirror that serves one checkpoint and nothing else.
 async fn mirror_of(note: String) -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    tokio::spawn(async move {
-        while let Ok((mut stream, _)) = listener.accept().await {
-            let note = note.clone();
-            tokio::spawn(async move {
-                let mut request = vec![0; 4_096];
-                let length = stream.read(&mut request).await.unwrap_or(0);
-                let found = request[..length].starts_with(b"GET /checkpoint ");
-                let (status, body) = if found { ("200 OK", note.as_str()) } else { ("404 Not Found", "") };
-                let head = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-                // Ignore the error: the client has disconnected.
-                let _ = stream.write_all((head + body).as_bytes()).await;
-            });
-        }
-    });
-    address
+    http::serve(Router::new().route("/checkpoint", get(note))).await.0
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

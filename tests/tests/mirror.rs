@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use axum::Router;
+use axum::http::{StatusCode, Uri};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,8 +15,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpListener;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::Notify;
 
@@ -36,39 +37,20 @@ impl Drop for Relay {
 
 impl Relay {
     async fn before(node: SocketAddr, change: Change) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        let change = Arc::new(change);
-        let asked = Arc::new(AtomicU32::new(0));
         let stalled = Arc::new(Notify::new());
-        let told = Arc::clone(&stalled);
-        let task = tokio::spawn(async move {
-            while let Ok((mut stream, _)) = listener.accept().await {
-                let change = Arc::clone(&change);
-                let asked = Arc::clone(&asked);
-                let told = Arc::clone(&told);
-                tokio::spawn(async move {
-                    let mut request = Vec::new();
-                    while !request.ends_with(b"\r\n\r\n") {
-                        let Ok(byte) = stream.read_u8().await else { return };
-                        request.push(byte);
-                    }
-                    let path = String::from_utf8(request).unwrap().split(' ').nth(1).unwrap().to_owned();
-                    let answer = http::get(node, &path).await.unwrap();
-                    let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
-                    let Some(body) = change(number, &path, answer.body) else {
-                        told.notify_one();
-                        return std::future::pending().await;
-                    };
-                    let head = format!(
-                        "HTTP/1.1 {} X\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
-                        answer.status,
-                        body.len()
-                    );
-                    let _ = stream.write_all(&[head.as_bytes(), &body].concat()).await;
-                });
-            }
-        });
+        let state = Arc::new((change, AtomicU32::new(0), Arc::clone(&stalled)));
+        let forward = async move |uri: Uri| {
+            let (change, asked, stalled) = &*state;
+            let path = uri.to_string();
+            let answer = http::get(node, &path).await.unwrap();
+            let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
+            let Some(body) = change(number, &path, answer.body) else {
+                stalled.notify_one();
+                return std::future::pending().await;
+            };
+            (StatusCode::from_u16(answer.status).unwrap(), body)
+        };
+        let (address, task) = http::serve(Router::new().fallback(forward)).await;
         Self { address, stalled, task }
     }
 

@@ -13,6 +13,7 @@ use tamga_platform::port::ReservedPort;
 use tamga_tests::http;
 use tamga_tests::page::{Reader, Step};
 use tamga_tests::program::ProgramOutput;
+use tamga_tests::wait::GENEROUS;
 
 const PAGE: &str = "tests/tests/presidential.md";
 const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
@@ -258,16 +259,13 @@ struct Device {
 
 impl Device {
     async fn post(&self, path: &str, body: &Value) -> String {
-        let Self { address, token } = self;
-        let body = body.to_string();
-        let request = format!(
-            "POST /device/v1/{path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {token}\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
-            body.len()
-        );
-        let response = String::from_utf8(http::exchange(*address, request.as_bytes()).await.unwrap()).unwrap();
-        assert!(response.starts_with("HTTP/1.1 2"), "{response}");
-        response.split_once("\r\n\r\n").unwrap().1.to_owned()
+        let path = format!("/device/v1/{path}");
+        let bearer = format!("Bearer {}", self.token);
+        let headers = [("Authorization", bearer.as_str()), ("Content-Type", "application/json")];
+        let answer =
+            http::send(self.address, ("POST", &path), &headers, body.to_string().as_bytes(), GENEROUS).await.unwrap();
+        assert_eq!(answer.status / 100, 2, "{}", answer.text());
+        answer.text().to_owned()
     }
 
     /// Returns the station's answer. Like a clerk, it asks again while the station has no answer yet.

@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use axum::Router;
+use axum::http::StatusCode;
 use serde_json::json;
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -9,37 +11,21 @@ use std::sync::{Arc, Mutex};
 use tamga_platform::port::ReservedPort;
 use tamga_tests::program::{run, tamga};
 use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpListener;
+use tamga_tests::{Plan, Rehearsal, Voter, http};
+use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
 type Posted = Arc<Mutex<Vec<serde_json::Value>>>;
 
-/// A webhook: keeps the bodies of what is posted.
+/// Starts a webhook that keeps the bodies posted to it.
 async fn webhook() -> (SocketAddr, Posted) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
     let posted = Posted::default();
     let kept = Arc::clone(&posted);
-    tokio::spawn(async move {
-        while let Ok((mut stream, _)) = listener.accept().await {
-            let mut request = Vec::new();
-            while let Ok(length) = stream.read_buf(&mut request).await {
-                let text = String::from_utf8_lossy(&request);
-                let body = text.split_once("\r\n\r\n").and_then(|(_, body)| serde_json::from_str(body).ok());
-                if let Some(body) = body {
-                    kept.lock().unwrap().push(body);
-                    break;
-                }
-                if length == 0 {
-                    break;
-                }
-            }
-            let _ = stream.write_all(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n").await;
-        }
-    });
-    (address, posted)
+    let keep = async move |body: String| {
+        kept.lock().unwrap().push(serde_json::from_str(&body).unwrap());
+        StatusCode::NO_CONTENT
+    };
+    (http::serve(Router::new().fallback(keep)).await.0, posted)
 }
 
 fn urls(rehearsal: &Rehearsal) -> Vec<String> {

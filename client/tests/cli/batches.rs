@@ -1,13 +1,11 @@
 //! Drafts a unit's batches on the command line, against a node that predicts the ledger's verdicts.
 
-use super::tamga;
+use super::{respond_with_file, serve, tamga};
 use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, Setting, World, key, unit};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpListener;
 use std::path::PathBuf;
 use tamga_client::author::{Draft, close_phase, phase};
 use tamga_client::counting::{BatchBuilder, CountsByConstituency, Part, UnitSeed};
@@ -44,30 +42,13 @@ fn answer(state: &State, time_ms: u64, question: &[u8]) -> Vec<u8> {
 /// Starts a node that serves a copy and answers questions about drafts, unless its ledger is empty. The last question
 /// is saved in a file next to the copy.
 pub(super) fn node(copy: PathBuf, state: State, time_ms: u64) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            let mut stream = BufReader::new(stream.unwrap());
-            let mut head = String::new();
-            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).unwrap() > 0 {}
-            let lower = head.to_lowercase();
-            let length =
-                lower.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse::<usize>().ok());
-            let mut question = vec![0; length.unwrap_or(0)];
-            stream.read_exact(&mut question).unwrap();
-            let path = head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/');
-            let (status, body) = if path.ends_with("/drafts") {
-                std::fs::write(copy.with_file_name("question"), &question).unwrap();
-                if state.size().is_empty() { (503, Vec::new()) } else { (200, answer(&state, time_ms, &question)) }
-            } else {
-                std::fs::read(copy.join(path)).map_or((404, Vec::new()), |body| (200, body))
-            };
-            let head = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-            stream.get_mut().write_all(&[head.as_bytes(), &body].concat()).unwrap();
+    serve(move |path, question| {
+        if !path.ends_with("/drafts") {
+            return Some(respond_with_file(&copy.join(path)));
         }
-    });
-    address
+        std::fs::write(copy.with_file_name("question"), question).unwrap();
+        Some(if state.size().is_empty() { (503, Vec::new()) } else { (200, answer(&state, time_ms, question)) })
+    })
 }
 
 /// A desk with the files of units, and the ledger that they report to. All units are open, and their voters have voted.
@@ -78,9 +59,7 @@ struct CountingDesk {
 
 impl CountingDesk {
     fn begin(rules: u32) -> Self {
-        let mut world = World::founded(0, Setting { rules, ..Setting::default() });
-        world.seal_roll();
-        world.open_all();
+        let mut world = World::founded(0, Setting { rules, ..Setting::default() }).opened();
         let folder = tempfile::tempdir().unwrap();
         let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();

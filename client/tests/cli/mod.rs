@@ -8,7 +8,7 @@ use common::copy::walk;
 use common::{ORGANISATIONS, World, key, phase_filler};
 use mirror::StoreSource;
 use serde_json::Value;
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -43,9 +43,7 @@ struct Ledger {
 fn ledger() -> &'static Ledger {
     static LEDGER: OnceLock<Ledger> = OnceLock::new();
     LEDGER.get_or_init(|| {
-        let mut world = World::prepared();
-        world.seal_roll();
-        world.open_all();
+        let mut world = World::prepared().opened();
         phase_filler(&mut world, 600);
         world.vote();
         let builders = world.count_and_close();
@@ -119,30 +117,44 @@ fn a_good_copy_verifies() {
     assert_eq!(results["results"]["sealed"], true);
 }
 
-/// Serves a copy like a node that has just started, which has no checkpoint for the first few requests.
-fn starting_node(folder: PathBuf, refusals: usize) -> String {
+/// Starts a mock node and returns its URL. `answer` gets each request's path, without the first slash, and its body. It
+/// returns the response's status and body, or `None` to drop the connection.
+fn serve(mut answer: impl FnMut(&str, &[u8]) -> Option<(u16, Vec<u8>)> + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
-        let mut refusals = refusals;
         for stream in listener.incoming() {
             let mut stream = BufReader::new(stream.unwrap());
             let mut head = String::new();
-            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).unwrap() > 0 {}
+            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).unwrap_or(0) > 0 {}
+            let lower = head.to_lowercase();
+            let length = lower.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse().ok());
+            let mut request = vec![0; length.unwrap_or(0)];
+            stream.read_exact(&mut request).unwrap();
             let path = head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/');
-            let (status, body) = match std::fs::read(folder.join(path)) {
-                Ok(_) if path == "checkpoint" && refusals > 0 => {
-                    refusals -= 1;
-                    (503, br#"{"type": "urn:tamga:problem:nothing-published"}"#.to_vec())
-                }
-                Ok(body) => (200, body),
-                Err(_) => (404, Vec::new()),
-            };
+            let Some((status, body)) = answer(path, &request) else { continue };
             let head = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-            stream.get_mut().write_all(&[head.as_bytes(), &body].concat()).unwrap();
+            // The program may have ended after another node answered.
+            let _ = stream.get_mut().write_all(&[head.as_bytes(), &body].concat());
         }
     });
     address
+}
+
+/// Returns the status and body with which a web server would serve this file.
+fn respond_with_file(file: &Path) -> (u16, Vec<u8>) {
+    std::fs::read(file).map_or((404, Vec::new()), |body| (200, body))
+}
+
+/// Serves a copy like a node that has just started, which has no checkpoint for the first few requests.
+fn starting_node(folder: PathBuf, mut refusals: usize) -> String {
+    serve(move |path, _| match respond_with_file(&folder.join(path)) {
+        (200, _) if path == "checkpoint" && refusals > 0 => {
+            refusals -= 1;
+            Some((503, br#"{"detail": "No checkpoint has been published yet: ask again soon."}"#.to_vec()))
+        }
+        response => Some(response),
+    })
 }
 
 #[test]

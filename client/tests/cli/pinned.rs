@@ -1,8 +1,7 @@
 //! Tests elections pinned under a name, and queries that resume from the last audit.
 
-use super::ledger;
+use super::{ledger, respond_with_file, serve};
 use serde_json::Value;
-use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::process::Command;
 use std::sync::Arc;
@@ -84,27 +83,17 @@ fn election_is_pinned_once_and_later_commands_resume_from_its_audit() {
 /// Serves the test ledger as this node. It answers as many requests as the returned counter allows, and then drops
 /// connections.
 fn node(id: u32) -> (String, Arc<AtomicUsize>) {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
     let answers_left = Arc::new(AtomicUsize::new(usize::MAX));
     let left = Arc::clone(&answers_left);
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            let mut stream = BufReader::new(stream.unwrap());
-            let mut head = String::new();
-            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).unwrap_or(0) > 0 {}
-            if left.load(Ordering::Relaxed) == 0 {
-                continue;
-            }
-            left.fetch_sub(1, Ordering::Relaxed);
-            let (status, body) = match head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/') {
-                "api/v1/nodes" => (200, format!(r#"{{"node":{id}}}"#).into_bytes()),
-                path => std::fs::read(ledger().folder.path().join(path)).map_or((404, Vec::new()), |body| (200, body)),
-            };
-            let head = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-            // The program may have ended after another node answered.
-            let _ = stream.get_mut().write_all(&[head.as_bytes(), &body].concat());
+    let address = serve(move |path, _| {
+        if left.load(Ordering::Relaxed) == 0 {
+            return None;
         }
+        left.fetch_sub(1, Ordering::Relaxed);
+        Some(match path {
+            "api/v1/nodes" => (200, format!(r#"{{"node":{id}}}"#).into_bytes()),
+            path => respond_with_file(&ledger().folder.path().join(path)),
+        })
     });
     (address, answers_left)
 }

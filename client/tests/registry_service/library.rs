@@ -2,6 +2,7 @@
 
 use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_keys};
 use crate::common::mirror::StoreSource;
+use crate::common::pages::http;
 use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, Setting, World, genesis_plan, key, phase_filler, unit};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,8 +25,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::OsEntropy;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 
 /// The registry's key, in a device that can be unplugged.
 #[derive(Debug, Default)]
@@ -93,19 +93,14 @@ impl Server {
     }
 
     async fn readiness(&self) -> String {
-        let mut stream = TcpStream::connect(&self.admin).await.unwrap();
-        stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").await.unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).await.unwrap();
-        response.lines().last().unwrap().to_owned()
+        let (_, body) = http(&self.admin, "GET /readyz", "Host: localhost\r\n", "").await;
+        body.trim_end().to_owned()
     }
 }
 
 #[tokio::test]
 async fn attestations_of_two_instances_never_collide_and_admit_each_voter_once() {
-    let mut world = World::prepared();
-    world.seal_roll();
-    world.open_all();
+    let mut world = World::prepared().opened();
     // Both instances have the same key, and their clocks show the same millisecond.
     let servers = [Server::start(&world, ROLL).await, Server::start(&world, ROLL).await];
     for (server, number, is_first) in [(0, VOTER, true), (1, "10000000000002", true), (1, VOTER, false)] {

@@ -12,7 +12,7 @@ mod binary;
 mod cargo;
 mod founding;
 mod ground;
-mod probe;
+pub(crate) mod probe;
 mod process;
 
 pub use binary::{BinaryError, node_binary, program};

@@ -7,8 +7,8 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 const WITHIN: Duration = Duration::from_secs(2);
-/// The maximum number of response bytes to read. A real response has only a few lines.
-const ANSWER_BYTES_MAX: u64 = 64 * 1024;
+/// The maximum number of response bytes to read.
+const ANSWER_BYTES_MAX: u64 = 1 << 20;
 
 /// Checks that a GET request for `path` returns status 200. Otherwise the error holds the beginning of the response, or
 /// says why the request failed.
@@ -21,7 +21,8 @@ pub(super) async fn answers_ok(address: SocketAddr, path: &str) -> Result<(), St
     }
 }
 
-async fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
+/// Sends a GET request on a new connection, and returns the whole response.
+pub(crate) async fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(address).await?;
     let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await?;

@@ -2,9 +2,10 @@
 
 use super::RecoveryError;
 use super::report::InUse;
-use super::test_bed::{TestBed, get, median};
+use super::test_bed::{TestBed, median};
 use crate::aftermath::{AuditedCopy, examine};
 use crate::cluster::NodeProcess;
+use crate::cluster::probe::get;
 use crate::console::Console;
 use crate::speed::{Load, RunningCluster};
 use tokio::time::Instant;

@@ -1,6 +1,7 @@
 //! A test bed for measurements: a cluster of real nodes with an election whose polls are open.
 
 use super::{RecoveryError, io_error};
+use crate::cluster::probe::get;
 use crate::cluster::{Cluster, FoundedElection, Ground, Loopback, found, node_binary};
 use crate::console::Console;
 use crate::day::{Day, DayError};
@@ -11,14 +12,11 @@ use crate::scale::Size;
 use crate::schedule::Schedule;
 use crate::world::{World, WorldError, WorldInputs};
 use serde::Deserialize;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
 /// The default number of organisations. Each runs one node.
@@ -27,7 +25,6 @@ const SEED: u64 = 2025;
 /// How often to poll while waiting for a condition to become true.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
-const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// The rate used to compute the election day's schedule, in identifications per second. The value is arbitrary, because
 /// the measurements ignore the schedule.
 const RATE: f64 = 1_000.0;
@@ -144,15 +141,6 @@ pub(crate) struct Status {
     pub(super) published_size: u64,
     pub(crate) catching_up: bool,
     pub(super) log_purged: u64,
-}
-
-pub(super) async fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
-    let mut stream = TcpStream::connect(address).await?;
-    let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = Vec::new();
-    stream.take(ANSWER_BYTES_MAX).read_to_end(&mut answer).await?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
 /// Sorts `times` and returns the median, or 0 if it is empty.
