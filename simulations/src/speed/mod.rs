@@ -60,7 +60,7 @@ pub struct Arguments {
     /// Open loop: the numbers of records per second, which are sent however long the answers take.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [1_000])]
     pub rates: Vec<u32>,
-    /// Kill the leader this many times and time the next write; 0 skips this.
+    /// Kill the leader this many times and time the next write, then suspend Tamga's leader as often; 0 skips this.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub kills: u32,
     /// The size of a larger ledger on which restart, catch-up, use and audit are measured; 0 skips this.
@@ -143,9 +143,11 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
         if beside.is_ok() {
             failover.insert("etcd", etcd_failover(arguments, &folder.path).await?);
         }
-        let folder = folder.path.join("failover");
-        std::fs::create_dir(&folder).map_err(io_error(format!("create {}", folder.display())))?;
-        failover.insert("tamga", measure_failover(&folder, arguments.kills, false).await?);
+        for (system, name, is_silent) in [("tamga", "failover", false), ("tamga-frozen", "frozen", true)] {
+            let folder = folder.path.join(name);
+            std::fs::create_dir(&folder).map_err(io_error(format!("create {}", folder.display())))?;
+            failover.insert(system, measure_failover(&folder, arguments.kills, is_silent).await?);
+        }
     }
     let mut larger = None;
     if arguments.entries > 0 {

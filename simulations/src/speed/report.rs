@@ -24,7 +24,8 @@ pub struct Report {
     pub rows: Vec<Row>,
     /// The CPU usage of idle Tamga nodes.
     pub idle: Option<Idle>,
-    /// For each system, the time from a SIGKILL of the leader to the next acknowledged write.
+    /// For each system, the time from a SIGKILL of the leader to the next acknowledged write. For
+    /// `tamga-frozen`, the leader is suspended instead, as if its machine had lost power.
     pub failover: BTreeMap<&'static str, Failover>,
     /// The results of the benchmarks on a large ledger: restart, catch-up, latency, throughput and audit.
     pub larger: Option<recovery::Report>,
@@ -147,7 +148,7 @@ impl fmt::Display for Report {
         for (system, Failover { kills, min_ms, p50_ms, max_ms }) in &self.failover {
             writeln!(
                 f,
-                "{system}: leader killed {kills} times, next write after {p50_ms:.0} ms ({min_ms:.0} to {max_ms:.0})."
+                "{system}: leader lost {kills} times, next write after {p50_ms:.0} ms ({min_ms:.0} to {max_ms:.0})."
             )?;
         }
         self.larger.as_ref().map_or(Ok(()), |larger| write!(f, "\n{larger}"))
