@@ -50,7 +50,7 @@ fn each_error_in_a_counts_file_is_reported_with_its_line() {
     }
     assert_eq!(read_counts("x\n".repeat(1000).as_bytes(), &KNOWN).unwrap_err().len(), 20, "as many as somebody reads");
     let long = vec![b'\n'; tamga_client::counting::COUNTS_BYTES_MAX + 1];
-    assert!(read_counts(&long, &KNOWN).unwrap_err()[0].what.contains("has at most"));
+    assert!(read_counts(&long, &KNOWN).unwrap_err()[0].what.contains("may have at most"));
     // A spreadsheet's layout, with a title, a heading and a total.
     let sheet = "Пакеты;;;;;;\nПакет;Округ;1;2;3;4;5\n1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";
     assert_eq!(counts(sheet), counts("1,1,2,0,0,0,0\n2,1,1,0,0,0,0\n"));

@@ -125,7 +125,7 @@ fn rehearsal_cannot_be_mistaken_for_a_real_election() {
 fn definition_errors_are_reported_with_their_location() {
     assert_problem("seats = 2", "seats = 9", "9", "9 seats for 3 candidates");
     assert_problem("seats = 2", "seats = \"2\"", "\"2\"", "whole number");
-    assert_problem("position = 2", "position = 3", "3, name", "where 2 is due");
+    assert_problem("position = 2", "position = 3", "3, name", "where 2 was expected");
     assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"", "allowed values: \"man\", \"woman\"");
     assert_problem(
         "number = 2\nseats",
@@ -140,7 +140,7 @@ fn definition_errors_are_reported_with_their_location() {
         "[[stations]]\nnumber = 3",
         "constituency 7 of station 3 does not exist",
     );
-    assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"", "backwards");
+    assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"", "is reversed");
     assert_problem(
         "kind = \"abroad\"",
         "kind = \"abroad\"\nconstituency = 1",

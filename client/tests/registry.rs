@@ -218,7 +218,7 @@ mod import {
         let (roll, read) = import(table).unwrap();
         assert_eq!((roll, read.last_line, read.sums), (due, 4, vec![5]));
         let error = import("ПИН;УИК\n10000000000003;2А\n").unwrap_err().to_string();
-        assert!(error.contains("line 2: the station is not a number"), "{error}");
+        assert!(error.contains("line 2: the station is not a positive number"), "{error}");
     }
 
     #[test]

@@ -48,13 +48,13 @@ fn cell_is_parsed_completely_or_rejected() {
     {
         assert_error(candidates(with_column("Статус", ["", status, ""])), "row 3: “");
     }
-    assert_error(candidates("Округ;ФИО;Пол\n1;Асанов А;муж/жен\n"), "is no sex");
-    assert_error(candidates("Округ;ФИО;Пол\nТИК 2;Асанов А;м\n"), "no number of a constituency");
+    assert_error(candidates("Округ;ФИО;Пол\n1;Асанов А;муж/жен\n"), "is not a valid sex");
+    assert_error(candidates("Округ;ФИО;Пол\nТИК 2;Асанов А;м\n"), "does not contain a constituency number");
     let abroad = |zone: &str| stations(format!("УИК;Вид;Часовой пояс\n9001;за рубежом;{zone}\n"));
     assert!(abroad("МСК+2").unwrap().0.contains("utc_offset = \"+05:00\""));
-    assert_error(abroad("Бишкек -3"), "“Бишкек -3” is no offset");
-    assert_error(stations("УИК;Округ;Вид\n1;1;обычный (закрыт)\n"), "no kind of station");
-    assert_error(stations("УИК;Округ\nОкруг № 2;1\n"), "no number of a station");
+    assert_error(abroad("Бишкек -3"), "“Бишкек -3” is not an offset");
+    assert_error(stations("УИК;Округ;Вид\n1;1;обычный (закрыт)\n"), "not a valid station type");
+    assert_error(stations("УИК;Округ\nОкруг № 2;1\n"), "does not contain a station number");
     assert_error(stations("УИК;Адрес\n1;Клуб\n"), "has no constituency");
 }
 
