@@ -32,7 +32,7 @@ async fn stops_because_it_lived_before(core: &Core) {
     assert!(core.lived_before());
     assert!(is_untouched(core));
     let why = core.status().fatal.unwrap();
-    assert!(why.contains("has run before") && why.contains("OPERATIONS"), "{why}");
+    assert!(why.contains("has run before") && why.contains("operations.md"), "{why}");
 }
 
 /// Identifies voters of station 1 through `node`.
