@@ -533,3 +533,18 @@ fn member_key_without_permission_for_cases_cannot_file_a_complaint() {
     let verdict = world.record(Scope::Unit(unit(1)), &[&member_key(1, 1)], &filed);
     assert_eq!(verdict, refused(Refusal::KeyNotAuthorised));
 }
+
+#[test]
+fn member_can_be_allowed_to_file_a_complaint_but_a_device_cannot() {
+    let mut world = complete();
+    let scope = Scope::Unit(unit(1));
+    let filed = case(CaseState::Filed, None, 0);
+    assert_eq!(world.record(scope, &[&device_key(1)], &filed), refused(Refusal::KeyNotAuthorised));
+    let mut register = |class| {
+        let grants = vec![world.grant(&key(900), class, scope, &[Kind::Case])];
+        world.record(Scope::Election, &[&record_key(1)], &KeyRegistration { grants })
+    };
+    assert_eq!(register(HolderClass::Device), refused(Refusal::ContentInvalid));
+    assert_eq!(register(HolderClass::Member), clean());
+    assert_eq!(world.record(scope, &[&key(900)], &filed), clean());
+}

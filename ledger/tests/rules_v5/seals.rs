@@ -1,11 +1,12 @@
 //! Courts can correct the result until the Archive seal, and nothing changes it afterwards.
 
-use super::kit::version_4::{legal_act, protocol_4};
+use super::kit::version_4::{Plan4, legal_act, protocol_4};
 use super::kit::{World, record_key};
 use super::{EMPTY, QUORUM, check_story, clean, counted, enact, presidential, refused, result, turned_away, under};
-use tamga_ledger::ids::Maybe;
+use std::collections::BTreeSet;
+use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::irregularities::has_changed_since_results_seal;
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct, Protocol, ProtocolBasis, Stage, Statement};
+use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, LegalAct, Protocol, ProtocolBasis, Stage, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::Outcome;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -76,6 +77,30 @@ fn act_dated_in_the_future_does_not_change_the_winner_after_the_archive_seal() {
 }
 
 #[test]
+fn acts_complaints_and_ordered_recounts_are_refused_after_the_archive_seal() {
+    let mut world = counted(&under(5, presidential()), [[20, 5, 5, 0, 0], [16, 4, 10, 0, 0], EMPTY]);
+    let complaint = Case {
+        category: 1,
+        state: CaseState::Filed as u8,
+        opened_by: Maybe(None),
+        deadline_ms: 0,
+        target: Maybe(None),
+        act: Maybe(None),
+        document: Digest([3; 32]),
+    };
+    assert_eq!(world.seal_by(&[1, 2], Stage::Results), clean());
+    assert!(world.by_organisations(&[2], Scope::Election, &complaint).is_accepted());
+    assert_eq!(enact(&mut world, &[1], Scope::Station(2), ActEffect::Recount), clean());
+    assert!(world.seal_by(&[1, 2, 3], Stage::Archive).is_accepted());
+    let verdicts = [
+        enact(&mut world, &QUORUM, Scope::Station(1), ActEffect::Annul),
+        world.by_organisations(&[2], Scope::Election, &complaint),
+        file_recount(&mut world),
+    ];
+    assert_eq!(verdicts, [const { Verdict::Refused(Refusal::StageClosed) }; 3]);
+}
+
+#[test]
 fn nodes_turn_away_the_archive_seal_while_an_act_is_pending_unless_a_quorum_signs() {
     for rules in [4, 5] {
         let mut world = with_pending_annulment(rules);
@@ -91,5 +116,18 @@ fn nodes_turn_away_the_archive_seal_while_an_act_is_pending_unless_a_quorum_sign
         assert_eq!(enact(&mut world, &QUORUM, Scope::Election, ActEffect::Cancel { act }), clean());
         let seal = world.seal_of(Stage::Archive);
         assert_eq!(turned_away(&mut world, Scope::Election, &[1, 2].map(record_key), &seal), None);
+    }
+}
+
+#[test]
+fn annulling_a_station_moves_the_womans_seat_to_the_other_woman() {
+    for rules in [4, 5] {
+        // There are two seats, and at most one for each sex, so the only man wins one with the fewest votes.
+        let plan = under(rules, Plan4 { single_constituency: true, women: vec![2, 3], ..Plan4::new() });
+        let mut world = counted(&plan, [[2, 10, 15, 0, 0], [1, 20, 5, 0, 0], EMPTY]);
+        let elected = |world: &World| BTreeSet::from_iter(result(world, 1).elected.iter().map(|one| one.position));
+        assert_eq!(elected(&world), [1, 2].into());
+        assert_eq!(enact(&mut world, &[1, 2], Scope::Station(2), ActEffect::Annul), clean());
+        assert_eq!(elected(&world), [1, 3].into());
     }
 }

@@ -43,6 +43,8 @@ pub struct Plan4 {
     pub more_constituencies: u32,
     /// Whether each constituency has a single seat and requires a majority to win it.
     pub majority: bool,
+    /// The ballot positions of the female candidates in every constituency.
+    pub women: Vec<u32>,
     /// The stations that also have a mobile box as unit 2.
     pub mobile_boxes: Vec<u32>,
     /// Overrides of the default closing time, as (station, closing time) pairs.
@@ -57,6 +59,7 @@ impl Plan4 {
             single_constituency: false,
             more_constituencies: 0,
             majority: false,
+            women: vec![2],
             mobile_boxes: Vec::new(),
             closing_times_ms: Vec::new(),
             extra: ExtraParts::default(),
@@ -104,6 +107,9 @@ impl Plan4 {
         }
         if self.majority {
             constituencies.iter_mut().for_each(|constituency| constituency.seats = 1);
+        }
+        for candidate in constituencies.iter_mut().flat_map(|constituency| &mut constituency.candidates) {
+            candidate.sex = u8::from(self.women.contains(&candidate.position));
         }
         codec::encode(&constituencies)
     }
