@@ -201,22 +201,25 @@ pub async fn run_with_address(
     let witnesses = ask_witnesses(&supervisor, &inputs, &core, &admin, &public_stop);
     let peer_task = serve_peers(&config, &inputs, &core, sockets.peer, peer_stop)?;
     let public_task = serve_public(&config, address, &deps, &inputs, &core, sockets.public, public_stop)?;
-    let file = AddressesFile::write(deps.disk.as_ref(), &config.data_dir, &addresses)?;
-    tracing::info!(
-        node = config.node, election = %inputs.trust.election_id(), peer = %addresses.peer,
-        public = %addresses.public, admin = %addresses.admin, size = %core.store().size(), "node started"
-    );
-    tokio::select! {
-        biased;
-        reason = fatal(core.watch_fatal()) => tracing::error!(reason, "stopping"),
-        () = &mut shutdown => {
-            tracing::info!("shutting down");
-            // Transfer leadership while everything is still running, so that requests in flight only wait for the new
-            // leader and not for this node to exit.
-            core.leave(HAND_OVER).await;
+    // If this fails, the node still stops in order. Otherwise the runtime would end under its running tasks.
+    let written = AddressesFile::write(deps.disk.as_ref(), &config.data_dir, &addresses);
+    if let Ok(file) = &written {
+        tracing::info!(
+            node = config.node, election = %inputs.trust.election_id(), peer = %addresses.peer,
+            public = %addresses.public, admin = %addresses.admin, size = %core.store().size(), "node started"
+        );
+        tokio::select! {
+            biased;
+            reason = fatal(core.watch_fatal()) => tracing::error!(reason, "stopping"),
+            () = &mut shutdown => {
+                tracing::info!("shutting down");
+                // Transfer leadership while everything is still running, so that requests in flight only wait for the
+                // new leader and not for this node to exit.
+                core.leave(HAND_OVER).await;
+            }
         }
+        file.remove(deps.disk.as_ref());
     }
-    file.remove(deps.disk.as_ref());
     public_stopper.stop();
     join_all(witnesses).await;
     join_all([public_task]).await;
@@ -234,6 +237,7 @@ pub async fn run_with_address(
     admin_stopper.stop();
     join_all([admin_task]).await;
     tracing::info!("stopped");
+    written?;
     // Also report failures during shutdown, after which some data may not be durable or its state may be unknown.
     let fatal = core.watch_fatal().borrow().clone();
     match fatal {
