@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_node::config::CoreTuning;
@@ -10,7 +11,8 @@ use tamga_tests::aftermath::nothing_is_lost;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::needs::strace;
-use tamga_tests::faults::syscalls::{Failure, Tracer, injected};
+use tamga_tests::faults::syscalls::{Failure, Tracer, injected, injected_calls};
+use tamga_tests::rehearsal::shows_panic;
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::{Plan, Rehearsal};
 
@@ -18,6 +20,12 @@ use tamga_tests::{Plan, Rehearsal};
 const SOME: usize = 40;
 /// A node's exit code when its storage fails.
 const FAILED: i32 = 1;
+/// A node's exit code when it cannot read its configuration or keys.
+const MISUSED: i32 = 2;
+/// The exit code of a program whose shared libraries cannot be opened.
+const NOT_LOADED: i32 = 127;
+/// The files whose failed sync a node may survive: the caches, and the file on which it probes the disk.
+const DISPENSABLE: [&str; 5] = ["/data/index/", "/data/lists", "/data/moments/", "/data/state/", "/data/LOCK"];
 
 /// Describes a failure of a thread's n-th call, which happens either once or from then on.
 const fn at(call: &'static str, error: &'static str, from: u32, lasting: bool) -> Failure<'static> {
@@ -78,36 +86,59 @@ async fn failed_start_is_reported_and_the_next_start_loses_nothing() {
     let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     let victim = rehearsal.leader(rehearsal.ids()).await % 3 + 1;
-    let mut met = 0;
     for (call, error) in
         [("rename", "EIO"), ("fdatasync", "EIO"), ("fsync", "EIO"), ("pwrite64", "ENOSPC"), ("openat", "EIO")]
     {
         for from in [1, 2, 7, 19] {
-            let failure = at(call, error, from, false);
-            let trace = rehearsal.folder().join(format!("{call}-{from}.strace"));
-            ground.trace(victim, &failure.command(&trace));
-            rehearsal.node_mut(victim).kill().await;
-            let said_before = rehearsal.log(victim).len();
-            rehearsal.node_mut(victim).restart().unwrap();
-            let mut ended = ends_or_serves(&mut rehearsal, victim).await;
-            // Check only once: a running node keeps making calls, so the failure may still be to come.
-            let struck = injected(&trace);
-            if ended.is_none() && struck && call == "fdatasync" {
-                ended = ends_or_lost_a_cache(&mut rehearsal, victim, said_before).await;
-            }
-            let said = rehearsal.log(victim).split_off(said_before);
-            assert!(!said.contains("panicked"), "{failure:?}: {said}");
-            assert!(ended.is_none_or(|code| code != 0 && !said.is_empty()), "{failure:?}: {ended:?}: {said}");
-            met += usize::from(struck);
+            let failures = start_with(&mut rehearsal, &ground, victim, at(call, error, from, false), &[]).await;
+            // Calls are counted per thread, so later ones may or may not be reached.
+            let is_certain = from <= if call == "rename" { 1 } else { 2 };
+            assert!(failures > 0 || !is_certain, "the node started without call {from} of {call}");
         }
     }
-    assert!(met >= 10, "only {met} failures were met");
+    // The start fails while the index is open, and closing the index fails too.
+    let files = ["outbox", "index/db"].map(|name| rehearsal.data(victim).join(name));
+    assert!(start_with(&mut rehearsal, &ground, victim, at("fsync", "EIO", 1, true), &files).await >= 2);
     ground.trace(victim, &[]);
     rehearsal.node_mut(victim).kill().await;
     rehearsal.restart(victim).await;
     let chronicle = crowd.finish().await;
     chronicle.is_linearizable();
     nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
+}
+
+/// Restarts a node under a failure, checks how it ends, and returns the number of calls that failed. If there are
+/// `files`, only calls on them fail.
+async fn start_with(
+    rehearsal: &mut Rehearsal,
+    ground: &FaultyGround,
+    node: u32,
+    failure: Failure<'_>,
+    files: &[PathBuf],
+) -> usize {
+    let trace = rehearsal.folder().join(format!("{}-{}-{}.strace", failure.call, failure.from, failure.lasting));
+    let mut command = failure.command(&trace);
+    command.extend(files.iter().map(|file| format!("--trace-path={}", file.display())));
+    ground.trace(node, &command);
+    rehearsal.node_mut(node).kill().await;
+    let said_before = rehearsal.log(node).len();
+    rehearsal.node_mut(node).restart().unwrap();
+    let mut ended = ends_or_serves(rehearsal, node).await;
+    // Read only once: a running node keeps making calls, so the failure may still be to come.
+    let calls = injected_calls(&trace);
+    let is_fatal = |call: &String| !DISPENSABLE.iter().any(|path| call.contains(path));
+    if ended.is_none() && failure.call == "fdatasync" && calls.iter().any(is_fatal) {
+        let status = rehearsal.node_mut(node).ended_within(GENEROUS).await;
+        ended = Some(status.unwrap_or_else(|| panic!("the node survived {calls:#?}")).code().unwrap_or(-1));
+    }
+    let said = rehearsal.log(node).split_off(said_before);
+    assert!(!shows_panic(&said), "{calls:#?}: {said}");
+    if let Some(code) = ended {
+        assert!(!calls.is_empty(), "{failure:?}: the node ended for another reason: {said}");
+        let reason = if code == NOT_LOADED { "error while loading" } else { "tamga-node: " };
+        assert!([FAILED, MISUSED, NOT_LOADED].contains(&code) && said.contains(reason), "{calls:#?}: {code}: {said}");
+    }
+    calls.len()
 }
 
 /// Returns the exit code of a node that exits, or `None` once it is ready.
@@ -118,20 +149,6 @@ async fn ends_or_serves(rehearsal: &mut Rehearsal, node: u32) -> Option<i32> {
             return Ok(Some(status.code().unwrap_or(-1)));
         }
         process.ready().await.map(|()| None)
-    })
-    .await
-}
-
-/// Returns the exit code of a node after a failed sync, or `None` if it survives. It may survive only if the file was
-/// one of the site's caches: the index, the lists, or a moment, which is saved on the hour.
-async fn ends_or_lost_a_cache(rehearsal: &mut Rehearsal, node: u32, said_before: usize) -> Option<i32> {
-    until("the end of a node whose sync has failed", async || {
-        if let Some(status) = rehearsal.node_mut(node).ended_within(Duration::from_millis(1)).await {
-            return Ok(Some(status.code().unwrap_or(-1)));
-        }
-        let said = rehearsal.log(node).split_off(said_before);
-        let warnings = ["syncing the index", "failed to save the lists", "this moment is not kept"];
-        if warnings.iter().any(|warning| said.contains(warning)) { Ok(None) } else { Err(said) }
     })
     .await
 }

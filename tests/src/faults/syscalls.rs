@@ -33,8 +33,9 @@ impl Failure<'_> {
     #[must_use]
     pub fn command(&self, log: &Path) -> Vec<String> {
         let [trace, inject] = self.expressions();
-        // With -D the node stays our child, and the tracer becomes our grandchild.
-        let words = ["strace", "-D", "-f", "-qq", "-o"].map(str::to_owned).into_iter();
+        // With -D the node stays our child, and the tracer becomes our grandchild. With -y and -Z, each failed call is
+        // logged on one line, with the path of its file.
+        let words = ["strace", "-D", "-f", "-qq", "-y", "-Z", "-o"].map(str::to_owned).into_iter();
         words.chain([log.display().to_string(), "-e".to_owned(), trace, "-e".to_owned(), inject]).collect()
     }
 }
@@ -76,8 +77,15 @@ impl Tracer {
     }
 }
 
+/// Returns the lines of the tracer's log that show an injected failure.
+#[must_use]
+pub fn injected_calls(log: &Path) -> Vec<String> {
+    let text = std::fs::read(log).unwrap_or_default();
+    String::from_utf8_lossy(&text).lines().filter(|line| line.contains("(INJECTED)")).map(str::to_owned).collect()
+}
+
 /// Returns whether the tracer's log shows an injected failure.
 #[must_use]
 pub fn injected(log: &Path) -> bool {
-    std::fs::read_to_string(log).is_ok_and(|text| text.contains("(INJECTED)"))
+    !injected_calls(log).is_empty()
 }
