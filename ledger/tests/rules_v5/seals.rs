@@ -127,7 +127,7 @@ fn annulling_a_station_moves_the_womans_seat_to_the_other_woman() {
         let mut world = counted(&plan, [[2, 10, 15, 0, 0], [1, 20, 5, 0, 0], EMPTY]);
         let elected = |world: &World| BTreeSet::from_iter(result(world, 1).elected.iter().map(|one| one.position));
         assert_eq!(elected(&world), [1, 2].into());
-        assert_eq!(enact(&mut world, &[1, 2], Scope::Station(2), ActEffect::Annul), clean());
+        assert_eq!(enact(&mut world, &[1], Scope::Station(2), ActEffect::Annul), clean());
         assert_eq!(elected(&world), [1, 3].into());
     }
 }
