@@ -151,7 +151,7 @@ fn starting_node(folder: PathBuf, mut refusals: usize) -> String {
     serve(move |path, _| match respond_with_file(&folder.join(path)) {
         (200, _) if path == "checkpoint" && refusals > 0 => {
             refusals -= 1;
-            Some((503, br#"{"detail": "No checkpoint has been published yet: ask again soon."}"#.to_vec()))
+            Some((503, br#"{"type": "urn:tamga:problem:nothing-published"}"#.to_vec()))
         }
         response => Some(response),
     })
