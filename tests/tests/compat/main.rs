@@ -4,7 +4,9 @@
 
 mod client;
 mod services;
+mod site;
 mod version_4;
+mod version_5;
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};

@@ -1,0 +1,137 @@
+//! The files of commit fa166e16, which froze rules version 5. `tests/compat/README.md` says what each folder holds.
+
+use std::fs;
+
+use serde_json::{Value, json};
+use tamga_ledger::audit::Auditor;
+use tamga_ledger::tally::certain_results;
+use tamga_ledger::trust::Trust;
+use tamga_tests::wait::until;
+
+use super::site::{Pages, Site};
+use super::{folders, list, number, text};
+
+/// Asserts that `found` has every value of `stored`. It may have further fields.
+#[track_caller]
+fn assert_keeps(found: &Value, stored: &Value, path: &str) {
+    match (found, stored) {
+        (Value::Object(_), Value::Object(fields)) => {
+            for (name, value) in fields {
+                assert_keeps(&found[name], value, &format!("{path}.{name}"));
+            }
+        }
+        (Value::Array(found), Value::Array(stored)) if found.len() == stored.len() => {
+            for (index, (found, stored)) in found.iter().zip(stored).enumerate() {
+                assert_keeps(found, stored, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(found, stored, "{path}"),
+    }
+}
+
+#[test]
+fn an_audit_of_the_frozen_version_5_ledgers_derives_the_same_verdicts_and_results() {
+    let ledgers = fs::read_to_string(folders().join("rules-5.jsonl")).unwrap();
+    assert_ne!(ledgers, "");
+    for (line, place) in ledgers.lines().zip(1..) {
+        let ledger: Value = serde_json::from_str(line).unwrap();
+        let decode = |item: &Value| hex::decode(item.as_str().unwrap()).unwrap();
+        let entries: Vec<_> = list(&ledger, "entries").iter().map(decode).collect();
+        let bodies: Vec<_> = list(&ledger, "bodies").iter().map(decode).collect();
+        let election = serde_json::from_value(ledger["election"].clone()).unwrap();
+        let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &election).unwrap());
+        for snapshot in list(&ledger, "snapshots") {
+            let leaves = auditor.state().size().get() as usize..number(snapshot, "size") as usize;
+            auditor.add(&entries[leaves.clone()], &bodies[leaves]);
+            // A verdict that differs from the recorded one is a finding.
+            assert!(auditor.findings().is_empty(), "line {place}: {:#?}", auditor.findings());
+            let state = auditor.state();
+            let results = json!(certain_results(state));
+            assert_keeps(&results, &snapshot["results"], &format!("line {place}: results"));
+            let paper_audit = json!(tamga_paper_audit::status(state));
+            assert_keeps(&paper_audit, &snapshot["paper_audit"], &format!("line {place}: paper audit"));
+        }
+        assert_eq!((auditor.state().rules(), auditor.state().size().get()), (5, entries.len() as u64));
+    }
+}
+
+/// Runs each command of `facts.json`, and compares its JSON with what the stored programs printed.
+async fn check_commands(site: &Site) {
+    for (command, stored) in site.facts["commands"].as_object().unwrap() {
+        assert_keeps(&site.run_json(command).await, stored, command);
+    }
+}
+
+/// Waits until each page that `facts.json` lists for a program shows its texts.
+async fn check_pages(site: &Site, program: &str, pages: &Pages) {
+    for (path, parts) in site.facts["pages"][program].as_object().unwrap() {
+        for part in parts.as_array().unwrap() {
+            pages.wait_for(path, part.as_str().unwrap()).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
+    let mut site = Site::unpack("services-fa166e16", "127.57.0.1").await;
+    // No server runs yet, so the pages can only show what the folders hold.
+    for station in ["desk-1", "desk-2", "village"] {
+        let (pages, state) = site.unlock_station(station, 0).await;
+        assert_keeps(&state, &site.facts["states"][station], station);
+        check_pages(&site, station, &pages).await;
+        site.kill_last().await;
+    }
+    site.check_nodes(&["cec", "university", "observers"]).await;
+    check_commands(&site).await;
+    let registry = text(&site.facts, "registry").to_owned();
+    let serve_registry = "registry serve roll.tamga kg --registry-key registry.hex --commission-key commission.hex \
+        --voters voters.csv --key registry/record.key --folder registry-tls --listen 127.57.0.1:24031";
+    site.serve(serve_registry, registry.rsplit_once('#').unwrap().0).await;
+    let serve = format!("enrolment serve kg --folder enrolment --listen 127.57.0.1:24060 --registry {registry}");
+    site.serve(&serve, "running").await;
+
+    // The central commission's draft waits for the university, whose console has only its stored daily key.
+    let central = "commission kg --folder central --key cec/organisation/record.key";
+    let central = site.open_pages(&format!("{central} --enrolment enrolment/central.access")).await;
+    let university = site.open_pages("commission kg --folder laptop --enrolment university.access").await;
+    check_pages(&site, "central", &central).await;
+    check_pages(&site, "laptop", &university).await;
+    let draft = text(&site.facts, "draft");
+    let passphrase = text(&site.facts, "passphrase").replace(' ', "+");
+    university.wait_for(draft, "name=\"passphrase0\"").await;
+    university.post(draft, &format!("signer=passphrase0&passphrase0={passphrase}")).await;
+    central.wait_for(draft, "data-progress=\"recorded\"").await;
+}
+
+#[tokio::test]
+async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
+    let mut site = Site::unpack("inbox-fa166e16", "127.58.0.1").await;
+    site.check_nodes(&["node"]).await;
+    check_commands(&site).await;
+
+    // Git does not store empty folders.
+    fs::create_dir(site.path("inbox/incoming")).unwrap();
+    let address = "127.58.0.1:24030";
+    site.serve(&format!("inbox start inbox --listen {address}"), address).await;
+    let mut coordinator = Pages { address: address.parse().unwrap(), cookie: String::new() };
+    let answer = coordinator.post("/s", &format!("token={}", text(&site.facts, "coordinator"))).await;
+    let cookie = answer.split_once("set-cookie: ").unwrap().1.split_once(';').unwrap().0;
+    cookie.clone_into(&mut coordinator.cookie);
+    check_pages(&site, "inbox", &coordinator).await;
+}
+
+#[tokio::test]
+async fn offices_continue_a_founding_from_the_folders_of_fa166e16() {
+    let mut site = Site::unpack("offices-fa166e16", "127.59.0.1").await;
+    let server = site.open_pages("office --folder server-cec").await;
+    let office = site.open_pages("office --folder office-cec").await;
+    check_pages(&site, "server-cec", &server).await;
+    check_pages(&site, "office-cec", &office).await;
+
+    // The office signs its node's card with its stored key, and its stored invitation admits it to the exchange.
+    let form =
+        format!("round=1&step=card&code={}&passphrase={}", text(&site.facts, "code"), text(&site.facts, "passphrase"));
+    office.post("/en", &form.replace(' ', "+")).await;
+    let card = site.path("server-cec/exchange/files/office-cec.1.card.json");
+    until("the signed card", async || fs::metadata(&card)).await;
+}
