@@ -63,7 +63,7 @@ impl Invitee {
     }
 }
 
-/// What the folder reveals about a link's holder.
+/// The facts about a link's holder that are not encrypted.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Duty {
     role: Role,
