@@ -18,7 +18,7 @@
 //! | `day/` | `ledger.json`: a whole small ledger, a record of every kind; `second.json`: one of five organisations, the other verdicts |
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
 //! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
-//! | `day/version5` | `version5.json`: a paper audit under version 5, with delegated keys and second counts |
+//! | `day/version5` | version 5: `version5.json`, a paper audit; `version5-day.json`, a whole day; `parallel.json` |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
@@ -48,8 +48,10 @@ mod trees;
 
 use day::Day;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::path::Path;
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::codec;
+use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 fn file(name: &str) -> std::path::PathBuf {
@@ -137,8 +139,33 @@ fn committed_version_4_ledger_matches_the_generated_one() {
 }
 
 #[test]
-fn committed_version_5_ledger_matches_the_generated_one() {
+fn committed_version_5_ledgers_match_the_generated_ones() {
     compare("version5.json", &Day::version_5().vectors());
+    compare("version5-day.json", &Day::whole_version_5().vectors());
+    compare("parallel.json", &Day::parallel_count().vectors());
+}
+
+#[test]
+fn version_5_vectors_have_an_accepted_record_of_every_kind_and_body() {
+    // Each item is a kind, its version, and the part kind, action or effect if it has one.
+    let mut missing: BTreeSet<(u16, u16, u8)> = Kind::ALL.iter().map(|kind| (*kind as u16, 1, 0)).collect();
+    missing.extend([3, 4, 13, 15, 21, 31, 34].map(|kind| (kind, 2, 0)));
+    missing.extend((1..=11).map(|part_kind| (Kind::DefinitionPart as u16, 1, part_kind)));
+    missing.extend([1, 2, 3, 4, 5, 16, 18, 19, 20].map(|action| (Kind::Governance as u16, 1, action)));
+    missing.extend((1..=12).map(|effect| (Kind::LegalAct as u16, 1, effect)));
+    let days = [Day::version_5(), Day::whole_version_5(), Day::parallel_count()];
+    for leaf in days.iter().flat_map(|day| &day.world.leaves).filter(|leaf| leaf.verdict.is_accepted()) {
+        let record = kit::signed(leaf).parse().unwrap();
+        // The byte after a short array's header is its first number.
+        let variant = match leaf.kind {
+            Kind::DefinitionPart | Kind::Governance => record.body[1],
+            Kind::LegalAct => codec::encode(&LegalAct::from_bytes(&record.body).unwrap().effect)[1],
+            _ => 0,
+        };
+        missing.remove(&(leaf.kind as u16, record.kind_version, 0));
+        missing.remove(&(leaf.kind as u16, record.kind_version, variant));
+    }
+    assert!(missing.is_empty(), "{missing:?}");
 }
 
 #[test]

@@ -14,13 +14,6 @@ DECISIONS = {
     18: "new-cluster-epoch", 19: "release", 20: "clock-correction",
 }
 
-# The vectors of version 5 lack these shapes. The first two come from a ledger of the election simulator.
-VERSION_5_SAMPLES = [
-    ("part-10", hex_("84840103010d840203010d840303010d840403010d")),
-    ("act-effect", hex_("820c815820f3385492a8d84d963f59262017963d7d0500c83d3a22e4b33dcc45c3fc3a5147")),
-    ("part-11", hex_("8304035820" + "ab" * 32)),
-    ("body-13-2", hex_("831b0000019ad3c6aa4063776562851818030100" + "00")),
-]
 # No record contains a page list. This one names a JPEG page of 400,000 bytes.
 PAGE_LIST_SAMPLE = ("page-list", hex_("81850100011a00061a805820" + "ab" * 32))
 
@@ -72,7 +65,7 @@ def run_all(cddl, folder):
         if case["form"] == 1:
             run.same(f"{what}: stub", fits("stub", cbor.decode(hex_(case["entry"]))[6]), True)
         run.same(f"{what}: a body of another arity", fits(body, cbor.encode([])), False)
-    for rule, data in list_shape_samples(run.load("version4.json")) + VERSION_5_SAMPLES + [PAGE_LIST_SAMPLE]:
+    for rule, data in list_shape_samples(run.load("version4.json")) + [PAGE_LIST_SAMPLE]:
         run.same(rule, fits(rule, data), True)
         run.same(f"{rule} of another arity", fits(rule, cbor.encode([cbor.decode(data)])), False)
     checkpoints = run.load("checkpoints.json")

@@ -176,7 +176,7 @@ def without_bodies(run: Run, vectors: dict) -> None:
 def ledgers(run: Run) -> list[dict]:
     """Every ledger of the vectors: of each version of the rules."""
     names = ("ledger.json", "second.json", "version2.json", "version3.json", "version4.json", "majority.json")
-    names += ("version5.json",)
+    names += ("version5.json", "version5-day.json", "parallel.json")
     return [run.load(name) for name in names] + run.load("definitions.json")["ledgers"]
 
 

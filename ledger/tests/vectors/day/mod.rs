@@ -14,7 +14,7 @@
 //! | `second` | a ledger with five organisations, for cases that this one cannot show |
 //! | `version2/` | ledgers of versions 2 and 3 of the rules |
 //! | `version4/` | a ledger of version 4 |
-//! | `version5` | the paper audit and the delegated keys of version 5 |
+//! | `version5` | the ledgers of version 5: a paper audit with delegated keys, a whole day and a parallel count |
 //!
 //! Each step names the case that it covers. The order matters, because every verdict depends on the earlier entries.
 

@@ -4,6 +4,9 @@
 //! Station 1 has 10 ballots for constituency 1, and station 3 has 10 for constituency 2. Station 2 has a roll but no
 //! voters, and station 4 has neither.
 
+mod parallel;
+mod whole;
+
 use super::{Day, Due, clean, refused, with_details};
 use crate::kit::founding::organisation_name;
 use crate::kit::version_4::{Plan4, legal_act, protocol_4};

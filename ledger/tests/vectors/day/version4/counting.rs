@@ -14,11 +14,11 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::summary::compute_territorial_table;
 
 impl Day {
-    pub(super) fn prove(&mut self, what: &str, station: u32, cells: &[Hidden], due: &Due) -> u64 {
+    pub fn prove(&mut self, what: &str, station: u32, cells: &[Hidden], due: &Due) -> u64 {
         self.submit_proof(what, station, &self.world.prove(unit(station), cells), due)
     }
 
-    pub(super) fn submit_proof(&mut self, what: &str, station: u32, proven: &ProvenRecord, due: &Due) -> u64 {
+    pub fn submit_proof(&mut self, what: &str, station: u32, proven: &ProvenRecord, due: &Due) -> u64 {
         let submission = self.world.sign_proof(unit(station), &members(station), proven);
         self.expect(what, submission, due)
     }

@@ -15,7 +15,7 @@ use tamga_ledger::record::Scope;
 pub(super) const DAY_MS: u64 = 86_400_000;
 
 /// The key of the commission of territory 1, which has stations 1 and 2.
-pub(super) fn territorial_key() -> SigningKey {
+pub fn territorial_key() -> SigningKey {
     key(800)
 }
 
@@ -56,7 +56,7 @@ fn plan(carried: CarriedKeys) -> Plan4 {
 }
 
 /// Returns the keys that a tiny first round hands over, and the proof that it then revoked one of them.
-fn first_round() -> (CarriedKeys, CarriedRevocation) {
+pub fn first_round() -> (CarriedKeys, CarriedRevocation) {
     let mut first = Day::begun(3);
     let grants = vec![first.world.grant(&carried_key(), HolderClass::Observer, Scope::Election, &[Kind::Case])];
     first.organisations("a key", &[1], Scope::Election, &KeyRegistration { grants }, &clean());

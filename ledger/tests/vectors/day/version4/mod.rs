@@ -13,7 +13,7 @@
 
 mod auditing;
 mod counting;
-mod founding;
+pub(super) mod founding;
 mod releasing;
 mod voting;
 
@@ -80,7 +80,7 @@ impl Day {
     }
 
     /// Submits the correct seal of a stage.
-    fn seal_4(&mut self, what: &str, organisations: &[u32], stage: Stage, due: &Due) -> u64 {
+    pub(super) fn seal_4(&mut self, what: &str, organisations: &[u32], stage: Stage, due: &Due) -> u64 {
         let mut seal = self.world.seal_of(stage);
         if stage == Stage::Results {
             seal.tally = Maybe(Some(results_digest(&self.world.state, self.world.time_ms)));
