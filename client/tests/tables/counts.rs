@@ -30,7 +30,7 @@ fn the_heading_decides_the_order_of_columns() {
 
 #[test]
 fn row_of_counts_is_never_mistaken_for_a_heading() {
-    assert_error(counts("Партия 1;Округ 1;30;20;10;4;1\n"), "line 1: \"Партия 1\" is not a figure");
+    assert_error(counts("Партия 1;Округ 1;30;20;10;4;1\n"), "line 1: \"Партия 1\" is not a number");
     assert_error(counts("1;1;30;20;10;4;1\n;;30;?;10;4;1\n"), "line 2");
 }
 

@@ -8,7 +8,7 @@ fn a_shifted_row_does_not_move_a_voter_to_another_station() {
     assert_error(roll(table), "line 3: the row has 4 cells, but the heading has 3");
     let table = "ПИН,Отчество,УИК,Округ\n10101199000001,Мисалович,3,1\n10101199000002,3,1\n";
     assert_error(roll(table), "line 3: the row has 3 cells, but the heading has 4");
-    assert_error(roll("ПИН;УИК\n10101199000001;дом 2\n"), "line 2: the station is not a number");
+    assert_error(roll("ПИН;УИК\n10101199000001;дом 2\n"), "line 2: the station is not a positive number");
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn hidden_voters_and_formulas_without_values_are_errors() {
     let table = |row: &str| workbook(&format!("ПИН;УИК\n10101199000001;1\n{row}\n"));
     assert_error(roll(table("~10101199000002;1")), "line 3: the row is hidden");
     assert_error(roll(table("=;=")), "line 3: the workbook has formulas that were never computed");
-    assert_error(roll(table("10101199000002;1.512")), "line 3: the station is not a number");
+    assert_error(roll(table("10101199000002;1.512")), "line 3: the station is not a positive number");
 }
 
 #[test]
