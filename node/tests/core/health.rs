@@ -136,7 +136,7 @@ async fn side_task_that_panics_is_reported_and_restarted_while_the_node_serves()
     alone.submit(records[0].clone(), Duration::from_secs(30)).await.unwrap();
     let status = alone.core.status();
     assert!(status.is_ready() && status.fatal.is_none(), "{status:?}");
-    assert!(status.failed_tasks[0].last_failure.contains("asked for room"), "{status:?}");
+    assert!(status.failed_tasks[0].last_failure.contains("asked for free space"), "{status:?}");
     disk.has(None);
     let runs = |alone: &Alone| alone.core.status().failed_tasks.iter().all(|failed| failed.running);
     assert!(alone.eventually(runs).await);
