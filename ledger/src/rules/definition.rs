@@ -271,6 +271,8 @@ pub struct Definition {
     station_limits: Option<Vec<StationLimits>>,
     #[n(10)]
     parallel: Option<ParallelCount>,
+    #[cbor(skip)]
+    last_closing: law::LastClosing,
 }
 
 /// An error in a definition part.
@@ -404,6 +406,7 @@ impl Definition {
             }
         }
         self.stations.extend(list.into_iter().map(|station| (station.number, station)));
+        self.last_closing = law::LastClosing::default();
         Ok(())
     }
 

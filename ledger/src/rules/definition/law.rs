@@ -2,7 +2,25 @@
 
 use super::choices::{AgainstAllOption, LegalChoices, OneSexRule, Round, VisitorCounts, Visitors};
 use super::{Definition, Station};
-use std::sync::LazyLock;
+use std::fmt;
+use std::sync::{LazyLock, OnceLock};
+
+/// Remembers [`Definition::last_closing_ms`], which every check of the embargo needs. It follows from the stations, so
+/// it never makes two definitions differ, not even in their debug output.
+#[derive(Clone, Default, Eq)]
+pub(super) struct LastClosing(OnceLock<u64>);
+
+impl PartialEq for LastClosing {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl fmt::Debug for LastClosing {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_tuple("LastClosing").finish_non_exhaustive()
+    }
+}
 
 impl Definition {
     /// Returns the legal choices, or their defaults if the definition has none.
@@ -81,7 +99,8 @@ impl Definition {
     /// Returns the latest scheduled closing time of any station, in Unix milliseconds. Extensions are not included.
     #[must_use]
     pub fn last_closing_ms(&self) -> u64 {
-        self.stations().values().map(|station| station.closes_ms).max().unwrap_or(0)
+        let find = || self.stations().values().map(|station| station.closes_ms).max().unwrap_or(0);
+        *self.last_closing.0.get_or_init(find)
     }
 
     /// Returns the time by which the results must be sealed, if the definition sets a deadline.
