@@ -84,7 +84,7 @@ fn batch_of_valid_signatures_verifies() {
 
 #[test]
 fn batch_with_one_altered_signature_fails() {
-    let honest = &honest()[..16];
+    let honest = honest();
     for bit in 0..512 {
         let mut altered = honest[7].signature;
         altered.0[bit / 8] ^= 1 << (bit % 8);
@@ -209,6 +209,23 @@ fn torsion_in_a_nonce_or_key_shows_in_about_half_of_the_subsets() {
         shown.into_iter().for_each(|bit| ever_shown[bit] = true);
     }
     assert_eq!(ever_shown, [true; 128]);
+}
+
+/// A node's bound of 2⁻⁶⁴ needs 64 subsets, each with a random bit of its own.
+#[test]
+fn secret_randomness_tests_64_random_subsets() {
+    let forged = SignedSample::made_up(10, EIGHT_TORSION[0], EIGHT_TORSION[4], Scalar::ZERO);
+    let mut times_shown = [0; 64];
+    for secret in 0..24 {
+        let parts = vec![group([&forged]).unwrap()];
+        let verifier = BatchVerifier::from_parts(RandomnessSource::Secret([secret; 32]), parts);
+        let (sums, _) = verifier.combine(Cores::One).unwrap();
+        assert_eq!(sums.len(), times_shown.len());
+        for (times, sum) in times_shown.iter_mut().zip(sums) {
+            *times += u32::from(!sum.is_torsion_free());
+        }
+    }
+    assert!(times_shown.iter().all(|times| (3..=21).contains(times)), "{times_shown:?}");
 }
 
 /// A signature whose nonce point R is the identity satisfies the verification equation with S = k·a, but must be
