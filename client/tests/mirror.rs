@@ -402,8 +402,8 @@ fn mirror_serves_a_complete_old_or_new_state_after_any_crash() {
         place.mirror(Arc::new(disk.clone())).update(last, |_, _, _| {}).unwrap();
         i64::MAX - disk.left()
     };
-    // Crash after every eleventh change of the run, and after each of the last few.
-    let steps: BTreeSet<i64> = (0..count).step_by(11).chain(count - 6..=count).collect();
+    // Crash after every seventh change of the run, and after each of the last few.
+    let steps: BTreeSet<i64> = (0..count).step_by(7).chain(count - 6..=count).collect();
     let died = |(number, step): (usize, i64)| {
         let place = TestMirror::new(days.election);
         place.update(first).unwrap();
