@@ -20,6 +20,8 @@ pub enum Operation {
     OtherChange,
     /// The query for free space, which is not a change.
     FreeBytes,
+    /// Opening a file for reading, which is not a change either.
+    OpenToRead,
 }
 
 type Hook = dyn Fn(Operation, &Path) -> io::Result<()> + Send + Sync;
@@ -74,6 +76,8 @@ impl Disk for FailingDisk {
     fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
         if how == Open::CreateNew {
             self.permit(Operation::OtherChange, path)?;
+        } else if how == Open::Read {
+            (self.hook)(Operation::OpenToRead, path)?;
         }
         Ok(Box::new(FailingFile { file: self.inner.open(path, how)?, path: path.to_owned(), disk: self.clone() }))
     }

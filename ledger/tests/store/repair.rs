@@ -16,7 +16,7 @@ use tamga_ledger::store::repair::{
 use tamga_ledger::store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, MemDisk, Open};
-use tamga_platform::failing_disk::FailingDisk;
+use tamga_platform::failing_disk::{FailingDisk, Operation};
 
 use super::support::{
     SMALL_SEGMENTS, append, assert_clean, body, check_everything, disk_with, entry, files, folder, leaf, open, roots,

@@ -21,7 +21,7 @@ use super::header::{LostHeaderClues, reconstruct};
 use super::peers::PeerFetcher;
 use super::pieces::{Piece, next_header, pieces};
 use super::proven::VerifiedTiles;
-use super::swap::Swap;
+use super::swap::{Swap, exists};
 use super::{Job, PeerEntry, RepairError, RepairStep, TreeName, archive, read_around};
 
 /// An upper bound on a segment's size: the size at which a new segment is started, plus one frame.
@@ -591,7 +591,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
     fn drop_later_data(&mut self, number: u32, count: u32) -> Result<(), RepairError> {
         for later in number + 1..count {
             for path in [self.folders.segment(later), self.folders.index(later)] {
-                if self.job.disk.open(&path, Open::Read).is_ok() {
+                if exists(self.job.disk, &path)? {
                     self.changed.files.push((path.clone(), "lies behind the cut; moved aside".to_owned()));
                     self.swap.remove(&path);
                 }

@@ -172,12 +172,10 @@ fn exchange(
     replace: bool,
 ) -> Result<(), StoreError> {
     let new = staged_path(path);
-    let there = |path: &Path| disk.open(path, Open::Read).is_ok();
-    let due = if replace { there(&new) } else { there(path) };
-    if !due {
+    if !exists(disk, if replace { &new } else { path })? {
         return Ok(()); // Already done before a crash.
     }
-    if there(path)
+    if exists(disk, path)?
         && let Some(aside) = quarantine_path(folders, quarantine, path)
     {
         create_parents(disk, quarantine, &aside)?;
@@ -192,6 +190,16 @@ fn exchange(
     sync_parent(disk, path)
 }
 
+/// Returns whether a file exists. A file that cannot be opened must not pass for a missing one, because a step of the
+/// repair would then be skipped.
+pub(super) fn exists(disk: &Arc<dyn Disk>, path: &Path) -> Result<bool, StoreError> {
+    match disk.open(path, Open::Read) {
+        Ok(_) => Ok(true),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(StoreError::io("open", path)(error)),
+    }
+}
+
 fn sync_parent(disk: &Arc<dyn Disk>, path: &Path) -> Result<(), StoreError> {
     let Some(folder) = path.parent() else { return Ok(()) };
     disk.sync_dir(folder).map_err(StoreError::io("sync", folder))
@@ -200,7 +208,7 @@ fn sync_parent(disk: &Arc<dyn Disk>, path: &Path) -> Result<(), StoreError> {
 /// Fails if a repair was committed but not finished. Such a ledger must not be opened.
 pub(crate) fn refuse_unfinished(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     let path = journal(folders);
-    if disk.open(&path, Open::Read).is_err() {
+    if !exists(disk, &path)? {
         return Ok(());
     }
     let what = "a repair of this ledger was interrupted; running it again finishes it";

@@ -119,3 +119,34 @@ fn repair_succeeds_when_the_previous_repairs_journal_is_damaged() {
     }
     assert!(lost > 5, "{lost} interruptions while files change places");
 }
+
+/// Returns a disk on which no file whose name ends in `suffix` can be opened for reading.
+fn with_unreadable(disk: &MemDisk, suffix: &'static str) -> Arc<dyn Disk> {
+    Arc::new(FailingDisk::with_hook(disk.clone(), move |operation, path| {
+        let fails = operation == Operation::OpenToRead && path.to_string_lossy().ends_with(suffix);
+        if fails { Err(std::io::Error::other("simulated read error")) } else { Ok(()) }
+    }))
+}
+
+#[test]
+fn ledger_does_not_open_if_the_repair_journal_cannot_be_read() {
+    let disk = disk_with(&ledger());
+    disk.replace(Path::new("/ledger/repair"), b"anything").unwrap();
+    let error = Store::open(with_unreadable(&disk, "/repair"), folder(), SMALL_SEGMENTS).unwrap_err();
+    assert!(error.to_string().contains("simulated read error"), "{error}");
+}
+
+#[test]
+fn repair_keeps_its_journal_if_a_staged_file_cannot_be_read() {
+    let sound = ledger();
+    let mut damaged = sound.clone();
+    let file = segments(&damaged)[0];
+    let (offset, total, _) = frames(&damaged[file].1)[3];
+    damaged[file].1[offset + total / 2] ^= 1;
+    let others = Others::new(&sound, &[Manner::Honest]);
+    let disk = disk_with(&damaged);
+    repair_with(&with_unreadable(&disk, ".repaired"), &others, Err(String::new())).unwrap_err();
+    assert!(disk.open(Path::new("/ledger/repair"), Open::Read).is_ok());
+    repair_with(&as_disk(&disk), &others, Err(String::new())).unwrap();
+    assert_twins(&sound, &disk, "after a read error");
+}

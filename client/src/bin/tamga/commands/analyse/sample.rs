@@ -2,7 +2,7 @@
 
 use super::args::{AnalysisReportArgs, SampleCommand};
 use super::tables::read_station_ids;
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::ledger::require_definition;
 use crate::support::output::Output;
@@ -62,8 +62,10 @@ pub(super) fn run(command: &SampleCommand, disk: &Arc<dyn Disk>, output: &Output
 
 /// Fails if the file exists. A sample whose commitment has been published cannot be drawn again.
 fn refuse_to_replace(path: &Path, disk: &dyn Disk) -> CliResult {
-    if disk.open(path, Open::Read).is_err() {
-        return Ok(());
+    match disk.open(path, Open::Read) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(write_error(path, error)),
+        Ok(_) => {}
     }
     Err(usage_error!(
         "cli.sample_exists",
