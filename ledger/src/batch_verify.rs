@@ -210,8 +210,9 @@ impl BatchVerifier {
 
         let sum_subsets = || {
             let nonces = cores.map(&self.claims, |claim| claim.r.decompress_rfc8032());
-            let points = nonces.into_iter().chain(unproven().map(|(_, key)| Some(key.point)));
-            Some(sum_by_bits(&points.collect::<Option<Vec<_>>>()?, &factors, bits, cores))
+            let mut points = nonces.into_iter().collect::<Option<Vec<_>>>()?;
+            points.extend(unproven().map(|(_, key)| key.point));
+            Some(sum_by_bits(&points, &factors, bits, cores))
         };
         let multiply_keys = || {
             let mut of_base = Scalar::ZERO;

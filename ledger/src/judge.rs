@@ -13,7 +13,7 @@ use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
 use crate::state::{PENDING_HEADS_MAX, State};
 use crate::submission::{Authentic, Rejection, parse_unsigned};
-use crate::tree::{LeafIndex, TreeHead};
+use crate::tree::{LeafHashes, LeafIndex, TreeHead};
 use crate::verdict::{Refusal, Verdict};
 
 #[doc(hidden)]
@@ -146,7 +146,7 @@ impl State {
         if self.ids.len() >= u32::MAX as usize - 1 {
             return IntegrationOutcome::Full;
         }
-        self.append(time_ms, authentic, None, None)
+        self.append(time_ms, &authentic, None, None)
             .map_or(IntegrationOutcome::Full, |leaf| IntegrationOutcome::Leaf(Box::new(leaf)))
     }
 
@@ -156,8 +156,18 @@ impl State {
     /// Anything that cannot be recomputed because confidential bodies are withheld is taken from the entry's stated
     /// verdict.
     pub fn replay(&mut self, entry: &Entry, bytes: &[u8], authentic: Authentic) -> Option<NewLeaf> {
+        self.replay_hashed(entry, LeafHashes::from_entry(bytes), &authentic)
+    }
+
+    /// Like [`replay`](Self::replay), for a caller that has already hashed the entry's bytes.
+    pub(crate) fn replay_hashed(
+        &mut self,
+        entry: &Entry,
+        hashes: LeafHashes,
+        authentic: &Authentic,
+    ) -> Option<NewLeaf> {
         self.advance_time(entry.time_ms);
-        self.append(entry.time_ms, authentic, Some(&entry.verdict), Some(bytes))
+        self.append(entry.time_ms, authentic, Some(&entry.verdict), Some(hashes))
     }
 
     /// Appends an entry that cannot be judged, because it is a stub or its record is unreadable. The entry's bytes must
@@ -186,38 +196,38 @@ impl State {
         }
     }
 
-    /// Judges a record and appends its entry. When replaying, `stated` and `given` are the verdict and bytes of the
+    /// Judges a record and appends its entry. When replaying, `stated` and `given` are the verdict and hashes of the
     /// existing entry.
     fn append(
         &mut self,
         time_ms: u64,
-        authentic: Authentic,
+        authentic: &Authentic,
         stated: Option<&Verdict>,
-        given: Option<&[u8]>,
+        given: Option<LeafHashes>,
     ) -> Option<NewLeaf> {
         let index = self.size().next_index().ok()?;
         let time_ms = self.sequenced_ms(time_ms);
         self.remember_head(time_ms);
-        let (verdict, effect) = self.judge_record(time_ms, &authentic, stated);
+        let (verdict, effect) = self.judge_record(time_ms, authentic, stated);
         let kind = authentic.content().kind();
         let id = *authentic.id();
         let hidden = self.needs_stub(authentic.content(), &verdict);
         let payload =
-            if hidden { Payload::Stub(stub_of(&authentic)) } else { Payload::Full(authentic.signed().clone()) };
+            if hidden { Payload::Stub(stub_of(authentic)) } else { Payload::Full(authentic.signed().clone()) };
         let entry = Entry { time_ms, verdict: verdict.clone(), payload }.to_bytes();
         // Nobody will ever ask for the shares in a rejected CellProof.
         let is_needed = kind != Kind::CellProof || verdict.is_accepted();
         let confidential = if is_needed { authentic.confidential().to_vec() } else { Vec::new() };
 
-        self.count(&authentic, &verdict);
+        self.count(authentic, &verdict);
         self.move_clock(time_ms);
         self.ids.push(Some(id.short()));
         if let Some(effect) = effect {
             effect(self, index.get());
-            self.register_document(&authentic, index.get());
+            self.register_document(authentic, index.get());
         }
         // The index exists, so the frontier is not full.
-        let _ = self.frontier.push_entry(given.unwrap_or(&entry));
+        let _ = self.frontier.push(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)));
         Some(NewLeaf { index, id, kind, verdict, entry, confidential })
     }
 

@@ -4,7 +4,7 @@
 use crate::entry::{Entry, EntryError, Payload};
 use crate::ids::ElectionId;
 use crate::rules::remote::ProofCheck;
-use crate::submission::{Authentic, Content, KeyRing, Rejection, Submission, authenticate_in_parallel};
+use crate::submission::{Authentic, Authenticated, Content, KeyRing, Rejection, Submission, authenticate_in_parallel};
 use crate::tree::LeafHashes;
 use crate::verdict::{Refusal, Verdict};
 use rayon::prelude::*;
@@ -28,14 +28,27 @@ pub struct Chunk {
 
 /// A chunk of consecutive entries, and the results of checking them in parallel.
 pub(super) struct CheckedChunk {
-    pub(super) chunk: Chunk,
+    chunk: Chunk,
     /// The results, in consecutive parts. They are large, so joining the parts would cost time.
-    pub(super) checked: Vec<Vec<CheckedEntry>>,
+    parts: Vec<Authenticated<ParsedEntry>>,
 }
 
 impl CheckedChunk {
     pub(super) fn len(&self) -> u64 {
         self.chunk.entries.len() as u64
+    }
+
+    /// Returns the entries in leaf order.
+    pub(super) fn entries(&self) -> impl Iterator<Item = CheckedEntry<'_>> {
+        let results = self.chunk.entries.iter().zip(self.parts.iter().flatten()).enumerate();
+        results.map(|(offset, (bytes, (parsed, authentic)))| CheckedEntry {
+            bytes,
+            body: self.chunk.confidential.get(offset).map_or(&[][..], Vec::as_slice),
+            entry: parsed.entry.as_ref(),
+            authentic: authentic.as_ref(),
+            hashes: parsed.hashes,
+            differs: self.chunk.hashes.get(offset).is_some_and(|stored| *stored != parsed.hashes),
+        })
     }
 }
 
@@ -54,14 +67,12 @@ impl Chunk {
                 }
                 _ => None,
             };
-            let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::from_entry(bytes));
-            ((entry, differs), submission)
+            (ParsedEntry { entry, hashes: LeafHashes::from_entry(bytes) }, submission)
         };
-        let parts = authenticate_in_parallel(self.entries.len(), read, keys).into_par_iter();
-        let to_checked = |((entry, differs), authentic)| CheckedEntry { entry, authentic, differs };
-        let checked: Vec<Vec<_>> = parts.map(|part| part.into_iter().map(to_checked).collect()).collect();
-        verify_proofs(&checked.iter().flatten().filter_map(CheckedEntry::proof_to_verify).collect::<Vec<_>>());
-        CheckedChunk { chunk: self, checked }
+        let parts = authenticate_in_parallel(self.entries.len(), read, keys);
+        let checked = CheckedChunk { chunk: self, parts };
+        verify_proofs(&checked.entries().filter_map(|entry| entry.proof_to_verify()).collect::<Vec<_>>());
+        checked
     }
 }
 
@@ -85,20 +96,30 @@ fn verify_proofs(records: &[&Authentic]) {
     batches.collect::<Vec<_>>().into_par_iter().with_max_len(1).for_each(ProofCheck::verify_batch);
 }
 
-/// The result of checking one entry in isolation.
-pub(super) struct CheckedEntry {
-    pub(super) entry: Result<Entry, EntryError>,
-    pub(super) authentic: Option<Result<Authentic, Rejection>>,
+struct ParsedEntry {
+    entry: Result<Entry, EntryError>,
+    hashes: LeafHashes,
+}
+
+/// One entry of a chunk, with the results of checking it in isolation.
+pub(super) struct CheckedEntry<'a> {
+    pub(super) bytes: &'a [u8],
+    /// The confidential body, which is empty if there is none or it is withheld.
+    pub(super) body: &'a [u8],
+    pub(super) entry: Result<&'a Entry, &'a EntryError>,
+    pub(super) authentic: Option<&'a Result<Authentic, Rejection>>,
+    /// The hashes of `bytes`. They are computed by the audit, never taken from the copy's tiles.
+    pub(super) hashes: LeafHashes,
     /// Whether the entry's hash differs from the leaf hash stored in the audited copy's tiles.
     pub(super) differs: bool,
 }
 
-impl CheckedEntry {
+impl<'a> CheckedEntry<'a> {
     /// Returns the record if it is a cell proof and the entry's stated verdict depends on the proof's validity. Such
     /// proofs are verified in advance as an optimisation. Any other proof is verified during judging, if needed.
-    fn proof_to_verify(&self) -> Option<&Authentic> {
-        let authentic = self.authentic.as_ref()?.as_ref().ok()?;
-        let stated = &self.entry.as_ref().ok()?.verdict;
+    fn proof_to_verify(&self) -> Option<&'a Authentic> {
+        let authentic = self.authentic?.as_ref().ok()?;
+        let stated = &self.entry.ok()?.verdict;
         let is_needed = stated.is_accepted() || *stated == Verdict::Refused(Refusal::ProofInvalid);
         (is_needed && matches!(authentic.content(), Content::CellProof(..))).then_some(authentic)
     }

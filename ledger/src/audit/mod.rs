@@ -331,31 +331,32 @@ impl Auditor {
             let (read, ()) = rayon::join(
                 || next().map(|chunk| chunk.map(|chunk| chunk.check(&election, &ring, start))),
                 || {
-                    self.add_checked_chunk(current);
+                    self.add_checked_chunk(&current);
                     on_progress(self.state.size().get());
                 },
             );
+            // Freeing each entry as it is judged would compete with the other threads for the allocator's locks.
+            drop(current);
             ahead = read?;
         }
         Ok(())
     }
 
-    fn add_checked_chunk(&mut self, chunk: CheckedChunk) {
-        let CheckedChunk { chunk: Chunk { entries, confidential, .. }, checked } = chunk;
-        for (offset, (bytes, checked)) in entries.iter().zip(checked.into_iter().flatten()).enumerate() {
-            let body = confidential.get(offset).map_or(&[][..], Vec::as_slice);
-            self.add_checked(bytes, checked, body);
-            self.check_step_back(bytes);
+    fn add_checked_chunk(&mut self, chunk: &CheckedChunk) {
+        for checked in chunk.entries() {
+            self.add_checked(&checked);
+            self.check_step_back(checked.bytes);
             self.keep();
             self.confirm();
         }
     }
 
-    fn add_checked(&mut self, bytes: &[u8], checked: CheckedEntry, body: &[u8]) {
+    fn add_checked(&mut self, checked: &CheckedEntry<'_>) {
+        let CheckedEntry { bytes, body, .. } = *checked;
         let leaf = self.state.size().get();
         if checked.differs {
             self.has_diverged = true;
-            let place = checked.entry.as_ref().ok().and_then(place);
+            let place = checked.entry.ok().and_then(place);
             let text = format!("entry {leaf} does not hash to the leaf its tiles have");
             self.find_at(Check::LeafDiffers, leaf, place, text);
         }
@@ -368,19 +369,22 @@ impl Auditor {
         };
         if self.state.sequenced_ms(entry.time_ms) != entry.time_ms {
             let text = format!("entry {leaf} has sequenced time {} ms, before the entry in front of it", entry.time_ms);
-            self.find_at(Check::TimeReversed, leaf, place(&entry), text);
+            self.find_at(Check::TimeReversed, leaf, place(entry), text);
         }
         let signed = match &entry.payload {
             Payload::Full(signed) => signed,
-            Payload::Stub(stub) => return self.add_stub(leaf, &entry, bytes, stub),
+            Payload::Stub(stub) => return self.add_stub(leaf, entry, bytes, stub),
         };
+        let retried;
         let authentic = match checked.authentic {
             Some(Ok(authentic)) if !authentic.wants_key() => Ok(authentic),
             Some(Err(rejection)) if !rejection.wants_key() => Err(rejection),
             // The key may have been registered after the chunk was checked, so retry with the state at this leaf.
             _ => {
                 let submission = Submission { signed: signed.clone(), confidential: body.to_vec() };
-                authenticate_submission(submission, &self.state.election_id(), &self.state, Confidential::MayBeWithheld)
+                let election = self.state.election_id();
+                retried = authenticate_submission(submission, &election, &self.state, Confidential::MayBeWithheld);
+                retried.as_ref()
             }
         };
         let without_body = |state: &State| {
@@ -388,25 +392,28 @@ impl Auditor {
             authenticate_submission(alone, &state.election_id(), state, Confidential::MayBeWithheld)
         };
         match authentic {
-            Ok(mut authentic) => {
+            Ok(authentic) => {
                 if matches!(authentic.content(), Content::Identification(..)) {
                     self.count_body(leaf, body);
-                    if !body.is_empty() && self.state.admitted_unseen > 0 && unseen::refers_to_admission(&entry.verdict)
+                    if !body.is_empty()
+                        && self.state.admitted_unseen > 0
+                        && unseen::refers_to_admission(&entry.verdict)
+                        && let Ok(withheld) = without_body(&self.state)
                     {
-                        authentic = without_body(&self.state).unwrap_or(authentic);
+                        return self.rejudge(leaf, entry, checked, &withheld);
                     }
                 }
-                self.rejudge(leaf, &entry, bytes, authentic);
+                self.rejudge(leaf, entry, checked, authentic);
             }
             Err(rejection) => {
                 let text = format!("the record in entry {leaf} is not authentic: {rejection}");
-                self.find_at(Check::RecordUnauthentic, leaf, place(&entry), text);
+                self.find_at(Check::RecordUnauthentic, leaf, place(entry), text);
                 // A wrong body in the copy does not discredit the record. Judge it as if the body were withheld.
                 match without_body(&self.state) {
-                    Ok(authentic) if rejection == Rejection::ConfidentialDigest => {
-                        self.rejudge(leaf, &entry, bytes, authentic);
+                    Ok(authentic) if *rejection == Rejection::ConfidentialDigest => {
+                        self.rejudge(leaf, entry, checked, &authentic);
                     }
-                    _ => self.state.replay_unread(Some(&entry), bytes),
+                    _ => self.state.replay_unread(Some(entry), bytes),
                 }
             }
         }
@@ -467,7 +474,8 @@ impl Auditor {
         }
     }
 
-    fn rejudge(&mut self, leaf: u64, entry: &Entry, bytes: &[u8], authentic: Authentic) {
+    fn rejudge(&mut self, leaf: u64, entry: &Entry, checked: &CheckedEntry<'_>, authentic: &Authentic) {
+        let CheckedEntry { bytes, hashes, .. } = *checked;
         if self.state.leaf_of(authentic.id()).is_some() {
             let text = format!("entry {leaf} repeats a record that is in the ledger already");
             self.find_at(Check::Duplicate, leaf, place(entry), text);
@@ -477,9 +485,11 @@ impl Auditor {
         let mut refutation = None;
         if matches!(authentic.content(), Content::Identification(_, Secret::Withheld)) {
             self.progress.withheld += 1;
-            refutation = unseen::refute_identification(&self.state, entry, &authentic);
+            refutation = unseen::refute_identification(&self.state, entry, authentic);
         }
-        let Some(NewLeaf { entry: due, verdict, .. }) = self.state.replay(entry, bytes, authentic) else { return };
+        let Some(NewLeaf { entry: due, verdict, .. }) = self.state.replay_hashed(entry, hashes, authentic) else {
+            return;
+        };
         if let Some(reason) = refutation {
             let text =
                 format!("entry {leaf} states \"{}\", but whatever its confidential body is, {reason}", entry.verdict);

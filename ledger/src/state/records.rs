@@ -2,7 +2,7 @@
 //!
 //! Ids are stored in blocks that never move, and the hash table is split into 256 small ones, so growth never causes a
 //! long pause. At two million records, doubling a single table would stall the apply stage for about 100 ms. The blocks
-//! can be spilled to a file ([`SpillFile`]), because an audit of eight million records must fit in 256 MiB
+//! can be spilled to a file ([`SpillFile`]), which saves 128 MB in an audit of eight million records
 //! (docs/reference/audit.md).
 //!
 //! The tables are custom because they all grow at about the same time: a general-purpose table doubles, whereas these
