@@ -164,6 +164,7 @@ impl HolderOffice {
                 return Ok(audited.state);
             }
             leaf = self.audited_entries;
+            self.cache.reuse(audited.state);
         }
     }
 
@@ -197,7 +198,7 @@ impl HolderOffice {
             for record in &round.records {
                 next = submit(record)?.get();
             }
-            drop(state);
+            self.cache.reuse(state);
             state = self.audit_until(next, None, |_| true).map_err(|error| match error {
                 HolderError::NoCheckpoint(_) if round.records.is_empty() => HolderError::OtherHolderSilent,
                 error => error,

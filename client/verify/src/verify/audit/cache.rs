@@ -29,6 +29,7 @@ use tamga_ledger::kinds::Stage;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark};
 use tamga_ledger::time::ConfirmedTime;
+use tamga_ledger::tree::TreeHead;
 use tamga_platform::disk::{Disk, Open};
 
 /// The maximum size of the `audit` file, which holds up to a thousand findings of a few hundred bytes each.
@@ -57,6 +58,24 @@ pub struct AuditCache {
     reads_bodies: bool,
     /// The latest ledger time that a cosigner's clock has confirmed, as saved by the previous audit.
     pub(super) confirmed_time: ConfirmedTime,
+    /// The state that this handle last loaded or saved, as long as `mark` describes it.
+    saved: Option<SavedHead>,
+    /// The state that the caller has handed back with [`reuse`](Self::reuse).
+    reusable: Option<Box<State>>,
+}
+
+/// Identifies a saved state and its files.
+#[derive(Debug, PartialEq, Eq)]
+struct SavedHead {
+    /// The digest of the head file, which includes the journal's hash chain.
+    file: blake3::Hash,
+    tree: TreeHead,
+}
+
+impl SavedHead {
+    fn new(file: &[u8], state: &State) -> Self {
+        Self { file: blake3::hash(file), tree: state.head() }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +136,8 @@ impl AuditCache {
             afresh: false,
             reads_bodies: true,
             confirmed_time: ConfirmedTime::default(),
+            saved: None,
+            reusable: None,
         }
     }
 
@@ -152,6 +173,13 @@ impl AuditCache {
     pub const fn without_bodies(mut self) -> Self {
         self.reads_bodies = false;
         self
+    }
+
+    /// Hands back the state that the last audit with this handle returned, so that the next one need not load it. A
+    /// national state has over 100 MB. It is ignored unless the cache's files still hold exactly that state.
+    #[doc(hidden)]
+    pub fn reuse(&mut self, state: State) {
+        self.reusable = state.ids_failure().is_none().then(|| Box::new(state));
     }
 
     /// Returns the position from which an audit with this cache starts if nothing is saved.
@@ -204,6 +232,7 @@ impl AuditCache {
     /// Makes the next save rewrite the cache's `journal` file from the start.
     pub(super) fn forget(&mut self) {
         self.mark = Mark::new();
+        self.saved = None;
     }
 
     /// Loads the last run's state for this ledger, or returns `None` if there is none.
@@ -254,16 +283,27 @@ impl AuditCache {
         if self.key.is_some() && file.head.as_deref() != Some(blake3::hash(&head).to_hex().as_str()) {
             return Err(CacheError::Changed);
         }
+        let (state, mark) = self.load_state(&head, election)?;
+        if state.size().get() != file.entries || file.reading.next != file.entries {
+            return Err(CacheError::Contradictory);
+        }
+        self.mark = mark;
+        self.slot = file.slot;
+        self.saved = Some(SavedHead::new(&head, &state));
+        self.confirmed_time = file.confirmed_time;
+        Ok((state, file.progress, file.reading))
+    }
+
+    /// Returns the state that a head file describes, from memory if possible and otherwise from the journal.
+    fn load_state(&mut self, head: &[u8], election: &ElectionId) -> Result<(State, Mark), CacheError> {
+        if let Some(state) = self.reusable.take().filter(|state| self.saved == Some(SavedHead::new(head, state))) {
+            return Ok((*state, self.mark.clone()));
+        }
         let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
         let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(journal.as_ref()));
         let scratch = self.scratch().and_then(|scratch| scratch.file()).ok();
-        let loaded = state_cache::load_aside(&head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
-        if loaded.state.size().get() != file.entries || file.reading.next != file.entries {
-            return Err(CacheError::Contradictory);
-        }
-        (self.mark, self.slot) = (loaded.mark, file.slot);
-        self.confirmed_time = file.confirmed_time;
-        Ok((loaded.state, file.progress, file.reading))
+        let loaded = state_cache::load_aside(head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
+        Ok((loaded.state, loaded.mark))
     }
 
     fn file(&self) -> Result<Option<CacheIndex>, CacheError> {
@@ -294,6 +334,8 @@ impl AuditCache {
 
     /// Saves the audit's progress. It is durable when this returns.
     pub(super) fn save(&mut self, auditor: &Auditor, reading: &ReadPosition) -> io::Result<()> {
+        // A save that fails halfway leaves `mark` ahead of the head file.
+        self.saved = None;
         self.disk.create_dir_all(&self.folder)?;
         let journal = self.disk.open(&self.folder.join("journal"), Open::ReadWrite)?;
         self.disk.sync_dir(&self.folder)?;
@@ -325,6 +367,7 @@ impl AuditCache {
         let json = serde_json::to_vec(&file).map_err(io::Error::other)?;
         self.disk.replace(&self.folder.join("audit"), &[self.sum_line(&json).as_bytes(), &json].concat())?;
         self.slot = slot;
+        self.saved = Some(SavedHead::new(&head, auditor.state()));
         Ok(())
     }
 }

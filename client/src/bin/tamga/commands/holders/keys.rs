@@ -2,7 +2,7 @@
 
 use super::NAME;
 use super::args::{HolderArgs, HolderRequestArgs};
-use super::session::audit_as_holder;
+use super::audit::HolderAudit;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, library_error, usage_error, write_error};
 use crate::support::files::write_file;
@@ -85,12 +85,8 @@ pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk
     let folder = &arguments.folder;
     let keys = HolderKeys::read(&**disk, folder, &arguments.passphrase.source()).map_err(library_error)?;
     let source = open_source(&arguments.place.source, disk)?;
-    let state = audit_as_holder(
-        &VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?,
-        (folder, &keys),
-        disk,
-        output,
-    )?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let state = HolderAudit::new(folder, &keys, disk).run(&opened, output)?;
     if state.seal(Stage::Archive).is_none() {
         return Err(usage_error!(
             "cli.key_still_needed",

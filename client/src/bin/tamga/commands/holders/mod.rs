@@ -4,7 +4,8 @@
 //! | module | commands |
 //! |---|---|
 //! | `keys` | `new`, `request`, `destroy` |
-//! | `session` | audits the ledger and fetches shares, for the commands below |
+//! | `audit` | the holder's audit and its cache |
+//! | `session` | follows the ledger and fetches shares, for the commands below |
 //! | `shares` | `test`, `verify`, `complain` |
 //! | `release` | `release` |
 //! | `status` | `status` |
@@ -12,6 +13,7 @@
 //! | `parts` | all commands for rules versions 1 to 3 |
 
 pub(super) mod args;
+mod audit;
 mod keys;
 mod parts;
 mod release;

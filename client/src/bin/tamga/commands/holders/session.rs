@@ -1,68 +1,27 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
-use super::NAME;
 use super::args::HolderArgs;
-use crate::support::audit::report_failed_audit;
-use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
+use super::audit::HolderAudit;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::require_shares;
 use crate::support::output::{Output, advance};
 use crate::support::sender::NodeClient;
 use crate::support::source::{open_source, scratch_space};
 use crate::support::verdict::ReportedVerdict;
-use std::io::ErrorKind;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::author::RecordBuilder;
 use tamga_client::device::WantedShare;
-use tamga_client::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
+use tamga_client::holder::{Holder, HolderKeys, read_proofs};
 use tamga_client::source::{LedgerFiles, Source};
-use tamga_client::verify::{AuditCache, VerifiedSource, audit_with_cache};
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
-use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 
 /// How often a waiting holder asks for a new checkpoint.
 pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
-/// The name of the audit cache's subfolder inside the holder's folder.
-const AUDIT_CACHE: &str = "audit";
-
-/// Audits the ledger. Resumes from the audit cache in the holder's folder if the cache was written with this holder's
-/// keys.
-pub(super) fn audit_as_holder(
-    opened: &VerifiedSource<'_>,
-    (folder, keys): (&Path, &HolderKeys),
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<State, Failure> {
-    require_shares(opened)?;
-    let cache = folder.join(AUDIT_CACHE);
-    disk.create_dir_all(&cache).map_err(|error| write_error(&cache, error))?;
-    let _lock = match disk.lock(&cache.join("lock")) {
-        Err(error) if error.kind() == ErrorKind::WouldBlock => {
-            return Err(library_error(ShareHolderError::InUse(folder.to_owned())));
-        }
-        lock => lock.ok(),
-    };
-    let cache = AuditCache::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE));
-    // A release depends only on public records, so a holder has no reason to read who voted.
-    let mut cache = cache.without_bodies().at(SystemClock.now_ms());
-    let bar = output.progress("auditing entries");
-    let audited = audit_with_cache(opened, &mut cache, |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
-    let audited = audited?;
-    if let Some(why) = &audited.memory_unused {
-        output.print_notice(&output.language().translate_error(why));
-    }
-    if audited.report.ok {
-        return Ok(audited.state);
-    }
-    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    Err(report_failed_audit(NAME, checkpoint, audited.report, output.language(), output))
-}
 
 /// A holder with its connection to the ledger.
 pub(super) struct HolderSession<'a> {
@@ -75,17 +34,13 @@ pub(super) struct HolderSession<'a> {
     /// The checkpoint that `state` was last found to match, as the source serves it.
     audited_note: Vec<u8>,
     arguments: &'a HolderArgs,
-    disk: &'a Arc<dyn Disk>,
+    audit: HolderAudit,
     output: &'a Output,
 }
 
 impl<'a> HolderSession<'a> {
     /// Unlocks the holder's keys and audits the ledger.
-    pub(super) fn open(
-        arguments: &'a HolderArgs,
-        disk: &'a Arc<dyn Disk>,
-        output: &'a Output,
-    ) -> Result<Self, Failure> {
+    pub(super) fn open(arguments: &'a HolderArgs, disk: &Arc<dyn Disk>, output: &'a Output) -> Result<Self, Failure> {
         let unlock = || HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source());
         Self::with_keys(|| unlock().map_err(library_error), arguments, disk, output)
     }
@@ -94,7 +49,7 @@ impl<'a> HolderSession<'a> {
     pub(super) fn with_keys(
         unlock: impl FnOnce() -> Result<HolderKeys, Failure>,
         arguments: &'a HolderArgs,
-        disk: &'a Arc<dyn Disk>,
+        disk: &Arc<dyn Disk>,
         output: &'a Output,
     ) -> Result<Self, Failure> {
         let election = arguments.place.pinned.genesis;
@@ -102,13 +57,14 @@ impl<'a> HolderSession<'a> {
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_shares(&opened)?;
         let keys = unlock()?;
-        let state = audit_as_holder(&opened, (&arguments.folder, &keys), disk, output)?;
+        let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);
+        let state = audit.run(&opened, output)?;
         let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let audited_note = opened.checkpoint.note().to_string().into_bytes();
         drop(opened);
         let builder = RecordBuilder::new(election, Arc::new(OsEntropy));
-        Ok(Self { holder, builder, state, sender, source, audited_note, arguments, disk, output })
+        Ok(Self { holder, builder, state, sender, source, audited_note, arguments, audit, output })
     }
 
     /// Audits the entries that were published since the last call, and checks the shares that the holder has not
@@ -125,8 +81,7 @@ impl<'a> HolderSession<'a> {
             return Ok(());
         }
         if opened.size() > self.state.size() {
-            self.state =
-                audit_as_holder(&opened, (&self.arguments.folder, self.holder.keys()), self.disk, self.output)?;
+            self.state = self.audit.resume(&self.state, &opened, self.output)?;
         }
         self.audited_note = opened.checkpoint.note().to_string().into_bytes();
         let wanted = self.holder.wanted(&self.state);

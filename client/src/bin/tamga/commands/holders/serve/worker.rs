@@ -1,8 +1,9 @@
 //! Follows the ledger for one holder, and carries out the orders from their page.
 
 use super::super::args::HolderArgs;
+use super::super::audit::HolderAudit;
 use super::super::release::{Question, describe_round, run_rounds};
-use super::super::session::{HolderSession, audit_as_holder};
+use super::super::session::HolderSession;
 use super::super::shares::ShareReport;
 use super::{HolderStage, Order, View};
 use crate::support::error::{CliResult, Failure, library_error};
@@ -117,7 +118,7 @@ impl Worker {
         loop {
             let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
             if audited.replace(opened.size()) != Some(opened.size()) {
-                let state = audit_as_holder(&opened, (&self.arguments.folder, keys), &self.disk, &self.output)?;
+                let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.output)?;
                 let mut view = lock(&self.view);
                 view.is_rehearsal = opened.trust.election().real != 1;
                 view.outage = None;
