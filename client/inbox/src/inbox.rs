@@ -135,9 +135,6 @@ impl Inbox {
         if let Some(name) = files.keys().find(|name| leaves_folder(name) || Path::new(name).has_root()) {
             return Err(InboxError::OutsideFolder { file: name.clone() });
         }
-        for name in [CONTACTS_FOLDER, IMAGES_FOLDER, INCOMING_FOLDER] {
-            disk.create_dir_all(&folder.join(name))?;
-        }
         for (name, text) in files {
             let path = folder.join(ELECTION_FOLDER).join(name);
             disk.create_dir_all(path.parent().unwrap_or(folder))?;
@@ -165,6 +162,10 @@ impl Inbox {
         let (source, main) = DefinitionFolder::from_main_file(disk, &folder.join(ELECTION_FOLDER).join(MAIN_FILE));
         let election = Election::new(ElectionPlan::read(&source, &main)?);
         let journal = Journal::open(disk, folder)?;
+        // Many backup and archive programs leave out empty folders.
+        for name in [CONTACTS_FOLDER, IMAGES_FOLDER, INCOMING_FOLDER] {
+            disk.create_dir_all(&folder.join(name))?;
+        }
         let folder = folder.to_owned();
         let shared = OpenFolder { platform, folder, election, url: Mutex::new(url), journal, state: Mutex::default() };
         let inbox = Self(Arc::new(shared));

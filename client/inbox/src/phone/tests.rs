@@ -99,6 +99,22 @@ async fn delivered_copy_survives_a_power_cut_at_any_moment_and_has_no_metadata()
 }
 
 #[tokio::test]
+async fn inbox_restored_without_its_empty_folders_accepts_uploads() {
+    let original = Fixture::new();
+    let disk = SimDisk::new(2);
+    let platform = Platform { disk: Arc::new(disk.clone()), ..original.inbox.platform().clone() };
+    for file in original.disk.files_below(Path::new(FOLDER)) {
+        platform.disk.create_dir_all(file.parent().unwrap()).unwrap();
+        platform.disk.replace(&file, &original.inbox.disk().read(&file, 1 << 20).unwrap()).unwrap();
+    }
+    let inbox = Inbox::open(platform, Path::new(FOLDER)).unwrap();
+    inbox.remove_unfinished_uploads().unwrap();
+    let restored = Fixture { disk, routes: router(&inbox, None), inbox, ..original };
+    assert_eq!(restored.upload(restored.build_upload(&json!({}), &[&build_jpeg(b"", b"a")])).await, StatusCode::OK);
+    assert_eq!(restored.count_files(), 1);
+}
+
+#[tokio::test]
 async fn repeated_upload_is_confirmed_and_stores_nothing_more() {
     let fixture = Fixture::new();
     for pixels in [b"a", b"a", b"b"] {
