@@ -46,6 +46,8 @@ const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "
 const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
 page.setDefaultTimeout(60000);
 await page.goto(address);
+const isWindows = startArguments.length === 0;
+assert.equal(await page.locator("#practice").count(), isWindows ? 0 : 1, "only Linux can run the practice election");
 const home = new URL("/ru", address).href;
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 

@@ -70,10 +70,13 @@ fn render_start(language: Language, form: &FormData) -> Response {
                 p { (language.say("For commissions, organisations, holders and the registry. You need your invitation.")) }
                 button.quiet #office { (language.say("Set up this machine")) }
             }
-            form.task method="post" action=(url(language, "/practice")) {
-                h2 { (language.say("Try a practice election")) }
-                p { (language.say("A small election on this computer, in which you can play every role.")) }
-                button.quiet #practice { (language.say("Start the practice election")) }
+            // The practice election starts nodes, which do not run on Windows.
+            @if !cfg!(windows) {
+                form.task method="post" action=(url(language, "/practice")) {
+                    h2 { (language.say("Try a practice election")) }
+                    p { (language.say("A small election on this computer, in which you can play every role.")) }
+                    button.quiet #practice { (language.say("Start the practice election")) }
+                }
             }
             form.task method="post" action=(url(language, "/verify")) enctype="multipart/form-data" {
                 h2 { (language.say("Verify a file")) }
