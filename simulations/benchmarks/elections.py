@@ -1,18 +1,21 @@
-"""Runs the two national elections, and measures what happens to their ledgers afterwards."""
+"""Runs the two elections, and measures what happens to their ledgers afterwards."""
 
 import re
 from pathlib import Path
 
 from .bench import Bench, Command, Figures, log, measure_folder
-from .day import Day, start_day
+from .day import LANGUAGES, Day, start_day
 from .readers import HOME_PAGE
-from .web import Turns, compare_with_nginx, list_station_pages
+from .web import Turns, compare_with_nginx, list_station_pages, run_wrk
 
 READERS = 100
+# Voters cost the same in both elections, so the presidential one keeps every station but only a tenth of the voters.
+SIZES: dict[str, Command] = {"parliament": ["--scale", 1], "president": ["--scale", 0.1, "--all-stations"]}
+TABLES = [f"/{language}/tables/stations.{suffix}" for language in LANGUAGES for suffix in ("csv", "xlsx")]
 
 
 def list_options(bench: Bench, election: str) -> Command:
-    size: Command = ["--scale", 0.0005, "--readers", 2] if bench.is_quick else ["--scale", 1, "--readers", READERS]
+    size: Command = ["--scale", 0.0005, "--readers", 2] if bench.is_quick else [*SIZES[election], "--readers", READERS]
     return ["--election", election, *size]
 
 
@@ -39,6 +42,8 @@ def measure_parliament(bench: Bench) -> Figures:
         turns = Turns(1, 1) if bench.is_quick else Turns(3, 3)
         targets = {"home page": [HOME_PAGE], "station pages": list_station_pages(report["stations"])}
         pages = [compare_with_nginx(bench, node, name, paths, turns) for name, paths in targets.items()]
+        # The day's readers rarely ask for the largest tables, which take the most memory to build.
+        run_wrk(bench, node.read_address("public"), TABLES, seconds=2 * turns.count * turns.seconds)
         memory = read_peak_memory(day)
         # When interrupted, a serving simulation exits with the election's own code.
         day.child.stop()

@@ -72,7 +72,7 @@ PARTS = {
         ["etcd"],
         run_program(
             "speed",
-            full="--in-flight 0 --rates 0 --rounds 1 --kills 15 --entries 2000000",
+            full="--in-flight 0 --rates 0 --rounds 1 --kills 15 --entries 1650000",
             quick="--in-flight 0 --rates 0 --rounds 1 --kills 1 --entries 500",
         ),
     ),
@@ -112,5 +112,5 @@ PARTS = {
         ["wrk", "nginx", "time"],
         measure_parliament,
     ),
-    "president": Part("both rounds of a national election", 40, [*DAY, "tamga"], ["time"], measure_president),
+    "president": Part("two rounds, with a tenth of the voters", 10, [*DAY, "tamga"], ["time"], measure_president),
 }

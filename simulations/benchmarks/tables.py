@@ -99,7 +99,7 @@ def format_elections(parliament: Figures, president: Figures) -> str:
         }
 
     rounds = [format_round(one) for one in parliament["rounds"] + president["rounds"]]
-    headings = ["quantity", "parliament", "president", "second round"][: 1 + len(rounds)]
+    headings = ["quantity", "parliament", "president, a tenth", "its second round"][: 1 + len(rounds)]
     return format_table(headings, [[name, *(one[name] for one in rounds)] for name in rounds[0]])
 
 

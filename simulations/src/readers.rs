@@ -85,6 +85,9 @@ fn pick_path(day: &Day, request: u64) -> String {
     let language = ["ky", "ru", "en"][draw("reader's language", 3) as usize];
     // Stay well behind the newest entries, which no checkpoint may cover yet.
     let tiles = (day.measures.admitted.get() / TILE_WIDTH / 4).min(SHORT_TILE_INDEX_MAX + 1);
+    // A node spends up to half a core on rebuilding tables. If every node did so all day, on the cores that they share
+    // here, the run would measure little else. One request in a thousand is therefore for a table.
+    let wants_table = draw("reader's table", 100) == 0;
     match draw("reader's request", 20) {
         0..5 => format!("/{language}/"),
         5..8 => {
@@ -92,8 +95,9 @@ fn pick_path(day: &Day, request: u64) -> String {
             format!("/{language}/constituencies/{number}")
         }
         8..12 => format!("/{language}/stations/{}", 1 + draw("reader's station", world.desks.len() as u64)),
-        12 => format!("/{language}/tables/stations.xlsx"),
-        13 => format!("/{language}/tables/stations.csv"),
+        12 if wants_table => format!("/{language}/tables/stations.xlsx"),
+        13 if wants_table => format!("/{language}/tables/stations.csv"),
+        12 | 13 => format!("/{language}/results"),
         14 => "/api/v1/results".to_owned(),
         15 => "/api/v1/turnout".to_owned(),
         16 if tiles > 0 => format!("/tile/0/{:03}", draw("reader's tile", tiles)),
