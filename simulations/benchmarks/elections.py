@@ -1,4 +1,4 @@
-"""Runs the two elections, and measures what happens to their ledgers afterwards."""
+"""Runs the two national elections, and measures what happens to their ledgers afterwards."""
 
 import re
 from pathlib import Path
@@ -9,13 +9,11 @@ from .readers import HOME_PAGE
 from .web import Turns, compare_with_nginx, list_station_pages, run_wrk
 
 READERS = 100
-# Voters cost the same in both elections, so the presidential one keeps every station but only a tenth of the voters.
-SIZES: dict[str, Command] = {"parliament": ["--scale", 1], "president": ["--scale", 0.1, "--all-stations"]}
 TABLES = [f"/{language}/tables/stations.{suffix}" for language in LANGUAGES for suffix in ("csv", "xlsx")]
 
 
 def list_options(bench: Bench, election: str) -> Command:
-    size: Command = ["--scale", 0.0005, "--readers", 2] if bench.is_quick else [*SIZES[election], "--readers", READERS]
+    size: Command = ["--scale", 0.0005, "--readers", 2] if bench.is_quick else ["--scale", 1, "--readers", READERS]
     return ["--election", election, *size]
 
 

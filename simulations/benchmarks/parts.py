@@ -107,10 +107,12 @@ PARTS = {
     ),
     "parliament": Part(
         "a national election; then its pages, a court's audit and a mirror",
-        40,
+        60,
         [*DAY, "tamga"],
         ["wrk", "nginx", "time"],
         measure_parliament,
     ),
-    "president": Part("two rounds, with a tenth of the voters", 10, [*DAY, "tamga"], ["time"], measure_president),
+    "president": Part("both rounds of a national election", 60, [*DAY, "tamga"], ["time"], measure_president),
 }
+# The tables are written without these parts if they have no result.
+OPTIONAL_PARTS = ["president"]

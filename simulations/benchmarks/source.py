@@ -1,7 +1,8 @@
 """Identifies the code that is measured.
 
-Markdown files and the stored results are not code. Committing one part's result, or the page, therefore does not
-invalidate the other parts.
+Markdown files, these scripts and their stored results are not part of the measured programs. Committing one part's
+result, the page or a fix to a script therefore invalidates neither the build nor the other parts. After changing a
+part's method, run that part again.
 """
 
 import hashlib
@@ -10,7 +11,8 @@ from pathlib import Path
 
 from .bench import BenchmarkError, RefusalError
 
-RESULTS = "simulations/benchmarks/results"
+SCRIPTS = "simulations/benchmarks"
+RESULTS = f"{SCRIPTS}/results"
 
 
 def run_git(root: Path, *arguments: str) -> str:
@@ -20,8 +22,12 @@ def run_git(root: Path, *arguments: str) -> str:
     return done.stdout
 
 
-def is_code(path: str) -> bool:
+def affects_figures(path: str) -> bool:
     return not path.endswith(".md") and not path.startswith(f"{RESULTS}/")
+
+
+def is_code(path: str) -> bool:
+    return affects_figures(path) and not path.startswith(f"{SCRIPTS}/")
 
 
 def read_commit(root: Path) -> str:
@@ -36,8 +42,8 @@ def hash_code(root: Path, commit: str) -> str:
 
 
 def require_clean(root: Path) -> None:
-    """Refuses if any code differs from the commit, because the figures would be published under its name."""
+    """Refuses if code or a script differs from the commit, because the figures would be published under its name."""
     entries = run_git(root, "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all").split("\0")
-    changed = [entry[3:] for entry in entries if entry and is_code(entry[3:])]
+    changed = [entry[3:] for entry in entries if entry and affects_figures(entry[3:])]
     if changed:
         raise RefusalError(f"Uncommitted changes: {', '.join(changed[:5])}. Commit them, or pass --trial.")

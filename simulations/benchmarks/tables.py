@@ -99,7 +99,7 @@ def format_elections(parliament: Figures, president: Figures) -> str:
         }
 
     rounds = [format_round(one) for one in parliament["rounds"] + president["rounds"]]
-    headings = ["quantity", "parliament", "president, a tenth", "its second round"][: 1 + len(rounds)]
+    headings = ["quantity", "parliament", "president", "second round"][: 1 + len(rounds)]
     return format_table(headings, [[name, *(one[name] for one in rounds)] for name in rounds[0]])
 
 
@@ -238,8 +238,13 @@ def format_jobs(commands: Figures, documents: Figures, inbox: Figures, parliamen
     return f"{format_table(['job', 'time', 'peak memory'], rows)}\n\n{delay}"
 
 
+def collect_figures(results: Results) -> dict[str, Figures]:
+    """Returns the figures by part. A presidential election that was not measured has no rounds."""
+    return {"president": {"rounds": []}, **{part: result["figures"] for part, result in results.items()}}
+
+
 def format_headline(results: Results) -> str:
-    figures = {part: result["figures"] for part, result in results.items()}
+    figures = collect_figures(results)
     machine = next(iter(results.values()))["machine"]
     verdicts = figures["verdicts"]
     latency = verdicts["quiet"]["verdict_ms"]
@@ -292,11 +297,12 @@ def list_parts(table: str) -> list[str]:
 
 def format_tables(results: Results, is_complete: bool) -> dict[str, str]:
     """Returns the tables whose parts are among the results. Only a complete set has a machine and a headline."""
+    figures = collect_figures(results)
     tables = {}
     try:
         for name, format_one in TABLES.items():
-            if all(part in results for part in list_parts(name)):
-                tables[name] = format_one(*(results[part]["figures"] for part in list_parts(name)))
+            if all(part in figures for part in list_parts(name)):
+                tables[name] = format_one(*(figures[part] for part in list_parts(name)))
         if is_complete:
             tables |= {"machine": format_machine(results), "headline": format_headline(results)}
     except KeyError as error:

@@ -202,6 +202,13 @@ class WritingTest(RepositoryTest):
         self.store("president", is_trial=True)
         self.assert_nothing_is_written(["--write"], 3, "no result yet: outage president")
 
+    def test_presidential_election_may_be_missing_but_may_not_come_from_other_code(self) -> None:
+        self.store("president", code="other")
+        self.assert_nothing_is_written(["--write"], 3, "Run them again: president")
+        (self.results / "president.json").unlink()
+        self.assertTrue(self.run_command("--write")["written"])
+        self.assertIn("| quantity | parliament |\n", self.read_pages())
+
     def test_damaged_result_is_named(self) -> None:
         for text in ("{", "[]", "{}"):
             (self.results / "outage.json").write_text(text)
@@ -242,6 +249,13 @@ class RunningTest(RepositoryTest):
         report = self.run_command("inbox")
         self.assertEqual((report["exit_code"], report["written"]), (0, False))
         self.assert_nothing_is_written(["--write"], 3, "with other code than `inbox`")
+
+    def test_changed_script_needs_a_commit_but_no_new_build(self) -> None:
+        script = f"{source.SCRIPTS}/new.py"
+        (self.root / script).write_text("changed")
+        self.assert_nothing_is_written(["inbox"], 3, f"Uncommitted changes: {script}.")
+        self.commit(script, "changed")
+        self.assertTrue(self.run_command("inbox")["written"])
 
     def test_changed_or_untracked_code_is_refused(self) -> None:
         (self.root / "new.rs").write_text("untracked")
