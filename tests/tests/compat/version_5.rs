@@ -109,8 +109,7 @@ async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
     site.check_nodes(&["node"]).await;
     check_commands(&site).await;
 
-    // Git does not store empty folders.
-    fs::create_dir(site.path("inbox/incoming")).unwrap();
+    // Git does not store empty folders, so the inbox has to create `incoming/` again.
     let address = "127.58.0.1:24030";
     site.serve(&format!("inbox start inbox --listen {address}"), address).await;
     let mut coordinator = Pages { address: address.parse().unwrap(), cookie: String::new() };
