@@ -71,11 +71,12 @@ run_isolated() { # run_isolated [NAME=VALUE…] COMMAND…
 }
 
 compile() {
-    local build=(cargo build --release --frozen --jobs "${CARGO_BUILD_JOBS:-default}" --bins --package tamga-client)
+    local build=(cargo build --frozen --jobs "${CARGO_BUILD_JOBS:-default}" --bins --package tamga-client)
     # The standard library for Windows is always compiled, so that the result does not depend on the installed targets.
-    run_isolated RUSTC_BOOTSTRAP=1 __CARGO_TESTS_ONLY_SRC_ROOT="$library" "${build[@]}" --target "$windows" -Zbuild-std
-    run_isolated "${build[@]}" --package tamga-node --package tamga-planted
-    cp "target/$windows/release/tamga.exe" target/release/
+    run_isolated RUSTC_BOOTSTRAP=1 __CARGO_TESTS_ONLY_SRC_ROOT="$library" "${build[@]}" --profile windows \
+        --target "$windows" -Zbuild-std
+    run_isolated "${build[@]}" --release --package tamga-node --package tamga-planted
+    cp "target/$windows/windows/tamga.exe" target/release/
 }
 
 if [ -z "$prebuilt" ]; then
