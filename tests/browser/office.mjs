@@ -178,11 +178,12 @@ async function vote({ central, university, lenin, alay, holders }) {
     const device = async (path, body) => (await fetch(`${station.pages.origin}/device/v1/${path}`,
       { method: "POST", headers: { authorization: `Bearer ${token}`, "content-type": "application/json" }, body: JSON.stringify(body) })).text();
     for (let voter = 0; voter < sum(votesAt(index)); voter += 1) {
-      let answer = "";
-      for (let tries = 0; tries < 10 && !/"(ballot|still-due)"/.test(answer); tries += 1) {
-        answer = await device("identify", { personal_number: personalNumber(station.number, voter), method: "fingerprint" });
+      const request = { personal_number: personalNumber(station.number, voter), method: "fingerprint" };
+      let response = { ballot: false, answer: "" };
+      for (let tries = 0; tries < 10 && !response.ballot; tries += 1) {
+        response = JSON.parse(await device("identify", request));
       }
-      expect(/"(ballot|still-due)"/.test(answer), `station ${station.number}: ${answer}`);
+      expect(response.ballot, `station ${station.number}: ${response.answer}`);
       await device("ballot", { handed_out: true });
     }
   }));
