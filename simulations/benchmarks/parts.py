@@ -112,7 +112,7 @@ PARTS = {
         ["wrk", "nginx", "time"],
         measure_parliament,
     ),
-    "president": Part("both rounds of a national election", 60, [*DAY, "tamga"], ["time"], measure_president),
+    "president": Part("both rounds of a national election", 80, [*DAY, "tamga"], ["time"], measure_president),
 }
 # The tables are written without these parts if they have no result.
 OPTIONAL_PARTS = ["president"]
