@@ -69,7 +69,8 @@ impl<'a> Evidence<'a> {
     pub(super) fn new(console: &Console, item: &'a QueueItem) -> Self {
         let keys: BTreeMap<StationKey, bool> =
             item.set.drafts().iter().flat_map(|draft| list_station_keys(draft.record())).collect();
-        let appointments = if keys.is_empty() { None } else { read_appointments(console) };
+        // After a read error, the page warns that the names have not been compared.
+        let appointments = if keys.is_empty() { None } else { read_appointments(console).ok().flatten() };
         let mut unexplained = keys;
         let mut explained = BTreeSet::new();
         let mut forms = Vec::new();
@@ -149,24 +150,36 @@ fn sample_secret(console: &Console) -> &[u8; 32] {
     console.signer.sample_secret.get_or_init(|| {
         let plan = &console.plan;
         let path = plan.folder.join(SECRET_FILE);
-        plan.disk.read(&path, 32).ok().and_then(|bytes| bytes.try_into().ok()).unwrap_or_else(|| {
+        let stored = read_if_present(console, SECRET_FILE, 32);
+        let is_readable = stored.is_ok();
+        stored.ok().flatten().and_then(|bytes| bytes.try_into().ok()).unwrap_or_else(|| {
             let secret: [u8; 32] = random_bytes(&*plan.entropy);
-            // The folder reports a failure. The secret still works until the console stops.
-            let _ = plan.disk.replace(&path, &secret);
+            if is_readable {
+                // The folder reports a failure. The secret still works until the console stops.
+                let _ = plan.disk.replace(&path, &secret);
+            }
             secret
         })
     })
 }
 
-/// Reads this console's own copy of the appointments, if it has one.
-pub(super) fn read_appointments(console: &Console) -> Option<MemberTable> {
-    let bytes = console.plan.disk.read(&console.plan.folder.join(APPOINTMENTS_FILE), APPOINTMENTS_BYTES_MAX).ok()?;
-    serde_json::from_slice(&bytes).ok()
+/// Reads a file in the console's folder. A read error must not pass for a missing file, which callers overwrite.
+fn read_if_present(console: &Console, name: &str, bytes_max: u64) -> io::Result<Option<Vec<u8>>> {
+    match console.plan.disk.read(&console.plan.folder.join(name), bytes_max) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// Reads this console's own copy of the appointments. A damaged copy counts as none, so that an import can replace it.
+pub(super) fn read_appointments(console: &Console) -> io::Result<Option<MemberTable>> {
+    let bytes = read_if_present(console, APPOINTMENTS_FILE, APPOINTMENTS_BYTES_MAX)?;
+    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
 }
 
 /// Replaces the appointments of the stations that `table` lists.
 pub(super) fn import_appointments(console: &Console, table: MemberTable) -> io::Result<()> {
-    let mut merged = read_appointments(console).unwrap_or_default();
+    let mut merged = read_appointments(console)?.unwrap_or_default();
     merged.0.extend(table.0);
     console.plan.disk.replace(&console.plan.folder.join(APPOINTMENTS_FILE), &serde_json::to_vec(&merged)?)
 }

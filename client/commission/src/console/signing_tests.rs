@@ -1,9 +1,9 @@
 //! Tests the evidence for a second signer, refusals, and the choice of signers' keys.
 
 use super::cosigners::address_drafts;
-use super::evidence::{Evidence, import_appointments};
+use super::evidence::{Evidence, import_appointments, read_appointments};
 use super::queue::QueueItem;
-use super::tests::{draft_annulment, open_console, plan_with_seats, signed_item};
+use super::tests::{draft_annulment, open_console, open_console_on, plan_with_seats, signed_item};
 use super::{Console, courier, relay};
 use crate::service::{MemberTable, Role};
 use std::collections::BTreeSet;
@@ -15,7 +15,9 @@ use tamga_ledger::ids::{Digest, KeyId};
 use tamga_ledger::kinds::{ActEffect, HolderClass, Issuer, KeyRegistration, LegalAct, Stage};
 use tamga_ledger::letter::Letter;
 use tamga_ledger::record::Scope;
+use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_platform::failing_disk::{FailingDisk, Operation};
 use tamga_station::StationCard;
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentRequest, RequestedMember, Seat};
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
@@ -73,6 +75,33 @@ fn sample_depends_on_the_signers_secret_and_survives_a_restart() {
     let console = open_console(folder.path(), &world).unwrap();
     assert_eq!(sample(&console, &item), drawn);
     assert_eq!(sample(&console, &enrolment(&world, 2)), BTreeSet::from([1, 2]));
+}
+
+#[test]
+fn read_error_overwrites_neither_the_appointments_nor_the_sample_secret() {
+    let world = World::defined_4(&Plan4::new());
+    let item = enrolment(&world, 60);
+    let table =
+        |station: u32| MemberTable::read(format!("station,name,role\n{station},Asan Asanov,chair\n").as_bytes());
+    let (console, folder) = open(&world);
+    let drawn = sample(&console, &item);
+    drop(console);
+
+    let open_failing = |name: &'static str| {
+        let disk = FailingDisk::with_hook(OsDisk, move |operation, path| match operation {
+            Operation::OpenToRead if path.ends_with(name) => Err(std::io::Error::other("read error")),
+            _ => Ok(()),
+        });
+        open_console_on(Arc::new(disk), folder.path(), &world).unwrap()
+    };
+    let reopen = || open_console(folder.path(), &world).unwrap();
+    assert_eq!(sample(&open_failing("sample.secret"), &item).len(), drawn.len());
+    assert_eq!(sample(&reopen(), &item), drawn);
+
+    import_appointments(&reopen(), table(1).unwrap()).unwrap();
+    assert!(import_appointments(&open_failing("appointments.json"), table(2).unwrap()).is_err());
+    import_appointments(&reopen(), table(2).unwrap()).unwrap();
+    assert_eq!(read_appointments(&reopen()).unwrap().unwrap().stations(), 2);
 }
 
 #[test]

@@ -15,7 +15,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::OsDisk;
+use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, protocol_4};
 use tamga_test_election::{World, key, public, record_key, unit};
@@ -23,6 +23,10 @@ use tamga_verify::source::DirectorySource;
 use tamga_words::Language;
 
 pub(super) fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Console>> {
+    open_console_on(Arc::new(OsDisk), folder, world)
+}
+
+pub(super) fn open_console_on(disk: Arc<dyn Disk>, folder: &Path, world: &World) -> io::Result<Arc<Console>> {
     let console = Console::open(ConsolePlan {
         election: world.state.election_id(),
         source: Box::new(DirectorySource::new(Arc::new(OsDisk), folder)),
@@ -30,7 +34,7 @@ pub(super) fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Conso
         service: None,
         keys: Vec::new(),
         folder: folder.to_owned(),
-        disk: Arc::new(OsDisk),
+        disk,
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
         blocking: Arc::new(Inline),

@@ -239,7 +239,9 @@ fn render_appointments(page: &Page, form: &FormData, remarks: &[String]) -> Resp
                  Take the table from the published decisions, not from whoever asks you to sign."
             ))
         }
-        @if let Some(table) = read_appointments(&page.console) {
+        @let appointments = read_appointments(&page.console);
+        @if let Err(error) = &appointments { p.notice.bad { (language.translate_error(error)) } }
+        @if let Ok(Some(table)) = appointments {
             p.notice id="appointed" {
                 (say!(
                     language,
