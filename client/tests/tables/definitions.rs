@@ -65,6 +65,8 @@ fn the_limit_on_stations_holds_for_single_entries() {
 
 #[test]
 fn a_windows_path_in_double_quotes_gives_one_error_with_advice() {
-    let found = problems(&format!("{SMALL}\n[decree2]\nfile = \"C:\\Users\\cec\\decree.pdf\"\n"));
-    assert!(found.total == 1 && found.list[0].what.contains("single quotation marks"), "{found}");
+    for path in [r"C:\Users\cec\decree.pdf", r"D:\uad\xerox\2027\указ.pdf", r"C:\Указы\1.pdf"] {
+        let found = problems(&format!("{SMALL}\n[decree2]\nfile = \"{path}\"\n"));
+        assert!(found.total == 1 && found.list[0].what.contains("single quotation marks"), "{found}");
+    }
 }

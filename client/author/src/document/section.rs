@@ -37,6 +37,19 @@ pub struct WithSpan<T> {
     pub span: Range<usize>,
 }
 
+/// Returns whether `text` ends with a backslash, or part-way through a hexadecimal escape such as `\u00e9`.
+fn ends_inside_escape(text: &str) -> bool {
+    let digits = text.bytes().rev().take(8).take_while(u8::is_ascii_hexdigit).count();
+    let digits_needed = match text.as_bytes()[..text.len() - digits] {
+        [.., b'\\'] => 1,
+        [.., b'\\', b'x'] => 2,
+        [.., b'\\', b'u'] => 4,
+        [.., b'\\', b'U'] => 8,
+        _ => 0,
+    };
+    digits < digits_needed
+}
+
 impl<'t> Document<'t> {
     /// Creates a TOML document. `name` is the file name shown in error messages.
     #[must_use]
@@ -73,7 +86,7 @@ impl<'t> Document<'t> {
         let mut path_line = 0;
         for error in errors {
             let span = error.span().unwrap_or_default();
-            if error.message().contains("escape") || error.message().contains("unicode") {
+            if self.text.get(..span.start).is_some_and(ends_inside_escape) {
                 // One path gives an error for nearly every backslash.
                 let line = self.lines.partition_point(|start| *start <= span.start);
                 if std::mem::replace(&mut path_line, line) != line {
