@@ -6,6 +6,7 @@ use crate::dataset::{
 use crate::error::AnalysisError;
 use std::collections::HashMap;
 use std::sync::Arc;
+use tamga_author::election::form_lines::{find_invalid_line, list_quantities};
 use tamga_author::protocols::{FaultKind, ProtocolRow, ProtocolTable};
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, Relation, Title};
@@ -13,8 +14,6 @@ use tamga_tables::read::{same, same_heading};
 
 /// The maximum number of constituencies in a table.
 const CONSTITUENCIES_MAX: usize = 2_000;
-/// The titles by which form lines are recognised, as rows of the form `quantity: title`.
-const KNOWN_LINES: &str = include_str!("../../data/known-lines.txt");
 
 /// The codes of the form lines from which turnout is computed. If a code is not specified, the line is identified by
 /// its title instead.
@@ -314,8 +313,11 @@ impl<'a> StationRows<'a> {
 
 impl Layout {
     fn new(form: &Form, table: &ProtocolTable, lines: TurnoutLines<'_>) -> Result<Self, AnalysisError> {
-        let mapped = || form.lines.iter().enumerate().filter(|(index, _)| table.has_line.get(*index) == Some(&true));
-        let by_title = |quantity| mapped().find(|(_, line)| counts_quantity(&line.title, quantity)).map(|(at, _)| at);
+        let is_mapped = |index: usize| table.has_line.get(index) == Some(&true);
+        let mapped = || form.lines.iter().enumerate().filter(|(index, _)| is_mapped(*index));
+        let by_title = |quantity: &str| {
+            mapped().find(|(_, line)| list_quantities(line).any(|name| name == quantity)).map(|(at, _)| at)
+        };
         let select = |code: Option<&str>, quantity| match code {
             None => Ok(by_title(quantity)),
             Some(code) => match mapped().find(|(_, line)| line.code == code) {
@@ -325,13 +327,13 @@ impl Layout {
         };
         let first =
             mapped().next().map(|(index, _)| index).filter(|index| *index == 0 && starts_with_roll(form, table));
-        let invalid = mapped().find(|(_, line)| line.title.en.to_lowercase().contains("invalid"));
+        let invalid = find_invalid_line(form, is_mapped);
         Ok(Self {
             lines: form.lines.len(),
             voters: select(lines.voters, "listed")?.or(first),
             local: by_title("admitted-own"),
             visitors: select(lines.visitors, "admitted-other")?,
-            invalid: invalid.map(|(index, _)| index).filter(|_| !table.has_invalid),
+            invalid: invalid.filter(|_| !table.has_invalid),
             checks_votes: form.relations.iter().map(checks_votes).collect(),
         })
     }
@@ -377,11 +379,4 @@ fn starts_with_roll(form: &Form, table: &ProtocolTable) -> bool {
 pub(crate) fn checks_votes(relation: &Relation) -> bool {
     let mut operands = relation.left.iter().chain(&relation.right).map(|term| Operand::parse(&term.line));
     relation.hard == 1 && operands.any(|operand| matches!(operand, Some(Operand::Valid | Operand::Candidates)))
-}
-
-/// Returns whether [`KNOWN_LINES`] lists `title` as the title of a form line that counts `quantity`.
-fn counts_quantity(title: &Title, quantity: &str) -> bool {
-    let titles = [&title.ky, &title.ru, &title.en].map(|title| same_heading(title));
-    let mut known = KNOWN_LINES.lines().filter_map(|row| row.split_once(": "));
-    known.any(|(name, title)| name == quantity && titles.contains(&same_heading(title)))
 }

@@ -28,6 +28,7 @@
 //! | `hours`, `instant` | converts local voting hours to UTC |
 //! | `numbers` | parses ranges such as `1-2492` |
 //! | `form` | [`FormFile`]: a protocol form with its control relations |
+//! | `form_lines` | works out what the lines of a form count |
 //! | `sources` | [`DefinitionSource`]: loads included files |
 //! | `shipped` | the built-in forms and elections |
 
@@ -38,6 +39,8 @@ mod extras;
 mod file;
 mod follows;
 mod form;
+#[doc(hidden)]
+pub mod form_lines;
 mod genesis_values;
 mod hours;
 pub mod import;

@@ -19,6 +19,7 @@ use super::stated_sums::StatedSums;
 use super::sums::Sums;
 use crate::document::Problems;
 use crate::election::FormFile;
+use crate::election::form_lines::find_ballot_lines;
 use cells::excerpt;
 use std::collections::HashMap;
 use std::io::{self, Read};
@@ -183,11 +184,7 @@ impl<'a> Checker<'a> {
                 broken: 0,
             });
         }
-        let disclosing = |invalid: bool| {
-            let is = |title: &str| title.to_lowercase().contains("invalid") == invalid;
-            form.form.lines.iter().position(|line| line.discloses == 1 && is(&line.title.en))
-        };
-        let ballot_lines = disclosing(true).zip(disclosing(false));
+        let ballot_lines = find_ballot_lines(&form.form);
         let report = CheckReport { relations, unused_columns: columns.unused(), ..CheckReport::default() };
         let seen = HashMap::new();
         let sums = Sums::default();

@@ -1,10 +1,6 @@
 //! Recognises the lines of a protocol form that the station can fill in itself.
-//!
-//! A form has codes, titles and relations, but nothing that says what a line counts, and forms in the ledger cannot
-//! change. A line is therefore recognised by its title in any of the three languages, so rewording one translation does
-//! no harm. A line whose titles have different meanings is not recognised. The known titles are in
-//! `client/data/known-lines.txt`.
 
+use tamga_author::election::form_lines::list_quantities;
 use tamga_ledger::kinds::FormLine;
 
 /// A quantity that a form line can hold and that the station already knows.
@@ -20,9 +16,6 @@ pub(crate) enum LineQuantity {
     /// this protocol line, but does not fill it in.
     CountedOther,
 }
-
-/// The titles of the protocol form lines that the station can fill in itself.
-const TITLES: &str = include_str!("../../../data/known-lines.txt");
 
 impl LineQuantity {
     /// Parses a quantity's name as it is written in `known-lines.txt`.
@@ -43,22 +36,9 @@ impl LineQuantity {
 /// Returns the quantity that a form line counts, judging by its title. Returns `None` if the title is not recognised in
 /// any language, or if its translations suggest different quantities.
 pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
-    let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| normalise_title(title));
-    let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));
-    let known = |title: &String| {
-        rows().find(|(_, known)| normalise_title(known) == *title).and_then(|(name, _)| LineQuantity::from_name(name))
-    };
-    let mut found = titles.iter().filter_map(known);
+    let mut found = list_quantities(line).filter_map(LineQuantity::from_name);
     let first = found.next()?;
     found.all(|other| other == first).then_some(first)
-}
-
-/// Normalises a title to lower-case words with single spaces, treating Russian ё as е.
-fn normalise_title(title: &str) -> String {
-    let one = |letter| if letter == '\u{451}' { '\u{435}' } else { letter };
-    let title: String = title.to_lowercase().chars().map(one).collect();
-    let words = title.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

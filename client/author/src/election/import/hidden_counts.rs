@@ -1,6 +1,7 @@
 //! Joins the rows of a unit that has ballots of several constituencies into one protocol. Not part of the API.
 
 use super::{RowFault, RowFaults, TypedProtocol};
+use crate::election::form_lines::is_titled;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{Definition, Visitors};
 use tamga_ledger::kinds::{Form, FormLine};
@@ -10,13 +11,10 @@ use tamga_ledger::record::UnitId;
 /// the protocol's first row. A protocol only commits to these counts, so they must never be printed.
 pub type HiddenCounts = BTreeMap<u64, Vec<(u32, Vec<u64>)>>;
 
-/// Returns the form line that counts the ballots of other constituencies in the boxes, if its English title says so.
+/// Returns the form line that counts the ballots of other constituencies in the boxes, if its title is a known one.
 #[must_use]
 pub fn find_other_ballots_line(form: &Form) -> Option<&FormLine> {
-    let mut lines = form.lines.iter().filter(|line| {
-        let title = line.title.en.to_lowercase();
-        title.contains("box") && title.contains("other constituenc")
-    });
+    let mut lines = form.lines.iter().filter(|line| is_titled(line, "counted-other"));
     let first = lines.next()?;
     lines.next().is_none().then_some(first)
 }
