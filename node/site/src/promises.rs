@@ -1,4 +1,4 @@
-//! The HTTP interfaces of commits 0c3142f, 79e1e5b and b40eb4a, which every later version must keep.
+//! The HTTP interfaces of the promised commits, which every later version must keep.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
@@ -18,6 +18,11 @@ fn http_interface_of_79e1e5b_is_still_documented() {
 #[test]
 fn the_http_interface_of_b40eb4a_is_still_documented() {
     assert_still_documented(include_str!("../../../tests/compat/http-b40eb4a.json"));
+}
+
+#[test]
+fn http_interface_of_4c3ac42_is_still_documented() {
+    assert_still_documented(include_str!("../../../tests/compat/http-4c3ac42.json"));
 }
 
 /// Asserts that the current OpenAPI document has every route, parameter and field of an earlier one, with the same
