@@ -138,7 +138,7 @@ fn presidential_result_shows_the_majority_threshold_and_no_constituency() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs NIST's schema in ../shared"]
+#[ignore = ".ci/run: needs outside data"]
 fn presidential_export_validates_against_the_nist_schema() {
     let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
     plan.extra.territories =

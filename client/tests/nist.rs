@@ -25,8 +25,8 @@ fn report(world: &World) -> Value {
 
 /// Finds the schema that NIST publishes, which is stored outside the repository.
 fn schema() -> PathBuf {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/nist");
-    let file = folder.join("NIST_V2_election_results_reporting.json");
+    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
+    let file = Path::new(&data).join("nist/NIST_V2_election_results_reporting.json");
     assert!(file.is_file(), "NIST's schema is missing: {}", file.display());
     file
 }
@@ -42,7 +42,7 @@ pub(crate) fn assert_valid(report: &Value) {
 }
 
 #[test]
-#[ignore = ".ci/run: needs NIST's schema in ../shared"]
+#[ignore = ".ci/run: needs outside data"]
 fn nist_export_validates_against_the_nist_schema() {
     let file = schema();
     let read = |file: &Path| -> Value { serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap() };

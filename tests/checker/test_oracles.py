@@ -1,10 +1,11 @@
 """Compares the paper audit's arithmetic with figures from Arlo and SHANGRLA, which are stored outside the repository.
 
-    python test_oracles.py
+    TAMGA_DATA=FOLDER python test_oracles.py
 """
 
 import json
 import math
+import os
 import unittest
 from fractions import Fraction
 from pathlib import Path
@@ -12,7 +13,7 @@ from typing import Any
 
 from tamga_check.paper_audit.method import MILLION, ONE, divide_up, to_ppm, update_risk
 
-ORACLES = Path(__file__).resolve().parents[3] / "shared/data/oracles"
+ORACLES = Path(os.environ["TAMGA_DATA"]) / "oracles"
 
 
 class OracleTest(unittest.TestCase):

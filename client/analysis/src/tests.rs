@@ -177,9 +177,10 @@ fn scattered_round_turnouts_are_detected_as_an_excess_of_whole_percentages() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the oracles in ../shared"]
+#[ignore = ".ci/run: needs outside data"]
 fn probability_of_a_whole_percentage_agrees_with_exact_fractions() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/data/oracles/integer-chance.csv");
+    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
+    let file = std::path::Path::new(&data).join("oracles/integer-chance.csv");
     let text = std::fs::read_to_string(file).unwrap();
     assert!(text.lines().count() > 1);
     for row in text.lines().skip(1) {

@@ -238,7 +238,7 @@ fn the_python_checker_agrees_on_plans_with_a_method() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the Python checker's packages, and the oracles in ../shared"]
+#[ignore = ".ci/run: needs the Python checker's packages, and outside data"]
 fn the_python_checker_agrees_with_the_oracles() {
     let mut python = Command::new(tamga_test_election::tools::checker_python());
     python.args(["-B", "test_oracles.py"]).current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/checker"));

@@ -20,7 +20,8 @@ fn read_cases<T: DeserializeOwned>(name: &str) -> Vec<T> {
     struct Oracle<T> {
         cases: Vec<T>,
     }
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/oracles").join(name);
+    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
+    let file = Path::new(&data).join("oracles").join(name);
     assert!(file.is_file(), "the oracle is missing: {}", file.display());
     let oracle: Oracle<T> = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
     assert!(!oracle.cases.is_empty());
@@ -32,7 +33,7 @@ fn to_ppm(risk: f64) -> u32 {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the oracles in ../shared"]
+#[ignore = ".ci/run: needs outside data"]
 fn the_betting_test_agrees_with_shangrla() {
     #[derive(Deserialize)]
     struct Case {
@@ -54,7 +55,7 @@ fn the_betting_test_agrees_with_shangrla() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the oracles in ../shared"]
+#[ignore = ".ci/run: needs outside data"]
 fn whole_audits_agree_with_arlo_under_both_tests() {
     #[derive(Deserialize)]
     struct Case {
