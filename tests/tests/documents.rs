@@ -15,13 +15,13 @@ use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
 use tamga_test_election::version_4::legal_act;
 use tamga_tests::desk::Desk;
-use tamga_tests::http::{found, get};
+use tamga_tests::http::{ask, found, get};
 use tamga_tests::program::{ProgramOutput, tamga_node};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
 /// Returns a JPEG container of 200 KB, so that it travels in several parts. `metadata` precedes its frame.
-fn photograph(metadata: &[u8], shade: u8) -> Vec<u8> {
+pub(crate) fn photograph(metadata: &[u8], shade: u8) -> Vec<u8> {
     let frame = b"\xff\xc0\0\x0b\x08\0\x10\0\x10\x01\x01\x11\0\xff\xda\0\x08\x01\x01\0\0\x3f\0";
     [b"\xff\xd8", metadata, frame, &vec![shade; 200_000], b"\xff\xd9"].concat()
 }
@@ -82,10 +82,41 @@ async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
     until_served(&rehearsal, 1, &scan).await;
 
     let desk = Desk::new(&rehearsal);
+    check_ranges(&desk, &name, &scan).await;
     check_bundle(&desk, &original).await;
     check_complaint(&desk).await;
     check_copies(&desk, &name, &scan).await;
     check_takedown(&desk, &name, digest_of(&scan)).await;
+}
+
+/// A download can be resumed, and no `Range` header yields the wrong bytes.
+async fn check_ranges(desk: &Desk<'_>, name: &str, scan: &[u8]) {
+    let path = format!("/{name}");
+    let tag = format!("\"{}\"", digest_of(scan));
+    let fetch = async |method: &str, range: &str, tag: &str| {
+        ask(desk.rehearsal.public(1), method, &path, &[("Range", range), ("If-Range", tag)]).await.unwrap()
+    };
+    let length = scan.len();
+    let end = length - 1;
+    let huge = "9".repeat(30);
+    let beyond = format!("5-{huge}");
+    for (range, first, last) in
+        [("0-0", 0, 0), ("7-", 7, end), ("-2", end - 1, end), ("-999999", 0, end), (&beyond, 5, end)]
+    {
+        let part = fetch("GET", &format!("bytes={range}"), &tag).await;
+        assert_eq!(part.header("content-range").unwrap(), format!("bytes {first}-{last}/{length}"));
+        assert!(part.status == 206 && part.body == scan[first..=last], "{range}");
+    }
+    for range in [format!("bytes={length}-"), format!("bytes={huge}-{huge}"), "bytes=-0".to_owned()] {
+        let refusal = fetch("GET", &range, &tag).await;
+        assert_eq!((refusal.status, refusal.header("content-range")), (416, Some(&*format!("bytes */{length}"))));
+    }
+    for range in ["bytes=5-4", "bytes=-", "bytes=+1-2", "bytes=0-1,4-5", "pages=0-1"] {
+        let whole = fetch("GET", range, &tag).await;
+        assert!(whole.status == 200 && whole.body == scan, "{range}");
+    }
+    assert_eq!(fetch("GET", "bytes=0-1", "\"another\"").await.status, 200);
+    assert_eq!(fetch("HEAD", "bytes=0-1", &tag).await.status, 200);
 }
 
 /// Only the parties can read a complaint.

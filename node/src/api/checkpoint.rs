@@ -66,12 +66,17 @@ pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem>
 }
 
 /// `GET /api/v1/genesis` returns the raw bytes of entry 0.
-pub(super) async fn genesis(State(site): SiteState) -> Result<Response, Problem> {
+///
+/// Caches must revalidate it, because the address may later serve another ledger. The packaged nginx proxy uses the
+/// ETag to keep ledgers apart in its cache.
+pub(super) async fn genesis(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     if site.published_size()?.is_empty() {
         return Err(Problem::nothing_published());
     }
     let entry =
         site.read(|core| core.store().entry(LeafIndex::ZERO)).await.map_err(|error| Problem::internal(&error))?;
-    let headers = [(header::CONTENT_TYPE, "application/cbor"), (header::CACHE_CONTROL, super::tiles::IMMUTABLE)];
-    Ok((headers, entry).into_response())
+    let tag = tag_of(&entry);
+    let fields =
+        [(header::CONTENT_TYPE, "application/cbor"), (header::CACHE_CONTROL, "no-cache"), (header::ETAG, &tag)];
+    Ok(middleware::unless_known(&headers, (fields, entry).into_response()))
 }

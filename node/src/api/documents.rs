@@ -11,7 +11,7 @@ use axum::response::{IntoResponse as _, Response as HttpResponse};
 use axum::{Extension, Json};
 use bytes::Bytes;
 use futures::stream::BoxStream;
-use http::{HeaderMap, StatusCode, Uri, header};
+use http::{HeaderMap, Method, StatusCode, Uri, header};
 use serde_json::{Value, json};
 use tamga_ledger::documents::{
     AccessToken, DocumentError, DocumentFilter, FILE_BYTES_MAX, FileStatus, ListedDocument, MediaType, NamedDocument,
@@ -27,7 +27,7 @@ use super::checkpoint::CheckpointInfo;
 use super::metering::StreamLease;
 use super::problem::Problem;
 use super::quota::Lease;
-use super::{Site, SiteState, middleware, peer};
+use super::{Site, SiteState, byte_range, middleware, peer};
 use crate::core::Core;
 use crate::documents::{Origin, ReadRefusal, StoreRefusal, parse_files, split_file};
 use crate::proto::document_peer_server::DocumentPeer;
@@ -49,8 +49,8 @@ const PART_WAIT: Duration = Duration::from_secs(20);
 /// The rate-limit cost of a confirmation, which takes a signature from every node.
 const CONFIRM_COST: u32 = 50;
 
-/// A file can be taken down, so caches must ask again.
-const CACHE: &str = "public, max-age=600";
+/// A file can be taken down, so caches must ask again, even while the node is down.
+const CACHE: &str = "public, max-age=600, must-revalidate";
 /// Stops a browser from running or loading anything, even if it were to take a file for a web page.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
@@ -94,20 +94,37 @@ fn reserve(site: &Site, caller: Option<Caller>, bytes: usize) -> Result<Lease, P
     site.capacity.served_files.lease(caller, bytes)
 }
 
-/// `GET /documents/{digest}` returns one public file.
+/// Answers a request for a range that lies outside a file of this size.
+fn refuse_range(bytes: usize) -> HttpResponse {
+    let problem = Problem {
+        status: StatusCode::RANGE_NOT_SATISFIABLE,
+        ..Problem::bad_parameter(format!("the range lies outside the file, which has {bytes} bytes"))
+    };
+    ([(header::CONTENT_RANGE, format!("bytes */{bytes}"))], problem).into_response()
+}
+
+/// `GET /documents/{digest}` returns one public file, or one range of its bytes.
 pub(super) async fn file(
     State(site): SiteState,
     Path(digest): Path<String>,
     caller: Option<Extension<Caller>>,
+    method: Method,
     headers: HeaderMap,
 ) -> Result<HttpResponse, Problem> {
     let parsed = digest.parse::<Digest>().ok().filter(|parsed| parsed.to_string() == digest);
     let digest =
         parsed.ok_or_else(|| Problem::bad_parameter("a digest is 64 lower-case hexadecimal digits".to_owned()))?;
-    let (media, bytes) = check_readable(&site, digest, false).await?;
+    let (media, bytes) = match check_readable(&site, digest, false).await {
+        // A cache keeps its copy of the file until it gets a response that it may store instead.
+        Err(problem) if problem.status == StatusCode::UNAVAILABLE_FOR_LEGAL_REASONS => {
+            return Ok(([(header::CACHE_CONTROL, CACHE)], problem).into_response());
+        }
+        checked => checked?,
+    };
     let tag = format!("\"{digest}\"");
+    let caching = [(header::CACHE_CONTROL, CACHE), (header::ETAG, &tag)];
     if middleware::is_known(&headers, &tag) {
-        return Ok(middleware::conditional(&headers, tag, CACHE, HttpResponse::default));
+        return Ok((StatusCode::NOT_MODIFIED, caching).into_response());
     }
     let lease = reserve(&site, caller.map(|Extension(caller)| caller), bytes)?;
     let file = site.core.documents().read_public(digest, None).await.map_err(refuse)?;
@@ -118,9 +135,17 @@ pub(super) async fn file(
         (header::CONTENT_DISPOSITION, &disposition),
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::ACCEPT_RANGES, "bytes"),
     ];
-    let respond = || (fields, Extension(StreamLease(Arc::new(lease))), Body::from(file)).into_response();
-    Ok(middleware::conditional(&headers, tag, CACHE, respond))
+    let content = match byte_range::find_requested(&headers, &tag, file.len()).filter(|_| method == Method::GET) {
+        None => Body::from(file).into_response(),
+        Some(part) if part.is_empty() => return Ok(refuse_range(file.len())),
+        Some(part) => {
+            let position = [(header::CONTENT_RANGE, format!("bytes {}-{}/{}", part.start, part.end - 1, file.len()))];
+            (StatusCode::PARTIAL_CONTENT, position, Body::from(file.slice(part))).into_response()
+        }
+    };
+    Ok((fields, caching, Extension(StreamLease(Arc::new(lease))), content).into_response())
 }
 
 /// `GET /api/v1/documents?station=&from=&limit=` lists the documents that published records name.

@@ -20,6 +20,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use metrics::{Counter, Histogram};
 use parking_lot::Mutex;
 use tokio::time::Instant;
+use tower_http::compression::Predicate as _;
 
 use super::SiteState;
 use super::problem::Problem;
@@ -210,8 +211,16 @@ pub(crate) fn is_known(headers: &HeaderMap, tag: &str) -> bool {
         .any(|known| known.trim() == "*" || opaque(known) == wanted)
 }
 
-/// Returns the response with its ETag and `Cache-Control` headers set, or 304 Not Modified if the client already has
-/// this version.
+/// Adds `Vary: accept-encoding`. A 304 needs the same `Vary` as the full response (RFC 9110 §15.4.5), but the
+/// compression layer skips it because it has no body.
+pub(super) fn vary_by_encoding(headers: &mut HeaderMap) {
+    if !headers.get_all(header::VARY).iter().any(|value| value == "accept-encoding") {
+        headers.append(header::VARY, HeaderValue::from_static("accept-encoding"));
+    }
+}
+
+/// Returns a text response with its ETag and caching headers set, or 304 Not Modified if the client already has this
+/// version.
 pub(crate) fn conditional(
     headers: &HeaderMap,
     tag: String,
@@ -222,6 +231,7 @@ pub(crate) fn conditional(
     let mut response = if known { StatusCode::NOT_MODIFIED.into_response() } else { answer() };
     let fields = response.headers_mut();
     fields.insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));
+    vary_by_encoding(fields);
     if let Ok(tag) = HeaderValue::try_from(tag) {
         fields.insert(header::ETAG, tag);
     }
@@ -232,6 +242,9 @@ pub(crate) fn conditional(
 pub(super) fn unless_known(headers: &HeaderMap, mut response: Response) -> Response {
     let tag = || response.headers().get(header::ETAG)?.to_str().ok();
     if headers.contains_key(header::IF_NONE_MATCH) && tag().is_some_and(|tag| is_known(headers, tag)) {
+        if super::worth_compressing().should_compress(&response) {
+            vary_by_encoding(response.headers_mut());
+        }
         *response.status_mut() = StatusCode::NOT_MODIFIED;
         *response.body_mut() = Body::empty();
         for name in [header::CONTENT_TYPE, header::CONTENT_ENCODING, header::CONTENT_LENGTH] {

@@ -18,6 +18,7 @@
 //! | `custody` | `/api/v1/custody/…`: equipment |
 //! | `decisions` | `/api/v1/acts`, `/api/v1/cases`, `/api/v1/tables` |
 //! | `documents` | `/documents/{digest}`, `/api/v1/documents`, and the gRPC services that move files |
+//! | `byte_range` | the part of a file that a `Range` header asks for |
 //! | `catalogue` | the definition, stations, lists of records (`tamga_site::record_index`) |
 //! | `admitted` | `/api/v1/admitted`, `/admitted/…`: lets voters check their identification anonymously |
 //! | `inquiry` | `POST /api/v1/inquiries`: a registry's or device's signed inquiry about one voter |
@@ -49,6 +50,7 @@ mod address;
 mod admitted;
 mod archive;
 mod bundles;
+mod byte_range;
 mod caching;
 mod capacity;
 mod catalogue;
@@ -95,7 +97,7 @@ use axum::extract::{MatchedPath, Query, Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use http::{HeaderValue, Method, Uri, header};
+use http::{Extensions, HeaderMap, HeaderValue, Method, StatusCode, Uri, Version, header};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::StoreError;
@@ -406,7 +408,10 @@ fn worth_compressing() -> impl Predicate {
     DefaultPredicate::new()
         .and(NotForContentType::const_new("application/octet-stream"))
         .and(NotForContentType::const_new("application/cbor"))
-        .and(NotForContentType::const_new("application/pdf"))
+        // A document's ETag and byte ranges refer to the file as it was filed.
+        .and(|_: StatusCode, _: Version, headers: &HeaderMap, _: &Extensions| {
+            !headers.contains_key(header::ACCEPT_RANGES)
+        })
         // Tables are compressed once, when they are built.
         .and(NotForContentType::const_new("text/csv"))
         .and(NotForContentType::const_new("application/vnd.openxmlformats"))
@@ -415,6 +420,19 @@ fn worth_compressing() -> impl Predicate {
 fn submission_service(site: &Arc<Site>) -> SubmissionServer<grpc::SubmissionService> {
     SubmissionServer::new(grpc::SubmissionService::new(Arc::clone(site))).max_decoding_message_size(REQUEST_BYTES_MAX)
 }
+
+/// The services that reflection lists. The descriptors also describe those that only the peers' port serves.
+const PUBLIC_SERVICES: [&str; 9] = [
+    crate::proto::courier_server::SERVICE_NAME,
+    crate::proto::documents_server::SERVICE_NAME,
+    crate::proto::reading_server::SERVICE_NAME,
+    crate::proto::receipts_server::SERVICE_NAME,
+    crate::proto::shares_server::SERVICE_NAME,
+    crate::proto::signers_server::SERVICE_NAME,
+    crate::proto::submission_server::SERVICE_NAME,
+    tonic_health::pb::health_server::SERVICE_NAME,
+    tonic_reflection::pb::v1::server_reflection_server::SERVICE_NAME,
+];
 
 fn services(site: &Arc<Site>) -> Router {
     let reading = ReadingServer::new(grpc::ReadingService::new(Arc::clone(site)))
@@ -433,7 +451,9 @@ fn services(site: &Arc<Site>) -> Router {
     routes = routes.add_service(signers.max_decoding_message_size(signers::REQUEST_BYTES_MAX));
     let documents = DocumentsServer::new(documents::DocumentsService(Arc::clone(site)));
     routes = routes.add_service(documents.max_decoding_message_size(documents::MESSAGE_BYTES_MAX));
-    let reflection = tonic_reflection::server::Builder::configure()
+    let reflection = PUBLIC_SERVICES
+        .into_iter()
+        .fold(tonic_reflection::server::Builder::configure(), |builder, name| builder.with_service_name(name))
         .register_encoded_file_descriptor_set(DESCRIPTORS)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         .build_v1();

@@ -231,11 +231,11 @@ pub(super) async fn receipt(
         Some(_) => return Err(Problem::bad_parameter("format is json or cbor".to_owned())),
         None => accepts_json(&headers),
     };
-    let no_cache = (header::CACHE_CONTROL, "no-cache");
+    let caching = [(header::CACHE_CONTROL, "no-cache"), (header::VARY, "accept")];
     if wants_json {
-        return Ok(([no_cache], Json(receipt_json(&receipt))).into_response());
+        return Ok((caching, Json(receipt_json(&receipt))).into_response());
     }
-    Ok(([(header::CONTENT_TYPE, "application/cbor"), no_cache], receipt.to_bytes()).into_response())
+    Ok(([(header::CONTENT_TYPE, "application/cbor")], caching, receipt.to_bytes()).into_response())
 }
 
 fn accepts_json(headers: &HeaderMap) -> bool {

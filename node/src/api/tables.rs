@@ -96,7 +96,11 @@ pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableR
     let tag = asked.file.tag(size);
     if middleware::is_known(headers, &tag) {
         let fields = [(header::ETAG, tag), (header::CACHE_CONTROL, "no-cache".to_owned())];
-        return Ok((StatusCode::NOT_MODIFIED, fields).into_response());
+        let mut response = (StatusCode::NOT_MODIFIED, fields).into_response();
+        if asked.file.is_text() {
+            middleware::vary_by_encoding(response.headers_mut());
+        }
+        return Ok(response);
     }
     let key = Key { file: asked.file.clone(), moment };
     let caller = asked.caller;
@@ -150,7 +154,7 @@ fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<Cache
     let mut headers = table.headers.clone();
     let decompress = table.plain_length.filter(|_| !middleware::accepts_gzip(asked));
     if table.plain_length.is_some() {
-        headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+        middleware::vary_by_encoding(&mut headers);
         if decompress.is_none() {
             headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }

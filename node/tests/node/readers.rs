@@ -13,6 +13,10 @@ use tamga_node::proto::{GetCheckpointRequest, GetDocumentRequest};
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps};
 use tamga_platform::clock::Clock as _;
 use tonic::Code;
+use tonic_reflection::pb::v1::ServerReflectionRequest;
+use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
+use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
+use tonic_reflection::pb::v1::server_reflection_response::MessageResponse;
 use tower::ServiceExt as _;
 
 use super::*;
@@ -217,6 +221,43 @@ async fn a_reader_cannot_put_an_address_or_a_made_up_query_into_a_shared_cache()
         }
         served.alone.core.shutdown().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn not_modified_response_has_the_caching_headers_of_the_full_response() {
+    let caching = |response: &Response<Body>| {
+        [header::VARY, header::CACHE_CONTROL, header::ETAG].map(|name| {
+            let mut values: Vec<_> = response.headers().get_all(name).iter().cloned().collect();
+            values.sort();
+            values
+        })
+    };
+    let folder = tempfile::tempdir().unwrap();
+    let served = TestSite::start(folder.path(), Limits::default(), None).await;
+    let api = ["/checkpoint", "/api/openapi.json", "/api/v1/genesis", "/api/v1/stations/1", "/api/v1/results"];
+    let site = ["/en/how", "/en/how?x=1", "/site/site.css?x", "/en/tables/stations.csv", "/en/tables/stations.xlsx"];
+    for path in api.into_iter().chain(site) {
+        let full = served.open(1, path, &[]).await;
+        let known = served.open(1, path, &[("if-none-match", full.headers()[header::ETAG].to_str().unwrap())]).await;
+        assert_eq!((known.status(), caching(&known)), (StatusCode::NOT_MODIFIED, caching(&full)), "{path}");
+    }
+    assert_eq!(served.open(1, "/api/v1/genesis", &[]).await.headers()[header::CACHE_CONTROL], "no-cache");
+    assert_eq!(served.open(1, "/api/v1/receipts/0", &[]).await.headers()[header::VARY], "accept");
+    served.alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reflection_lists_only_the_services_of_the_public_port() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = TestSite::start(folder.path(), Limits::default(), None).await;
+    let message_request = Some(MessageRequest::ListServices(String::new()));
+    let requests = tokio_stream::once(ServerReflectionRequest { host: String::new(), message_request });
+    let replies = ServerReflectionClient::new(served.client(1)).server_reflection_info(requests).await.unwrap();
+    let reply = replies.into_inner().message().await.unwrap().unwrap().message_response;
+    let Some(MessageResponse::ListServicesResponse(list)) = &reply else { panic!("{reply:?}") };
+    let names: Vec<_> = list.service.iter().filter_map(|service| service.name.rsplit('.').next()).collect();
+    assert_eq!(names.join(" "), "Courier Documents Reading Receipts Shares Signers Submission Health ServerReflection");
+    served.alone.core.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
