@@ -12,6 +12,7 @@ import { connect, createServer } from "node:net";
 export const LOCATION_MARK = "GPS 42.8746N 74.5698E";
 /** The place of the face on a drawn protocol, as shares of its width and height. */
 const FACE = { left: 0.7, top: 0.05, right: 0.9, bottom: 0.2 };
+const TOO_LARGE = "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\n\r\n<h1>413</h1>";
 const PATIENCE_MS = Number(process.env.TAMGA_PATIENCE_MS ?? 180000);
 
 /**
@@ -82,6 +83,8 @@ export class Phone {
   isCut = false;
   /** Whether the relay drops the inbox's next confirmation of a copy. */
   losesAnswer = false;
+  /** Whether the relay answers an upload like a web server whose size limit is too low. */
+  refusesSize = false;
   /** The addresses and referrers that the inbox was sent, as a log would have them. @type {string[]} */
   log = [];
   /** @type {string[]} */
@@ -113,6 +116,7 @@ export class Phone {
       near.on("data", (data) => this.log.push(...(data.toString("latin1").match(/^(GET|POST|Referer:) .*/gm) ?? [])));
       near.pipe(far);
       far.on("data", (data) => {
+        if (this.refusesSize && data.includes('{"delivered":')) return void near.end(TOO_LARGE);
         if (!this.losesAnswer || !data.includes('{"delivered":')) return void near.write(data);
         this.losesAnswer = false;
         near.destroy();
@@ -169,8 +173,8 @@ export class Phone {
 }
 
 /**
- * Files a copy without a connection, on a page that is closed twice. Then restores the connection, loses the inbox's
- * first answer, and waits for delivery. The figures must satisfy the form's checks.
+ * Files a copy without a connection, on a page that is closed twice. Then restores the connection, meets a size limit,
+ * loses an answer, and waits for delivery. The figures must satisfy the form's checks.
  * @param {Phone} phone @param {number} station @param {Photo} photo @param {number[]} figures
  */
 export async function fileThroughOutage(phone, station, photo, figures) {
@@ -195,8 +199,12 @@ export async function fileThroughOutage(phone, station, photo, figures) {
   await phone.restart();
   await phone.page.waitForSelector("body[data-link=unreachable]");
   await phone.awaitState(station, "waiting");
-  phone.losesAnswer = true;
+  phone.refusesSize = true;
   phone.restore();
+  await phone.page.waitForSelector(`${copySelector(station, "waiting")} .error:has-text("upload limit")`);
+  phone.losesAnswer = true;
+  phone.refusesSize = false;
+  await phone.restart();
   await phone.awaitState(station, "delivered");
   assert.equal(phone.losesAnswer, false);
 }

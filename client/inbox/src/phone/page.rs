@@ -215,6 +215,8 @@ fn render_script_texts(language: Language) -> Markup {
             data-waiting=(language.say("Not delivered yet. Saved on this phone."))
             data-delivered=(language.say_as("phone", "Delivered"))
             data-refused=(language.say("Not delivered. The inbox refused this copy."))
+            data-too-large=(language.say("This copy is too large for the inbox's web server. Ask your coordinator to \
+                raise its upload limit."))
             data-correct=(language.say("Correct and send again"))
             data-replace-draft=(language.say("Discard the copy that you are filling in now?"))
             data-resend=(language.say("Your photograph could not be used. Send a new copy for these stations: \

@@ -38,7 +38,8 @@
     const item = create("li", { className: copy.state === "delivered" ? "done" : "todo" },
       `${say("station", copy)} · ${time}`, create("strong", {}, say(copy.state)));
     Object.assign(item.dataset, { station: copy.station, state: copy.state });
-    if (copy.error) item.append(create("p", { className: "error" }, copy.error[LANGUAGE]));
+    const reason = typeof copy.error === "string" ? say(copy.error) : copy.error?.[LANGUAGE];
+    if (reason) item.append(create("p", { className: "error" }, reason));
     item.append(...copy.pages.map((page, index) => create("a",
       { href: photoUrl(page), download: `${copy.station}-${index + 1}.jpg` }, say("savePage", { number: index + 1 }))));
     const reopen = () => act(async () => form?.reopen(copy).then(render));

@@ -9,7 +9,7 @@
 /** @typedef {{ token: string, stations: number[], forms: string, resend: number[] }} Link */
 /**
  * @typedef {{ id: string, election: string, savedMs: number, station: number, unit: number, figures: number[],
- *   pages: ArrayBuffer[], state: "waiting" | "delivered" | "refused", error?: Translations }} Copy
+ *   pages: ArrayBuffer[], state: "waiting" | "delivered" | "refused", error?: Translations | "tooLarge" }} Copy
  */
 /** @typedef {"active" | "revoked" | "unreachable" | "missing"} LinkState */
 
@@ -67,7 +67,7 @@ const updateCopy = (id, changes) => transact("readwrite", (_, copies) => {
 });
 
 /**
- * Calls the inbox. The status is 0 if there was no complete answer in JSON.
+ * Calls the inbox. The status is 0 if there was no complete answer in JSON, unless the body was too large.
  * @param {string} route @param {string} token @param {Blob} [body]
  * @returns {Promise<{ status: number, answer?: any }>}
  */
@@ -79,6 +79,8 @@ async function callInbox(route, token, body) {
       method: body ? "POST" : "GET", body, headers: { Authorization: `Bearer ${token}` }, credentials: "omit",
       cache: "no-store", redirect: "error", signal: abort.signal,
     });
+    // This comes from a web server in front of the inbox, as a page of its own.
+    if (response.status === 413) return { status: 413 };
     return { status: response.status, answer: await response.json() };
   } catch {
     return { status: 0 };
@@ -109,6 +111,9 @@ async function sendCopy({ id, election, station, unit, figures, pages }, token) 
   const { status, answer } = await callInbox("copies", token, new Blob([head, "\n", ...pages]));
   if (status === 200 && answer.delivered === id) {
     await updateCopy(id, { state: "delivered", figures: [], pages: [], error: undefined });
+  } else if (status === 413) {
+    // The copy keeps waiting, so it is delivered once the operator has raised the limit.
+    await updateCopy(id, { error: "tooLarge" });
   } else if (answer?.error) {
     await updateCopy(id, { state: status === 422 ? "refused" : "waiting", error: answer.error });
   }
