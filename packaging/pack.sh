@@ -29,6 +29,7 @@ install_programs() {
     strip "$tree/usr/bin"/{tamga,tamga-planted}
     install -D -m 644 -t "$tree/usr/lib/systemd/system" packaging/*.service
     install -D -m 644 -t "$tree/usr/share/tamga/prometheus" packaging/prometheus/{tamga.rules,central,machine,web}.yml
+    install -D -m 644 -t "$tree/usr/share/tamga/nginx" packaging/nginx/*.conf
     install -D -m 755 -t "$tree/usr/share/tamga" packaging/rehearsal.sh
     # Include the independent Python checker, so that auditors need not trust the Rust implementation.
     cp -r client/data/elections tests/checker "$tree/usr/share/tamga/"

@@ -35,6 +35,7 @@ mod manual_pages;
 mod members;
 mod mirror;
 mod monitoring;
+mod nginx;
 mod observers;
 mod office;
 mod one_voter;
