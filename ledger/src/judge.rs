@@ -7,7 +7,7 @@
 
 use crate::entry::{Entry, Payload, Stub};
 use crate::ids::RecordId;
-use crate::record::Kind;
+use crate::record::{Kind, RecordKind};
 use crate::rules::identification::{Secret, count_attempt, stated_effect};
 use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
@@ -187,7 +187,7 @@ impl State {
             {
                 key.sequences.mark(stub.sequence);
             }
-            if let Some(kind) = Kind::from_number(stub.kind) {
+            if let Some(kind) = RecordKind::from_number(stub.kind).map(RecordKind::general) {
                 self.counts.by_kind.entry(kind).or_default()[2] += 1;
             }
             self.ids.push(Some(stub.id.short()));

@@ -28,7 +28,7 @@ pub use crate::rules::paper_audit::{
     AUDIT_DICE, AUDIT_DRAWS_MAX, AUDIT_PLANS_MAX, AUDIT_STAKE_PPM, AuditCount, AuditMethod, AuditPlan, AuditSeed,
     BallotCondition, BettingPlan, PileCount, RISK_LIMIT_PPM_MAX,
 };
-pub use crate::rules::parallel::OfficialFigures;
+pub use crate::rules::parallel::{OfficialCounts, OfficialFigures};
 pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
 pub use crate::rules::protocols::{
     CELL_BALLOTS_MAX, EXPLANATION_MAX, HAND_PROTOCOLS_MAX, LineValue, Protocol, ProtocolBasis,
@@ -41,7 +41,8 @@ pub use crate::rules::rolls::{
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
 pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
 pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
+pub use crate::rules::takedowns::Takedown;
 pub use crate::rules::unit_setup::{Setup, UnitSetup};
 pub use tamga_proof::genesis::{Decree, Election, NodeKeys, OfficialHour, Organisation};
 pub use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
-pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, Title};
+pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, RecordKind, Title};

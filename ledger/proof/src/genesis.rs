@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 /// The newest rules version that this software supports. All earlier versions are supported too.
 ///
 /// It is defined here rather than with the rules because genesis validation rejects newer versions.
-pub const RULES_VERSION: u32 = 5;
+pub const RULES_VERSION: u32 = 6;
 
 /// The body of the genesis record. Every organisation signs the record with its record key, as proof of possession.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

@@ -3,6 +3,9 @@
 //! A *refusal* means that the record has no effect. A *flag* marks a rule that an accepted record breaks. Requests for
 //! permission may be refused, but reports of fact are accepted and flagged. The numbers are part of the format and are
 //! never reused.
+//!
+//! [`Refusal`] and [`FlagCode`] are frozen. New codes go in the `later` blocks, which only [`RefusalKind`] and
+//! [`FlagKind`] include.
 
 use minicbor::{Decode, Encode};
 
@@ -55,7 +58,26 @@ macro_rules! codes {
     };
 }
 
-codes! {
+/// Declares a frozen enum of codes, and a successor that also has the later ones.
+macro_rules! growing_codes {
+    ($(#[$doc:meta])* $frozen:ident { $($variant:ident = $number:literal, $slug:literal, $text:literal;)* }
+     $(#[$successor_doc:meta])* later $successor:ident { $($later:tt)* }) => {
+        codes! { $(#[$doc])* $frozen { $($variant = $number, $slug, $text;)* } }
+        codes! {
+            $(#[$successor_doc])* #[non_exhaustive] $successor { $($variant = $number, $slug, $text;)* $($later)* }
+        }
+
+        impl From<$frozen> for $successor {
+            fn from(code: $frozen) -> Self {
+                match code {
+                    $($frozen::$variant => Self::$variant,)*
+                }
+            }
+        }
+    };
+}
+
+growing_codes! {
     /// The reason why the rules rejected a record.
     Refusal {
         KeyNotAuthorised = 100, "key-not-authorised", "A signing key may not sign this kind of record for this place.";
@@ -160,9 +182,29 @@ codes! {
         AuditOutOfOrder = 292, "audit-out-of-order", "The plan must be published before the dice are rolled, and the dice must be rolled before ballots are counted.";
         AuditExists = 293, "audit-exists", "This outcome has already had its dice roll, or this unit has already been counted.";
     }
+    /// The exact reason why a record is refused, as previews and nodes report it. An entry holds the
+    /// [general](Self::general) reason, because [`Verdict`] is frozen.
+    later RefusalKind {
+        RevisionMissing = 300, "revision-missing", "The record states an outcome, so it must name the revision of the method that computed it.";
+        OutcomeOutdated = 301, "outcome-outdated", "A protocol, total or act has changed since this outcome was computed. Draft the record again.";
+        OutcomeFalse = 302, "outcome-false", "The stated outcome does not follow from the protocols and acts in force.";
+        RevisionUnknown = 303, "revision-unknown", "This software does not know the revision of the method that the record names, so it cannot check the outcome.";
+        RuleNotAuditable = 304, "rule-not-auditable", "Paper audits do not support this constituency's counting rule.";
+    }
 }
 
-codes! {
+impl RefusalKind {
+    /// Returns the reason that an entry holds for this refusal.
+    #[must_use]
+    pub fn general(self) -> Refusal {
+        match self {
+            Self::OutcomeOutdated => Refusal::Expired,
+            _ => Refusal::from_number(self.number()).unwrap_or(Refusal::ContentInvalid),
+        }
+    }
+}
+
+growing_codes! {
     /// The code of a flag. It identifies the irregularity that was found in an accepted record.
     FlagCode {
         ListTotalDiffers = 1, "list-total-differs", "The station's list total differs from the roll in the ledger.";
@@ -242,13 +284,24 @@ codes! {
         LateMemberKeys = 77, "late-member-keys", "Organisations registered members' keys for a unit that had already opened (detail: how many).";
         ReleaseRepaired = 78, "release-repaired", "Unopened totals are released again without their invalid shares (detail: how many).";
     }
+    /// The code of any flag, including those that were added after rules version 5.
+    later FlagKind {
+    }
+}
+
+impl FlagKind {
+    /// Returns a flag with this code and the given detail.
+    #[must_use]
+    pub const fn with(self, detail: u64) -> Flag {
+        Flag { code: self as u16, detail }
+    }
 }
 
 /// A flag: a rule that an accepted record breaks, with one number that gives further detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Flag {
-    /// The [`FlagCode`], as a number.
+    /// The [`FlagKind`], as a number.
     #[n(0)]
     pub code: u16,
     /// An extra value whose meaning depends on the flag's `code`. It is 0 for flags that have no such detail.
@@ -326,7 +379,7 @@ impl Verdict {
     /// inconsistent.
     #[must_use]
     pub fn from_parts(number: u8, code: u16, flags: Vec<Flag>) -> Option<Self> {
-        let known = flags.iter().all(|flag| FlagCode::from_number(flag.code).is_some());
+        let known = flags.iter().all(|flag| FlagKind::from_number(flag.code).is_some());
         let verdict = match (number, code) {
             (0 | 1, 0) if known => Self::Accepted(flags),
             (2, code) if flags.is_empty() => Self::Refused(Refusal::from_number(code)?),
@@ -343,7 +396,7 @@ impl std::fmt::Display for Verdict {
             Self::Accepted(flags) => {
                 f.write_str("accepted with flags")?;
                 for flag in flags {
-                    let name = FlagCode::from_number(flag.code).map_or("unknown", FlagCode::slug);
+                    let name = FlagKind::from_number(flag.code).map_or("unknown", FlagKind::slug);
                     write!(f, " {name}")?;
                 }
                 Ok(())

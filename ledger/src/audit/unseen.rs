@@ -2,7 +2,7 @@
 //! confidential body. Their verdict cannot be computed again, but many false verdicts can still be refuted.
 
 use crate::entry::{Entry, Stub};
-use crate::record::Kind;
+use crate::record::RecordKind;
 use crate::rules::Content;
 use crate::rules::identification::{Identification, public_flags};
 use crate::state::State;
@@ -48,8 +48,12 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
     {
         return state.refute_stub_by_content(state.sequenced_ms(entry.time_ms), stub, stated);
     }
-    let kind = Kind::from_number(stub.kind)
-        .filter(|kind| matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable));
+    let kind = RecordKind::from_number(stub.kind).filter(|kind| {
+        matches!(
+            kind,
+            RecordKind::TotalOpening | RecordKind::Protocol | RecordKind::Countersign | RecordKind::SummaryTable
+        )
+    });
     let Some(kind) = kind else { return Some(format!("a record of kind {} is never a stub", stub.kind)) };
     let time_ms = state.sequenced_ms(entry.time_ms);
     let is_embargoed = state.election().is_some_and(|election| time_ms < election.embargo_ms);
@@ -57,7 +61,7 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
         Verdict::Refused(Refusal::Embargo) if is_embargoed => None,
         Verdict::Refused(Refusal::Embargo) => Some("the embargo had ended"),
         // A table without counts passes the embargo, and may still differ from its sources.
-        Verdict::Refused(Refusal::SmallCell) if !is_embargoed || kind == Kind::SummaryTable => None,
+        Verdict::Refused(Refusal::SmallCell) if !is_embargoed || kind == RecordKind::SummaryTable => None,
         Verdict::Refused(Refusal::SmallCell) => Some("the embargo comes first"),
         _ => Some("only codes 170 and 171 give a stub"),
     };

@@ -5,7 +5,7 @@ use crate::definition::{CarriedKeys, Definition};
 use crate::entry::{Entry, EntryError, Payload};
 use crate::history::HistoryError;
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId};
-use crate::kinds::Kind;
+use crate::kinds::RecordKind;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::{Record, Scope};
 use crate::rules::{is_background, reaches_stations};
@@ -177,7 +177,8 @@ impl CourtBundle {
                 return Err(CourtError::NoOrder(leaf));
             }
             let authentic = authenticate_item(&entry, item.body.clone(), trust, &keys, leaf)?;
-            let is_proof = authentic.as_ref().is_some_and(|authentic| authentic.content().kind() == Kind::CellProof);
+            let is_proof =
+                authentic.as_ref().is_some_and(|authentic| authentic.content().record_kind() == RecordKind::CellProof);
             // No court order covers encrypted shares: only their holders may receive them.
             if is_proof && !item.body.is_empty() {
                 return Err(CourtError::NoPlace(leaf));
@@ -263,7 +264,7 @@ impl CourtBundle {
 /// Returns whether a record may be included in a court bundle as context. Identifications, ballots and protocols from
 /// outside the bundle's subject are excluded, because a court order only covers the subject.
 fn is_context(record: &Record) -> bool {
-    Kind::from_number(record.kind).is_some_and(is_background)
+    RecordKind::from_number(record.kind).is_some_and(is_background)
 }
 
 /// Collects the keys with which organisations sign records and nodes sign promises, from the genesis record and later
@@ -308,7 +309,7 @@ pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &
     let constituency = |number: u32| match subject {
         Subject::Constituency(asked) => number == *asked,
         Subject::Station(asked) => {
-            let reaches = Kind::from_number(record.kind).is_some_and(reaches_stations);
+            let reaches = RecordKind::from_number(record.kind).is_some_and(reaches_stations);
             reaches && definition.station(*asked).map(|station| station.constituency) == Some(number)
         }
         Subject::Records(_) => false,

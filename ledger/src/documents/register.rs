@@ -5,7 +5,9 @@
 use super::secrecy::HiddenCells;
 use super::{MediaType, Page, Secrecy, UnitSecrecy, Withheld};
 use crate::ids::{Digest, KeyId, Maybe, PublicKey, RecordId};
-use crate::kinds::{Basis, Body as _, Case, Countersign, Kind, LegalAct, Protocol, ProtocolBasis, Statement};
+use crate::kinds::{
+    Basis, Body as _, Case, Countersign, LegalAct, Protocol, ProtocolBasis, RecordKind, Statement, Takedown,
+};
 use crate::record::{Record, Scope, UnitId};
 use crate::rules::Content;
 use crate::rules::versions::Guard;
@@ -20,8 +22,8 @@ const STATION_DOCUMENTS_MAX: u32 = 64;
 /// The most documents that any other key can name. Each vote for a takedown also counts as one.
 const DOCUMENTS_MAX: u32 = 65_536;
 
-/// A takedown is a statement with this topic and a text that starts with [`TAKEDOWN_TEXT`]. The text is needed because
-/// the topic's number is free for other uses.
+/// Before rules version 6, a takedown is a statement with this topic and a text that starts with [`TAKEDOWN_TEXT`]. The
+/// text is needed because the topic's number is free for other uses.
 const TAKEDOWN_TOPIC: u8 = 3;
 const TAKEDOWN_TEXT: &str = "take down: ";
 
@@ -39,18 +41,21 @@ fn takedown_subject(statement: &Statement) -> Option<Digest> {
 /// Returns the file's digest and the reason, if the record is a vote for a takedown.
 #[must_use]
 pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
-    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::Statement as u16)?;
+    if record.kind == RecordKind::Takedown as u16 {
+        return Takedown::from_bytes(&record.body).ok().map(|vote| (vote.file, vote.reason));
+    }
+    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == RecordKind::Statement as u16)?;
     Some((takedown_subject(&statement)?, statement.text.strip_prefix(TAKEDOWN_TEXT)?.to_owned()))
 }
 
 /// Returns the digest of the document that a record names, if any.
 #[must_use]
 pub fn named_digest(record: &Record) -> Option<Digest> {
-    match Kind::from_number(record.kind)? {
-        Kind::Protocol => Protocol::from_bytes(&record.body).ok()?.scan.0,
-        Kind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
-        Kind::LegalAct => LegalAct::from_bytes(&record.body).ok().map(|act| act.document),
-        Kind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
+    match RecordKind::from_number(record.kind)? {
+        RecordKind::Protocol => Protocol::from_bytes(&record.body).ok()?.scan.0,
+        RecordKind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
+        RecordKind::LegalAct => LegalAct::from_bytes(&record.body).ok().map(|act| act.document),
+        RecordKind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
         _ => None,
     }
 }
@@ -67,7 +72,7 @@ pub struct NamedDocument {
     pub record: RecordId,
     /// The record's kind.
     #[n(2)]
-    pub kind: Kind,
+    pub kind: RecordKind,
     /// The record's scope.
     #[n(3)]
     pub scope: Scope,
@@ -216,7 +221,10 @@ impl State {
                 }
                 (copy.photo.0, copy.target.0, paper(&copy.counts, is_of_machine))
             }
-            (Content::Statement(statement), _) => return self.register_takedown(statement, record, leaf),
+            (Content::Takedown(vote), _) => return self.register_takedown(Some(vote.file), record, leaf),
+            (Content::Statement(statement), _) if !self.has_rules_6() => {
+                return self.register_takedown(takedown_subject(statement), record, leaf);
+            }
             _ => return,
         };
         let author = record.author_key();
@@ -225,7 +233,7 @@ impl State {
         let Some((digest, author)) = digest.zip(author) else { return };
         if register.charge(author, if is_local { STATION_DOCUMENTS_MAX } else { DOCUMENTS_MAX }) {
             let position = register.named.len();
-            let kind = authentic.content().kind();
+            let kind = authentic.content().record_kind();
             let scope = record.scope;
             register.by_digest.insert((digest, position));
             register.by_station.extend(scope.station().map(|station| (station, position)));
@@ -250,8 +258,8 @@ impl State {
         }
     }
 
-    fn register_takedown(&mut self, statement: &Statement, record: &Record, leaf: u64) {
-        let Some((digest, author)) = takedown_subject(statement).zip(record.author_key()) else { return };
+    fn register_takedown(&mut self, file: Option<Digest>, record: &Record, leaf: u64) {
+        let Some((digest, author)) = file.zip(record.author_key()) else { return };
         let is_record_key = self.nodes.organisations().any(|(_, organisation)| organisation.record_key.id() == author);
         let register = self.document_register.get_or_insert_default();
         if !is_record_key || register.taken_down.contains_key(&digest) || !register.charge(author, DOCUMENTS_MAX) {
@@ -274,6 +282,7 @@ impl State {
             || self.units.iter().any(|(id, unit)| !unit.countersigned.is_empty() || self.was_transcribed(*id));
         let has_takedown = || self.statements.values().any(|one| takedown_subject(&one.statement).is_some());
         self.document_register.is_none()
+            && !self.has_rules_6()
             && (!self.acts.is_empty() || !self.cases.is_empty() || has_paper() || has_takedown())
     }
 
@@ -426,8 +435,9 @@ impl State {
             place.is_some_and(|(territory, station)| self.definition.territory_contains(territory, station))
         };
         let others = self.keys.above_stations().filter(|(id, key)| colleagues.contains(*id) || is_territorial(key));
-        let others =
-            others.map(|(_, key)| key).filter(|key| key.revoked.is_none() && key.kinds.contains(&(Kind::Case as u16)));
+        let others = others
+            .map(|(_, key)| key)
+            .filter(|key| key.revoked.is_none() && key.kinds.contains(&(RecordKind::Case as u16)));
         let others = others.sorted_by_key(|key| (key.territory().is_none(), std::cmp::Reverse(key.leaf)));
         let first = self.key(filer).map(|key| key.key).into_iter().chain(commission);
         first.chain(others.map(|key| key.key)).unique().take(super::PARTIES_MAX).collect()

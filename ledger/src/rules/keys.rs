@@ -26,7 +26,7 @@ use minicbor::{Decode, Encode};
 use crate::codec;
 use crate::entry::Stub;
 use crate::ids::{KeyId, PublicKey, Signature};
-use crate::record::{Kind, Record, Scope, UnitId};
+use crate::record::{Record, RecordKind, Scope, UnitId};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::Refusal;
@@ -323,7 +323,7 @@ impl State {
 impl State {
     pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), Refusal> {
         let record = authentic.record();
-        let kind = authentic.content().kind();
+        let kind = authentic.content().record_kind();
         self.check_keys(time_ms, &record.signers, Some(&record.scope), kind)?;
         self.check_sequence(record.author_key(), record.sequence)?;
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {
@@ -342,13 +342,13 @@ impl State {
 
     /// Like [`check_authority`](Self::check_authority), but for a stub. Runs only the checks that are possible without
     /// the record's content.
-    pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: Kind) -> Result<(), Refusal> {
+    pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: RecordKind) -> Result<(), Refusal> {
         self.check_keys(time_ms, &stub.signers, None, kind)?;
         self.check_sequence(stub.signers.get(stub.author as usize).copied(), stub.sequence)?;
         self.check_stage(kind)
     }
 
-    fn check_stage(&self, kind: Kind) -> Result<(), Refusal> {
+    fn check_stage(&self, kind: RecordKind) -> Result<(), Refusal> {
         let row = row(kind);
         let until = if row.has(Special::Recounts) && self.enforces(Guard::LateRecounts) {
             Some(Stage::Archive)
@@ -364,7 +364,13 @@ impl State {
         Ok(())
     }
 
-    fn check_keys(&self, time_ms: u64, signers: &[KeyId], scope: Option<&Scope>, kind: Kind) -> Result<(), Refusal> {
+    fn check_keys(
+        &self,
+        time_ms: u64,
+        signers: &[KeyId],
+        scope: Option<&Scope>,
+        kind: RecordKind,
+    ) -> Result<(), Refusal> {
         for id in signers {
             let key = self.keys.get(id).ok_or(Refusal::KeyNotAuthorised)?;
             let is_in_scope = scope.is_none_or(|scope| self.key_covers(key, scope, kind));
@@ -381,7 +387,7 @@ impl State {
         Ok(())
     }
 
-    fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: Kind) -> bool {
+    fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: RecordKind) -> bool {
         if let Some(rights) = key.delegation() {
             return rights.covers(*scope) || !self.enforces(Guard::AssignedUnits);
         }
@@ -389,7 +395,10 @@ impl State {
         match scope.station() {
             Some(station) => self.definition.territory_contains(territory, station),
             // The rules of registrations and tables check the territory against the body.
-            None => *scope == Scope::Election && matches!(kind, Kind::Key | Kind::SummaryTable | Kind::Statement),
+            None => {
+                *scope == Scope::Election
+                    && matches!(kind, RecordKind::Key | RecordKind::SummaryTable | RecordKind::Statement)
+            }
         }
     }
 

@@ -5,7 +5,7 @@
 //! and until which seal. That table determines how bodies are parsed, the checks common to all records (`keys`), which
 //! kinds a key may be granted, and what a court bundle may contain.
 //!
-//! To add a kind, add its number to `tamga_proof::record::Kind`, a file here, a row in the table, its names in
+//! To add a kind, add its number to `tamga_proof::record::RecordKind`, a file here, a row in the table, its names in
 //! [`crate::kinds`], and a field in [`State`] if it needs to be remembered.
 //!
 //! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
@@ -17,7 +17,8 @@
 macro_rules! body {
     ($name:ident, $kind:ident) => {
         impl crate::record::Body for $name {
-            const KIND: crate::record::Kind = crate::record::Kind::$kind;
+            const KIND: crate::record::Kind = crate::record::RecordKind::$kind.general();
+            const RECORD_KIND: crate::record::RecordKind = crate::record::RecordKind::$kind;
         }
     };
 }
@@ -56,12 +57,13 @@ mod secrecy;
 mod signers;
 pub(crate) mod statements;
 pub mod summary;
+pub(crate) mod takedowns;
 pub(crate) mod unit_setup;
 pub(crate) mod versions;
 
 use crate::codec::CodecError;
 use crate::ids::RecordId;
-use crate::record::{Body, Kind, Record};
+use crate::record::{Body, Kind, Record, RecordKind};
 use crate::state::State;
 use crate::verdict::{Flag, Refusal};
 use acts::LegalAct;
@@ -76,7 +78,7 @@ use embargo::ProtocolNotice;
 use identification::{Identification, IdentificationVoid, Secret};
 use keys::{CarriedRevocation, Delegation, HolderClass, KeyRegistration, KeyReplacement, KeyRevocation};
 use paper_audit::{AuditCount, AuditPlan, AuditSeed, BettingPlan, PileCount};
-use parallel::OfficialFigures;
+use parallel::{OfficialCounts, OfficialFigures};
 use phases::{StationPhase, UnitClosure};
 use protocols::Protocol;
 use refusals::RefusalSummary;
@@ -85,6 +87,7 @@ use rolls::{RollAmendment, RollChunk};
 use seals::{Seal, Stage, VotingSeal};
 use statements::Statement;
 use summary::{SummaryTable, TerritorialTable};
+use takedowns::Takedown;
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 use unit_setup::UnitSetup;
@@ -207,19 +210,25 @@ macro_rules! kinds {
         }
 
         impl Content {
-            /// Returns the record kind of this body.
+            /// Returns the [general](RecordKind::general) form of [`record_kind`](Self::record_kind).
             #[must_use]
             pub const fn kind(&self) -> Kind {
+                self.record_kind().general()
+            }
+
+            /// Returns the record kind of this body.
+            #[must_use]
+            pub const fn record_kind(&self) -> RecordKind {
                 match self {
-                    $(Self::$variant(..) => Kind::$kind,)+
+                    $(Self::$variant(..) => RecordKind::$kind,)+
                 }
             }
         }
 
         /// Parses a record's public body. Returns `None` if the record's body version is unknown for this kind.
-        pub(crate) fn read(kind: Kind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
+        pub(crate) fn read(kind: RecordKind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
-                $((Kind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
+                $((RecordKind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
                 _ => None,
             }
         }
@@ -232,15 +241,16 @@ macro_rules! kinds {
         }
 
         #[expect(unreachable_patterns, reason = "a kind has a row for each version of its body")]
-        const fn row(kind: Kind) -> KindProperties {
+        const fn row(kind: RecordKind) -> KindProperties {
             match kind {
-                $(Kind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
+                $(RecordKind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
+                _ => KindProperties { about: &[], by: &[], until: NEVER, special: &[] },
             }
         }
 
         // Check that the numbers in the table match the wire format.
         const _: () = {
-            $(assert!(Kind::$kind as u16 == $number);)+
+            $(assert!(RecordKind::$kind as u16 == $number);)+
         };
     };
 }
@@ -339,6 +349,10 @@ kinds! {
         UNIT, [ORGANISATION], ARCHIVE, [];
     35 KeyReplacement 1: KeyReplacement(body: KeyReplacement) => keys::decide_replacement;
         STATION_OR_UNIT, [ORGANISATION, TERRITORIAL, MEMBER], ARCHIVE, [Background];
+    38 OfficialFigures 1: OfficialCounts(body: OfficialCounts) => parallel::decide_official_counts;
+        UNIT, [ORGANISATION], ARCHIVE, [];
+    39 Takedown 1: Takedown(body: Takedown) => takedowns::decide;
+        ELECTION, [ORGANISATION], NEVER, [];
 }
 
 impl KindProperties {
@@ -364,12 +378,12 @@ pub(crate) fn check_shared(state: &State, content: &Content, record: &Record) ->
 /// Returns whether a court bundle may include records of this kind as context, even if they are not about the bundle's
 /// subject. Identifications, ballots and protocols are never included as context, because the court order only covers
 /// the subject.
-pub(crate) fn is_background(kind: Kind) -> bool {
+pub(crate) fn is_background(kind: RecordKind) -> bool {
     row(kind).has(Background)
 }
 
 /// Returns whether records of this kind, when scoped to a constituency, also apply to every station in it.
-pub(crate) fn reaches_stations(kind: Kind) -> bool {
+pub(crate) fn reaches_stations(kind: RecordKind) -> bool {
     row(kind).has(ReachesStations)
 }
 
@@ -391,7 +405,7 @@ fn kinds_of_organisations(rules: u32) -> Vec<u16> {
 }
 
 fn signed_by(may: impl Fn(&SignerRole) -> bool, rules: u32) -> Vec<u16> {
-    let known = |kind: &Kind| kind.rules_of(1).is_some_and(|since| since <= rules);
-    let kinds = Kind::ALL.into_iter().filter(known).filter(|kind| row(*kind).by.iter().any(&may));
+    let known = |kind: &RecordKind| kind.rules_of(1).is_some_and(|since| since <= rules);
+    let kinds = RecordKind::ALL.iter().copied().filter(known).filter(|kind| row(*kind).by.iter().any(&may));
     kinds.map(|kind| kind as u16).collect()
 }

@@ -7,11 +7,12 @@
 
 use super::Content;
 use super::paper_audit::PileCount;
+use super::parallel::OfficialCounts;
 use super::protocols::{LineValue, moves_own_ballots};
 use super::seals::Stage;
 use super::summary::{SummaryTable, check_table};
 use crate::entry::Stub;
-use crate::record::{Kind, Scope};
+use crate::record::{RecordKind, Scope};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Refusal, Verdict};
@@ -20,7 +21,7 @@ impl Content {
     /// Whether a record of this kind can show how ballots were marked.
     #[must_use]
     pub const fn can_show_counts(&self) -> bool {
-        can_be_stub(self.kind())
+        can_be_stub(self.record_kind())
     }
 
     /// Returns the form line values and vote counts of a protocol, countersignature or summary table. Returns `None`
@@ -29,7 +30,9 @@ impl Content {
         match self {
             Self::Protocol(body) => Some((&body.lines, &body.counts)),
             Self::Countersign(copy) => Some((&copy.lines, &copy.counts)),
-            Self::OfficialFigures(figures) => Some((&[], &figures.counts)),
+            Self::OfficialFigures(figures) | Self::OfficialCounts(OfficialCounts(figures)) => {
+                Some((&[], &figures.counts))
+            }
             Self::SummaryTable(table) => Some((&table.lines, &table.counts)),
             Self::TerritorialTable(body) => Some((&body.table.lines, &body.table.counts)),
             _ => None,
@@ -38,9 +41,10 @@ impl Content {
 }
 
 /// Returns whether a rejected record of this kind can become a stub.
-const fn can_be_stub(kind: Kind) -> bool {
-    matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable)
-        || matches!(kind, Kind::ShareComplaint | Kind::Release | Kind::AuditCount)
+const fn can_be_stub(kind: RecordKind) -> bool {
+    matches!(kind, RecordKind::TotalOpening | RecordKind::Protocol | RecordKind::Countersign | RecordKind::SummaryTable)
+        || matches!(kind, RecordKind::ShareComplaint | RecordKind::Release | RecordKind::AuditCount)
+        || matches!(kind, RecordKind::OfficialFigures | RecordKind::RemoteTotal)
 }
 
 impl State {
@@ -70,7 +74,7 @@ impl State {
     /// Returns `None` if the stub is plausible. A stub omits the record's scope, so only the kind, signers, sequence
     /// number and time can be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
-        let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
+        let Some(kind) = RecordKind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
             return Some(format!("a record of kind {} is never a stub", stub.kind));
         };
         match self.check_stub_authority(time_ms, stub, kind) {
@@ -84,7 +88,7 @@ impl State {
             }
             Ok(()) => match stated {
                 // Whether a recount was awaited depends on the scope.
-                Refusal::StageClosed if kind == Kind::Protocol && self.seal(Stage::Results).is_some() => None,
+                Refusal::StageClosed if kind == RecordKind::Protocol && self.seal(Stage::Results).is_some() => None,
                 Refusal::KeyNotValidNow
                 | Refusal::KeyRevoked
                 | Refusal::SequenceUsed

@@ -18,8 +18,8 @@ pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 /// The highest topic number. Numbers that [`Topic`] does not define are free for other uses.
 pub const TOPICS_MAX: u8 = 8;
 
-/// A general-purpose record that is stored but has no other effect. Scope: the part of the election that it concerns;
-/// signed by any one registered key.
+/// A general-purpose record that changes no result. Scope: the part of the election that it concerns; signed by any
+/// one registered key. Before rules version 6, it also carries votes for takedowns.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Statement {
@@ -111,13 +111,12 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
         return Err(Refusal::KeyNotAuthorised.into());
     }
     let Statement { topic, subject, text } = statement;
-    let readable = text.len() <= STATEMENT_TEXT_BYTES_MAX && !text.chars().any(char::is_control);
     let fits = match Topic::from_number(*topic) {
         Some(Topic::Program) => class == HolderClass::Node && subject.0.is_some() && record.scope == Scope::Election,
         Some(Topic::Probe) => subject.0.is_some(),
         None => (1..=TOPICS_MAX).contains(topic),
     };
-    require(readable, "text")?;
+    require(is_short_text(text), "text")?;
     require(fits, "topic")?;
     let key = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let scope = record.scope;
@@ -127,6 +126,10 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
         let place = (key, statement.topic);
         state.statements.insert(place, RecordedStatement { leaf, time_ms, scope, statement });
     })
+}
+
+pub(super) fn is_short_text(text: &str) -> bool {
+    text.len() <= STATEMENT_TEXT_BYTES_MAX && !text.chars().any(char::is_control)
 }
 
 /// Judges the approval of a software release. The caller must already have checked the signers.

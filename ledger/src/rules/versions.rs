@@ -6,6 +6,7 @@
 //! | 3 | quotas for each author; own ballots stay in or out of an opened total | [`State::has_rules_3`] |
 //! | 4 | proven cells, holders, capacities, territories and the paper audit | [`State::has_rules_4`] |
 //! | 5 | the [`Guard`]s below that start at version 5 | [`State::enforces`] |
+//! | 6 | stated outcomes, ledgers of protocols, counting rules | [`State::has_rules_6`] |
 //!
 //! The election simulator (`simulations/elections`) turns each guard off in turn, and must then find a failure. A guard
 //! can only be turned off in a build with the feature `planted-bugs`.
@@ -164,5 +165,10 @@ impl State {
     /// [`enforces`](Self::enforces) for rules.
     pub(crate) fn has_rules_5(&self) -> bool {
         self.rules() >= 5
+    }
+
+    /// Returns whether this ledger uses rules version 6 or later.
+    pub(crate) fn has_rules_6(&self) -> bool {
+        self.rules() >= 6
     }
 }

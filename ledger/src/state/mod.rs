@@ -201,7 +201,8 @@ pub struct HourCount {
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Counts {
-    /// The number of entries of each record kind, as `[accepted, flagged, rejected]`.
+    /// The number of entries of each [general](crate::record::RecordKind::general) record kind, as
+    /// `[accepted, flagged, rejected]`.
     #[n(0)]
     pub by_kind: BTreeMap<Kind, [u64; 3]>,
     /// The number of identifications that were rejected because the voter had already been admitted.

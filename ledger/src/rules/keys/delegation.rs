@@ -10,7 +10,7 @@ use super::grants::check_unregistered;
 use super::{GRANTS_MAX, HolderClass, KeyEntry};
 use crate::codec;
 use crate::ids::{ElectionId, KeyId, PublicKey, Signature};
-use crate::record::{Body, Kind, Record, Scope, UnitId};
+use crate::record::{Body, Kind, Record, RecordKind, Scope, UnitId};
 use crate::rules::denial::{Denial, require};
 use crate::rules::{Context, Decision, accept};
 use crate::sign::{self, Domain};
@@ -28,20 +28,23 @@ pub const DELEGATED_UNITS_MAX: usize = 256;
 
 /// The kinds of record that a daily key can be allowed to sign, in ascending order. Seals, holders and decisions about
 /// nodes always need the record key.
-const DAILY_KINDS: [Kind; 13] = [
-    Kind::Key,
-    Kind::KeyRevocation,
-    Kind::Protocol,
-    Kind::Countersign,
-    Kind::SummaryTable,
-    Kind::LegalAct,
-    Kind::Case,
-    Kind::UnitClosure,
-    Kind::CellProof,
-    Kind::UnitSetup,
-    Kind::AuditPlan,
-    Kind::AuditSeed,
-    Kind::KeyReplacement,
+const DAILY_KINDS: [RecordKind; 16] = [
+    RecordKind::Key,
+    RecordKind::KeyRevocation,
+    RecordKind::Protocol,
+    RecordKind::Countersign,
+    RecordKind::SummaryTable,
+    RecordKind::LegalAct,
+    RecordKind::Case,
+    RecordKind::UnitClosure,
+    RecordKind::CellProof,
+    RecordKind::UnitSetup,
+    RecordKind::AuditPlan,
+    RecordKind::AuditSeed,
+    RecordKind::KeyReplacement,
+    RecordKind::RemoteTotal,
+    RecordKind::ProtocolScan,
+    RecordKind::OfficialFigures,
 ];
 
 /// A record in which an organisation registers delegated keys, or changes what they may sign. It is encoded as a Key

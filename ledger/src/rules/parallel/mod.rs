@@ -16,11 +16,11 @@ mod sample;
 pub use super::definition::ParallelCount;
 pub(super) use copies::decide_copy;
 pub use copies::{CopyStatus, FiledCopy, withdrawn_copy};
-pub(super) use official::decide_official_figures;
 pub use official::{
-    Comparison, OfficialFigures, OfficialRow, OfficialVersion, SOURCE_BYTES_MAX, VERSIONS_MAX, compare_station,
-    official_differences,
+    Comparison, OfficialCounts, OfficialFigures, OfficialRow, OfficialVersion, SOURCE_BYTES_MAX, VERSIONS_MAX,
+    compare_station, official_differences,
 };
+pub(super) use official::{decide_official_counts, decide_official_figures};
 pub use sample::{
     ConstituencyEstimate, RELIABLE_STATIONS_MIN, SAMPLE_CONTEXT, SampleEstimate, SampleStatus, ShareEstimate, Z_95,
     commit_to_sample, draw_lowest_tickets, draw_stations, estimate_ratio, reveal_sample, sample_status,
@@ -67,13 +67,15 @@ impl State {
     pub(super) fn takes(&self, content: &Content) -> bool {
         let is_parallel = self.election.as_ref().is_some_and(|election| election.is_unofficial());
         match content {
-            Content::OfficialFigures(_) => is_parallel,
+            Content::OfficialFigures(_) => is_parallel && !self.has_rules_6(),
+            Content::OfficialCounts(_) => is_parallel,
             Content::DefinitionPart(_)
             | Content::Delegation(_)
             | Content::KeyRevocation(_)
             | Content::Countersign(_)
             | Content::Governance(_)
             | Content::RefusalSummary(_)
+            | Content::Takedown(_)
             | Content::Statement(_) => true,
             _ => !(is_parallel && self.enforces(Guard::CopiesOnly)),
         }

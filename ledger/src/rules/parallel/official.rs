@@ -5,7 +5,7 @@
 
 use super::{FiledCopy, count_ballots};
 use crate::kinds::Constituency;
-use crate::record::{Body, Kind};
+use crate::record::{Body, Kind, Record};
 use crate::rules::denial::require;
 use crate::rules::keys::unit_of;
 use crate::rules::versions::Guard;
@@ -22,8 +22,8 @@ pub const SOURCE_BYTES_MAX: usize = 200;
 /// The most versions that one organisation can import. Every node stores them all.
 pub const VERSIONS_MAX: usize = 64;
 
-/// The counts that the commission had published for one station at some time. It is encoded as a Countersign record
-/// with body version 2. Scope: the unit; signed by one organisation.
+/// The counts that the commission had published for one station at some time. Rules version 5 encodes them as a
+/// Countersign record with body version 2. Scope: the unit; signed by one organisation.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -45,11 +45,32 @@ impl OfficialFigures {
     pub fn new(as_of_ms: u64, source: &str, counts: Vec<u64>) -> Self {
         Self { as_of_ms, source: source.to_owned(), counts }
     }
+
+    /// Returns whether the record holds official figures, in the form of any rules version.
+    #[must_use]
+    pub const fn are_in(record: &Record) -> bool {
+        record.kind == OfficialCounts::RECORD_KIND as u16
+            || (record.kind == Self::KIND as u16 && record.kind_version == Self::VERSION)
+    }
 }
 
 impl Body for OfficialFigures {
     const KIND: Kind = Kind::Countersign;
     const VERSION: u16 = 2;
+}
+
+/// [`OfficialFigures`] as a record of their own kind, which replaces the other form from rules version 6.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
+#[non_exhaustive]
+pub struct OfficialCounts(#[n(0)] pub OfficialFigures);
+
+body!(OfficialCounts, OfficialFigures);
+
+impl From<OfficialFigures> for OfficialCounts {
+    fn from(figures: OfficialFigures) -> Self {
+        Self(figures)
+    }
 }
 
 /// The official figures of one date, as one organisation imported them.
@@ -136,6 +157,14 @@ impl State {
         !self.may_show(count_ballots(counts))
             || (has_gap && !public.contains(&counts) && self.enforces(Guard::OfficialGap))
     }
+}
+
+pub(in crate::rules) fn decide_official_counts(
+    state: &State,
+    body: &OfficialCounts,
+    context: &Context<'_>,
+) -> Decision {
+    decide_official_figures(state, &body.0, context)
 }
 
 pub(in crate::rules) fn decide_official_figures(

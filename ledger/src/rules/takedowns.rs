@@ -1,0 +1,40 @@
+//! Votes to stop serving a file (since rules version 6). The document register counts them.
+
+use super::denial::require;
+use super::keys::HolderClass;
+use super::statements::is_short_text;
+use super::{Context, Decision, accept};
+use crate::ids::Digest;
+use crate::state::State;
+use minicbor::{Decode, Encode};
+
+/// An organisation's vote to take a file down, which happens once a quorum has voted. Scope: the election; signed by
+/// the organisation's record key alone. It is still accepted after the Archive seal.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct Takedown {
+    /// The digest of the document's root, or of one page.
+    #[n(0)]
+    pub file: Digest,
+    /// Why the file must not be served. It has the same limits as a statement's text.
+    #[n(1)]
+    pub reason: String,
+}
+
+body!(Takedown, Takedown);
+
+impl Takedown {
+    /// Creates the vote.
+    #[must_use]
+    pub fn new(file: Digest, reason: &str) -> Self {
+        Self { file, reason: reason.to_owned() }
+    }
+}
+
+pub(super) fn decide(state: &State, takedown: &Takedown, context: &Context<'_>) -> Decision {
+    // This kind cannot be delegated, so the key is a record key.
+    state.check_single(context.record, HolderClass::Organisation)?;
+    require(is_short_text(&takedown.reason), "reason")?;
+    accept(Vec::new(), |_, _| {})
+}
