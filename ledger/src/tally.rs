@@ -5,6 +5,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `certain` | [`CertainResult`]: the bound on uncounted ballots, and the winners whom they cannot affect |
+//! | `revision` | [`Revision`]: the numbered revisions of the method, and the digest of an outcome |
 //! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
 //! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
 //! | `standing` | the effect of the acts in force on a constituency's result |
@@ -19,6 +20,7 @@ mod difference;
 mod majority;
 mod margin;
 mod places;
+mod revision;
 mod seats;
 mod share;
 mod standing;
@@ -26,10 +28,12 @@ mod succession;
 
 #[doc(hidden)]
 pub use crate::compat::tally::*;
+#[doc(hidden)]
+pub use certain::counting;
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
-    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result, certain_results,
-    certain_results_under, territory_results,
+    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result,
+    certain_result_by, certain_results, certain_results_by, certain_results_under, territory_results,
 };
 pub(crate) use certain::{certainly_succeeds, majority_line, results_without_doubts, share_base};
 #[doc(hidden)]
@@ -38,6 +42,7 @@ pub use difference::{Difference, differences};
 pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
+pub use revision::{Revision, outcome_digest};
 pub use seats::{ElectedCandidate, Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::LegalStatus;
@@ -212,9 +217,13 @@ impl Tally {
 /// Returns the digest of the results that a Results seal must contain if it is recorded at `time_ms`.
 ///
 /// Since rules version 4, the digest also covers each constituency's [`Bound`], so that the seal states how many
-/// ballots were left uncounted.
+/// ballots were left uncounted. Since version 6, it is the [`outcome_digest`] of the current revision.
 #[must_use]
 pub fn results_digest(state: &State, time_ms: u64) -> Digest {
+    let revision = Revision::for_ledger(state);
+    if !revision.is_frozen() {
+        return outcome_digest(state, time_ms, revision);
+    }
     if !state.has_rules_4() {
         return tally_at(state, time_ms).digest();
     }
@@ -293,6 +302,10 @@ fn convert_certain(
     let (seats, second_round) = certain.seats();
     let mut standing = LegalStatus { second_round, ..LegalStatus::new(state, constituency, legal) };
     standing.apply_declaration(&seats, legal, constituency.number);
+    if let Some(declared) = standing.declared.as_mut().filter(|_| certain.calculation.is_some()) {
+        // `Seats` can only name candidates, whereas a declaration may name lists or an option.
+        declared.as_computed = certain.winners().as_ref() == Some(&declared.positions);
+    }
     ConstituencyResult {
         constituency: constituency.number,
         machine: basis_result(state, constituency, Basis::Machine, legal),

@@ -25,10 +25,13 @@ pub struct Margin {
 /// Returns each candidate's margin in a constituency, or `None` while the outcome is undetermined.
 ///
 /// Also returns `None` if the required majority is measured against the roll or against the total of a protocol line,
-/// because `result` contains neither figure.
+/// because `result` contains neither figure, and if the constituency has a counting rule.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
+    if definition.counting_rule(result.constituency).is_some() {
+        return None;
+    }
     let candidates = &constituency.candidates;
     let seats = constituency.seats;
     let ranked = result.ranked();

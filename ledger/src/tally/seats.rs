@@ -71,11 +71,43 @@ pub fn seats_with_lots(
     same_sex_max: u32,
     lots: &[Vec<u32>],
 ) -> Seats {
+    seats_within_limits(candidates, counts, seats, SexLimits::new(same_sex_max), lots)
+}
+
+/// The most seats that men can take, and the most that women can.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct SexLimits([u32; 2]);
+
+impl SexLimits {
+    /// Limits both sexes to `same_sex_max` seats, or neither if it is 0.
+    pub(super) const fn new(same_sex_max: u32) -> Self {
+        Self([if same_sex_max == 0 { u32::MAX } else { same_sex_max }; 2])
+    }
+
+    /// Also keeps `reserved` of the `seats` for women.
+    pub(super) fn with_reserved(self, reserved: u32, seats: u32) -> Self {
+        let [men, women] = self.0;
+        if reserved == 0 { self } else { Self([men.min(seats.saturating_sub(reserved)), women]) }
+    }
+
+    pub(super) fn get(self, sex: u8) -> u32 {
+        self.0[usize::from(sex & 1)]
+    }
+}
+
+/// Like [`seats_with_lots`], with a separate limit for each sex.
+pub(super) fn seats_within_limits(
+    candidates: &[Candidate],
+    counts: &[u64],
+    seats: u32,
+    limits: SexLimits,
+    lots: &[Vec<u32>],
+) -> Seats {
     let mut ranking: Vec<(&Candidate, u64)> = candidates.iter().zip(counts.iter().copied()).collect();
     ranking.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
     let mut elected = Vec::new();
     let mut by_sex = [0_u32; 2];
-    let has_quota = |sex: u8, by_sex: &[u32; 2]| same_sex_max == 0 || by_sex[usize::from(sex & 1)] < same_sex_max;
+    let has_quota = |sex: u8, by_sex: &[u32; 2]| by_sex[usize::from(sex & 1)] < limits.get(sex);
     let mut rest = ranking.as_slice();
     while let Some((_, votes)) = rest.first().copied()
         && votes > 0
@@ -92,7 +124,7 @@ pub fn seats_with_lots(
         let free = seats - elected.len() as u32;
         let fits = |sex: u8| {
             let count = eligible.iter().filter(|candidate| candidate.sex == sex).count() as u32;
-            same_sex_max == 0 || by_sex[usize::from(sex)] + count <= same_sex_max
+            by_sex[usize::from(sex)] + count <= limits.get(sex)
         };
         if eligible.len() as u32 > free || !fits(0) || !fits(1) {
             let drawn = |lot: &&Vec<u32>| eligible.iter().all(|candidate| lot.contains(&candidate.position));

@@ -2,7 +2,9 @@
 
 use super::bases::{Participation, valid_votes};
 use super::bound::Count;
-use super::contest::{BoundedContest, CancellationLimit, Conclusion, Majority, TieBreak};
+use super::contest::{BoundedContest, CancellationLimit, Conclusion, Interval, Majority, TieBreak};
+use super::counting::{Rule, RuleCalculation};
+use super::nation::sum_nation;
 use super::units::TallyUnits;
 use super::{CertainResult, Outcome, ShareBase};
 use crate::definition::{AgainstAllRule, StruckVotes};
@@ -16,6 +18,8 @@ pub(super) struct Calculation<'a> {
     constituency: &'a Constituency,
     struck: Vec<u32>,
     without_seat: Vec<u32>,
+    /// The counting rule, if the definition gives one that the revision can apply.
+    rule: Option<Rule>,
     pub(super) count: Count,
     pub(super) participation: Participation,
 }
@@ -23,20 +27,28 @@ pub(super) struct Calculation<'a> {
 impl<'a> Calculation<'a> {
     pub(super) fn new(units: &'a TallyUnits<'a>, constituency: &'a Constituency) -> Self {
         let number = constituency.number;
+        let participation = Participation::of_constituency(units, number);
+        let applies =
+            |rule: &Rule| !units.revision.is_frozen() && (participation.roll_max > 0 || !rule.reads_electorate());
         Self {
             units,
             constituency,
             struck: units.legal.struck(number).collect(),
             without_seat: LegalStatus::without_seat(units.legal, number),
             count: Count::new(units, constituency),
-            participation: Participation::of_constituency(units, number),
+            rule: Rule::from_definition(units.state.definition(), number).and_then(Result::ok).filter(applies),
+            participation,
         }
     }
 
     pub(super) fn finish(self) -> CertainResult {
         let state = self.units.state;
-        let Conclusion { outcome, elected, second_round, advancing, contenders } = self.conclude();
-        let base = self.base();
+        let (Conclusion { outcome, elected, second_round, advancing, contenders }, calculation) = self.calculate();
+        let base = match &calculation {
+            // Otherwise a page could show a candidate above 50 % and still announce a second round.
+            Some(RuleCalculation::Majority { test }) => ShareBase { kind: test.threshold.base, value: test.base },
+            _ => self.base(),
+        };
         let contest = self.contest();
         let includes_struck = contest.cancellation_limit.is_some_and(|limit| limit.includes_struck);
         let cancelled = self.count.annulled.min + if includes_struck { contest.struck_votes() } else { 0 };
@@ -59,19 +71,47 @@ impl<'a> Calculation<'a> {
             base,
             cancelled,
             doubts: Vec::new(),
+            revision: self.units.revision,
+            calculation,
         }
     }
 
     pub(super) fn conclude(&self) -> Conclusion {
+        self.calculate().0
+    }
+
+    fn calculate(&self) -> (Conclusion, Option<RuleCalculation>) {
+        let mut contest = self.contest();
+        let overriding = self.overriding_outcome().map(Conclusion::new);
+        let Some(stated) = self.units.state.definition().counting_rule(self.constituency.number) else {
+            return (overriding.unwrap_or_else(|| contest.conclude()), None);
+        };
+        if overriding.is_some() {
+            // The counts settle nothing, so no step of the calculation may appear certain.
+            contest.missing = u64::MAX;
+            contest.excess = u64::MAX;
+        }
+        let (conclusion, calculation) = match &self.rule {
+            Some(rule) => {
+                let reads_nation = matches!(rule, Rule::ClosedLists(lists) if lists.reads_nation());
+                let nation = reads_nation.then(|| self.units.nation.get_or_init(|| sum_nation(self.units)));
+                let electorate = Interval { min: self.participation.roll, max: self.participation.roll_max };
+                rule.apply(contest, electorate, nation)
+            }
+            None => (Conclusion::new(Outcome::UnknownRule), RuleCalculation::Unknown { name: stated.name.clone() }),
+        };
+        (overriding.unwrap_or(conclusion), Some(calculation))
+    }
+
+    /// Returns the outcome that holds whatever the counts are, if there is one.
+    fn overriding_outcome(&self) -> Option<Outcome> {
         let number = self.constituency.number;
         if !self.units.state.definition().holds_vote(number) {
-            Conclusion::new(Outcome::NoVote)
+            Some(Outcome::NoVote)
         } else if self.units.legal.annulled_constituencies.contains_key(&number) {
-            Conclusion::new(Outcome::Annulled)
-        } else if self.units.are_bounded {
-            self.contest().conclude()
+            Some(Outcome::Annulled)
         } else {
-            Conclusion::new(Outcome::Voting)
+            (!self.units.are_bounded).then_some(Outcome::Voting)
         }
     }
 
@@ -92,6 +132,7 @@ impl<'a> Calculation<'a> {
             without_seat: &self.without_seat,
             seats: self.constituency.seats,
             same_sex_max: definition.seat_rule().map_or(0, |rule| rule.same_sex_max),
+            reserved_for_women: 0,
             ties: tie_break(self.units.state, self.units.legal, self.constituency.number),
             majority: definition.needs_majority().then(|| Majority {
                 base: self.participation.majority_base(self.base()),

@@ -5,8 +5,10 @@
 //! name. This module knows nothing about the ledger's state. `docs/reference/certain-results.md` is the specification.
 
 use super::Outcome;
+use super::counting::Status;
 use crate::kinds::Candidate;
-use crate::tally::{ElectedCandidate, Seats, seats_with_lots};
+use crate::tally::seats::{SexLimits, seats_within_limits};
+use crate::tally::{ElectedCandidate, Seats};
 use std::cmp::{Ordering, Reverse};
 
 /// The lower and upper bounds of a figure that is not known exactly.
@@ -39,6 +41,18 @@ pub(super) enum TieBreak<'a> {
     Lots(&'a [Vec<u32>]),
     /// Ties are broken by a ranking that was fixed before the vote. The slice lists all ballot positions in that order.
     Order(&'a [u32]),
+}
+
+impl<'a> TieBreak<'a> {
+    /// Returns the order that decides between the `tied` positions: the fixed one, or the latest lot among them all.
+    pub(super) fn order_for(self, tied: &[u32]) -> Option<&'a [u32]> {
+        match self {
+            Self::Order(order) => Some(order),
+            Self::Lots(lots) => {
+                lots.iter().rev().map(Vec::as_slice).find(|lot| tied.iter().all(|position| lot.contains(position)))
+            }
+        }
+    }
 }
 
 /// The total against which a majority is measured: the winner needs more than half of it.
@@ -87,6 +101,8 @@ pub(super) struct BoundedContest<'a> {
     pub(super) without_seat: &'a [u32],
     pub(super) seats: u32,
     pub(super) same_sex_max: u32,
+    /// The number of seats that no man can take.
+    pub(super) reserved_for_women: u32,
     pub(super) ties: TieBreak<'a>,
     pub(super) majority: Option<Majority>,
     /// Whether the election fails if the leading candidate has fewer votes than "against all". The rule comes from an
@@ -120,7 +136,7 @@ impl Conclusion {
             // The counts decide nothing yet, so a warning about failure would only reflect how few of them are in.
             return self;
         }
-        if self.outcome == Outcome::FailedNoMajority {
+        if matches!(self.outcome, Outcome::FailedNoMajority | Outcome::Rejected) {
             // It fails either way.
             return self;
         }
@@ -132,25 +148,6 @@ impl Conclusion {
     }
 }
 
-/// Whether a statement is true for all, some or none of the possible votes on the uncounted ballots.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Holds {
-    Never,
-    Possibly,
-    Always,
-}
-
-impl Holds {
-    /// Returns whether a value in the range `min..=max` is always, possibly or never positive.
-    const fn positive(min: i128, max: i128) -> Self {
-        match (min > 0, max > 0) {
-            (true, _) => Self::Always,
-            (false, true) => Self::Possibly,
-            (false, false) => Self::Never,
-        }
-    }
-}
-
 /// An eligible candidate and their vote count.
 type Runner<'a> = (&'a Candidate, u64);
 
@@ -158,11 +155,16 @@ impl<'a> BoundedContest<'a> {
     /// Determines the outcome, and who is elected or advances to the second round. A conclusion is only reported if it
     /// holds however the uncounted ballots were marked.
     pub(super) fn conclude(&self) -> Conclusion {
+        self.unless_failed(self.conclude_if_valid())
+    }
+
+    /// Returns `conclusion`, unless cancelled votes or "against all" make the election fail, or still could.
+    pub(super) fn unless_failed(&self, conclusion: Conclusion) -> Conclusion {
         match (self.too_many_cancelled(), self.against_all_leads()) {
-            (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
-            (_, Holds::Always) => Conclusion::new(Outcome::FailedAgainstAll),
-            (Holds::Never, Holds::Never) => self.conclude_if_valid(),
-            _ => self.conclude_if_valid().withhold(),
+            (Status::Met, _) => Conclusion::new(Outcome::FailedCancelled),
+            (_, Status::Met) => Conclusion::new(Outcome::FailedAgainstAll),
+            (Status::Missed, Status::Missed) => conclusion,
+            _ => conclusion.withhold(),
         }
     }
 
@@ -176,9 +178,9 @@ impl<'a> BoundedContest<'a> {
         let Some(majority) = self.majority else { return self.allocate(self.seats, self.same_sex_max) };
         match self.has_majority(self.leading_votes(), majority.base) {
             // Whoever ends up first has at least the votes of the present leader, and so a majority.
-            Holds::Always => self.allocate(1, 0),
-            Holds::Possibly => {
-                let may_win = |(_, votes): &Runner<'_>| self.has_majority(*votes, majority.base) != Holds::Never;
+            Status::Met => self.allocate(1, 0),
+            Status::Open => {
+                let may_win = |(_, votes): &Runner<'_>| self.has_majority(*votes, majority.base) != Status::Missed;
                 let places = self.allocate(majority.advancing, 0);
                 let placed = |(candidate, _): &Runner<'_>| {
                     let position = candidate.position;
@@ -188,8 +190,8 @@ impl<'a> BoundedContest<'a> {
                 let contenders = contenders.map(|(candidate, _)| candidate.position).collect();
                 Conclusion { contenders, ..Conclusion::new(Outcome::Undecided) }
             }
-            Holds::Never if majority.advancing == 0 => Conclusion::new(Outcome::FailedNoMajority),
-            Holds::Never => {
+            Status::Missed if majority.advancing == 0 => Conclusion::new(Outcome::FailedNoMajority),
+            Status::Missed => {
                 let Conclusion { outcome, elected, contenders, .. } = self.allocate(majority.advancing, 0);
                 let outcome = if outcome == Outcome::Elected { Outcome::SecondRound } else { outcome };
                 Conclusion { outcome, elected: Vec::new(), second_round: true, advancing: elected, contenders }
@@ -198,7 +200,8 @@ impl<'a> BoundedContest<'a> {
     }
 
     /// Determines which candidates win one of the `seats` no matter how the uncounted ballots were marked.
-    fn allocate(&self, seats: u32, same_sex_max: u32) -> Conclusion {
+    pub(super) fn allocate(&self, seats: u32, same_sex_max: u32) -> Conclusion {
+        let limits = SexLimits::new(same_sex_max).with_reserved(self.reserved_for_women, seats);
         let mut elected = Vec::new();
         let mut contenders = Vec::new();
         for runner in self.runners() {
@@ -206,9 +209,9 @@ impl<'a> BoundedContest<'a> {
             let others = || self.runners().filter(move |(other, _)| other.position != candidate.position);
             let rivals = others().filter(|other| !self.always_outranks(runner, *other));
             let ahead = others().filter(|other| self.always_outranks(*other, runner));
-            if votes > self.excess && leaves_a_seat(rivals, candidate, seats, same_sex_max) {
+            if votes > self.excess && leaves_a_seat(rivals, candidate, seats, limits) {
                 elected.push(ElectedCandidate { position: candidate.position, votes });
-            } else if (votes > 0 || self.missing > 0) && leaves_a_seat(ahead, candidate, seats, same_sex_max) {
+            } else if (votes > 0 || self.missing > 0) && leaves_a_seat(ahead, candidate, seats, limits) {
                 contenders.push(candidate.position);
             }
         }
@@ -217,7 +220,7 @@ impl<'a> BoundedContest<'a> {
             return Conclusion { elected, ..Conclusion::new(Outcome::Elected) };
         }
         match self.ties {
-            TieBreak::Lots(lots) if self.bound() == 0 => self.apply_lots(elected, seats, same_sex_max, lots),
+            TieBreak::Lots(lots) if self.bound() == 0 => self.apply_lots(elected, seats, limits, lots),
             _ => Conclusion { elected, contenders, ..Conclusion::new(Outcome::Undecided) },
         }
     }
@@ -228,11 +231,11 @@ impl<'a> BoundedContest<'a> {
         &self,
         mut certain: Vec<ElectedCandidate>,
         seats: u32,
-        same_sex_max: u32,
+        limits: SexLimits,
         lots: &[Vec<u32>],
     ) -> Conclusion {
         let ranked = crate::tally::without(self.counts, self.without_seat);
-        let (outcome, drawn, contenders) = match seats_with_lots(self.candidates, &ranked, seats, same_sex_max, lots) {
+        let (outcome, drawn, contenders) = match seats_within_limits(self.candidates, &ranked, seats, limits, lots) {
             Seats::Filled { elected } => (Outcome::Elected, elected, Vec::new()),
             Seats::NeedsLot { tied, elected } => (Outcome::Tied, elected, tied),
             Seats::Incomplete | Seats::Annulled | Seats::Uncertain { .. } => {
@@ -261,34 +264,34 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    fn has_majority(&self, votes: u64, base: MajorityBase) -> Holds {
+    fn has_majority(&self, votes: u64, base: MajorityBase) -> Status {
         let votes = i128::from(votes);
         match base {
             MajorityBase::Ballots(ballots) => {
                 let surplus = 2 * votes - i128::from(ballots);
-                Holds::positive(surplus - self.bound(), surplus + self.bound())
+                Status::from_range(surplus - self.bound(), surplus + self.bound())
             }
-            MajorityBase::External(base) => Holds::positive(
+            MajorityBase::External(base) => Status::from_range(
                 2 * (votes - i128::from(self.excess)) - i128::from(base.max),
                 2 * (votes + i128::from(self.missing)) - i128::from(base.min),
             ),
         }
     }
 
-    fn against_all_leads(&self) -> Holds {
+    fn against_all_leads(&self) -> Status {
         if !self.against_all_fails {
-            return Holds::Never;
+            return Status::Missed;
         }
         let against_all = self.counts.get(self.candidates.len()).copied().unwrap_or(0);
         let lead = i128::from(against_all) - i128::from(self.leading_votes());
-        Holds::positive(lead - self.bound(), lead + self.bound())
+        Status::from_range(lead - self.bound(), lead + self.bound())
     }
 
     /// Returns whether the cancelled votes exceed the allowed fraction `n / d` of all ballots. The condition
     /// `cancelled / (cancelled + kept) > n / d` is evaluated as `(d − n)·cancelled − n·kept > 0`, whose left side is
     /// monotonic in both `cancelled` and `kept`.
-    fn too_many_cancelled(&self) -> Holds {
-        let Some(limit) = self.cancellation_limit else { return Holds::Never };
+    fn too_many_cancelled(&self) -> Status {
+        let Some(limit) = self.cancellation_limit else { return Status::Missed };
         let counts_struck = limit.includes_struck && !self.struck.is_empty();
         let struck = if counts_struck { i128::from(self.struck_votes()) } else { 0 };
         let kept = self.counts.iter().map(|count| i128::from(*count)).sum::<i128>() - struck;
@@ -299,18 +302,18 @@ impl<'a> BoundedContest<'a> {
         let balance = |cancelled: i128, kept: i128| complement * cancelled - numerator * kept;
         let fewest = i128::from(self.annulled.min) + (struck - excess).max(0);
         let most = i128::from(self.annulled.max) + struck + if counts_struck { missing } else { 0 };
-        Holds::positive(balance(fewest, kept + missing), balance(most, (kept - excess).max(0)))
+        Status::from_range(balance(fewest, kept + missing), balance(most, (kept - excess).max(0)))
     }
 
-    fn bound(&self) -> i128 {
+    pub(super) fn bound(&self) -> i128 {
         i128::from(self.missing) + i128::from(self.excess)
     }
 
-    fn leading_votes(&self) -> u64 {
+    pub(super) fn leading_votes(&self) -> u64 {
         self.runners().map(|(_, votes)| votes).max().unwrap_or(0)
     }
 
-    fn runners(&self) -> impl Iterator<Item = Runner<'a>> {
+    pub(super) fn runners(&self) -> impl Iterator<Item = Runner<'a>> {
         let without_seat = self.without_seat;
         let all = self.candidates.iter().zip(self.counts.iter().copied());
         all.filter(move |(candidate, _)| !without_seat.contains(&candidate.position))
@@ -323,15 +326,14 @@ fn leaves_a_seat<'a>(
     above: impl Iterator<Item = Runner<'a>>,
     candidate: &Candidate,
     seats: u32,
-    same_sex_max: u32,
+    limits: SexLimits,
 ) -> bool {
-    let limit = if same_sex_max == 0 { u32::MAX } else { same_sex_max };
     let mut same_sex = 0;
     let mut other_sex = 0;
     for (other, _) in above {
         if other.sex == candidate.sex { same_sex += 1 } else { other_sex += 1 }
     }
-    same_sex < limit && same_sex + limit.min(other_sex) < seats
+    same_sex < limits.get(candidate.sex) && same_sex + limits.get(candidate.sex ^ 1).min(other_sex) < seats
 }
 
 #[cfg(test)]

@@ -10,6 +10,8 @@
 //! | `bound` | [`Bound`]: the counts, the ballots that they lack or wrongly include, and why |
 //! | `bases` | [`ShareBase`], [`Turnout`]: the figures that percentages are based on |
 //! | `contest` | the outcome, as a pure function of the counts and the bound |
+//! | `counting` | the counting rules that a definition can name, which are pure functions too |
+//! | `nation` | the votes of lists across constituencies and in each region |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
 //! | `doubts` | why a result of an earlier rules version would not be certain under version 5 |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
@@ -20,8 +22,11 @@ mod bases;
 mod bound;
 mod calculation;
 mod contest;
+#[doc(hidden)]
+pub mod counting;
 mod doubts;
 mod frozen;
+mod nation;
 mod territories;
 mod total;
 mod units;
@@ -35,11 +40,13 @@ pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(crate) use what_if::certainly_succeeds;
 pub(super) use what_if::find_flips;
 
-use super::{BasisResult, Coverage, ElectedCandidate, Seats, SecondRound, Shares};
+use super::{BasisResult, Coverage, ElectedCandidate, Revision, Seats, SecondRound, Shares};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
 use calculation::Calculation;
 use contest::Conclusion;
+use counting::{Allocation, RuleCalculation};
+use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use units::TallyUnits;
@@ -83,6 +90,21 @@ pub enum Outcome {
     /// No vote is held in the constituency, because all its candidates are of the same sex.
     #[n(10)]
     NoVote,
+    /// The number of seats of every list is certain.
+    #[n(11)]
+    Allocated,
+    /// A referendum has adopted its proposal, or one of its options.
+    #[n(12)]
+    Adopted,
+    /// A referendum has adopted nothing, for lack of a majority or of turnout.
+    #[n(13)]
+    Rejected,
+    /// The definition asks for totals alone, so no winner is ever named.
+    #[n(14)]
+    TotalsOnly,
+    /// This revision of the method cannot apply the definition's counting rule. The totals are still right.
+    #[n(15)]
+    UnknownRule,
 }
 
 impl Outcome {
@@ -101,6 +123,11 @@ impl Outcome {
             Self::FailedNoMajority => "failed-no-majority",
             Self::Annulled => "annulled",
             Self::NoVote => "no-vote",
+            Self::Allocated => "allocated",
+            Self::Adopted => "adopted",
+            Self::Rejected => "rejected",
+            Self::TotalsOnly => "totals-only",
+            Self::UnknownRule => "unknown-rule",
         }
     }
 }
@@ -153,6 +180,13 @@ pub struct CertainResult {
     /// ledger cannot corroborate, and these could change the outcome. Empty if they could not, and under version 5.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Cause>,
+    /// The revision of the method that computed this result. JSON omits revision 1, whose output is frozen.
+    #[serde(default = "Revision::frozen", skip_serializing_if = "Revision::is_frozen")]
+    pub revision: Revision,
+    /// The steps of the constituency's counting rule, if the definition gives it one.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calculation: Option<RuleCalculation>,
 }
 
 impl CertainResult {
@@ -160,7 +194,37 @@ impl CertainResult {
     /// can still change it.
     #[must_use]
     pub const fn is_decided(&self) -> bool {
-        !matches!(self.outcome, Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail)
+        !matches!(
+            self.outcome,
+            Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail | Outcome::UnknownRule
+        )
+    }
+
+    /// Returns the ballot positions that a true declaration lists, in ascending order: the elected candidates, the lists
+    /// with a seat, or the adopted option. Returns `None` unless all of them are certain.
+    #[must_use]
+    pub fn winners(&self) -> Option<Vec<u32>> {
+        match (self.outcome, &self.calculation) {
+            (Outcome::Elected, _) => Some(self.elected.iter().map(|one| one.position).sorted_unstable().collect()),
+            (Outcome::Allocated, Some(RuleCalculation::ClosedLists(allocation))) => {
+                Some(allocation.lists.iter().filter(|list| list.seats > 0).map(|list| list.position).collect())
+            }
+            (Outcome::Adopted, Some(RuleCalculation::Referendum(referendum))) => Some(vec![referendum.option]),
+            (Outcome::Rejected, _) => Some(Vec::new()),
+            _ => None,
+        }
+    }
+
+    /// Returns the final or provisional seats of lists. Returns `None` under other rules, while the polls are open, and
+    /// if the election is void.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allocation(&self) -> Option<&Allocation> {
+        let stands = matches!(self.outcome, Outcome::Allocated | Outcome::Undecided | Outcome::Tied | Outcome::MayFail);
+        match &self.calculation {
+            Some(RuleCalculation::ClosedLists(allocation)) if stands => Some(allocation),
+            _ => None,
+        }
     }
 
     /// Truncates the list of units under each cause of uncertainty, keeping the `max` units that have the most ballots.
@@ -207,6 +271,9 @@ impl Conclusion {
         let Self { outcome, elected, second_round, advancing, contenders } = self;
         let seats = match outcome {
             Outcome::Elected | Outcome::SecondRound => Seats::Filled { elected },
+            // These outcomes are complete, and elect no candidate.
+            Outcome::Allocated | Outcome::Adopted | Outcome::Rejected => Seats::Filled { elected: Vec::new() },
+            Outcome::TotalsOnly | Outcome::UnknownRule => Seats::Incomplete,
             Outcome::Tied => Seats::NeedsLot { tied: contenders.clone(), elected },
             Outcome::Voting | Outcome::Undecided | Outcome::MayFail => {
                 uncertain.map_or(Seats::Incomplete, |papers| Seats::Uncertain { papers })
@@ -238,7 +305,24 @@ pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult>
 
 /// Like [`certain_results_under`], for callers that only need the figures and the outcome.
 pub(crate) fn results_without_doubts(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let units = TallyUnits::new(state, legal);
+    certain_results_by(state, legal, Revision::for_ledger(state))
+}
+
+/// Like [`certain_result`], by a given revision of the method and without [`CertainResult::doubts`].
+#[must_use]
+pub fn certain_result_by(
+    state: &State,
+    constituency: &Constituency,
+    legal: &Legal,
+    revision: Revision,
+) -> CertainResult {
+    Calculation::new(&TallyUnits::with_revision(state, legal, revision), constituency).finish()
+}
+
+/// Like [`certain_results_under`], by a given revision of the method and without [`CertainResult::doubts`].
+#[must_use]
+pub fn certain_results_by(state: &State, legal: &Legal, revision: Revision) -> Vec<CertainResult> {
+    let units = TallyUnits::with_revision(state, legal, revision);
     state
         .definition()
         .constituencies()
@@ -250,7 +334,7 @@ pub(crate) fn results_without_doubts(state: &State, legal: &Legal) -> Vec<Certai
 /// Computes one constituency's certain result under the acts in `legal`.
 #[must_use]
 pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    let mut result = Calculation::new(&TallyUnits::new(state, legal), constituency).finish();
+    let mut result = certain_result_by(state, constituency, legal, Revision::for_ledger(state));
     doubts::add_doubts(state, legal, std::slice::from_mut(&mut result));
     result
 }

@@ -34,11 +34,8 @@ pub(crate) fn certainly_succeeds(
         Succession::Nobody => return false,
     };
     let order = match tie_break(state, legal, constituency.number) {
-        TieBreak::Order(order) => Some(order),
         TieBreak::Lots(_) if bound.total() > 0 => None,
-        TieBreak::Lots(lots) => {
-            lots.iter().rev().map(Vec::as_slice).find(|lot| tied.iter().all(|position| lot.contains(position)))
-        }
+        ties => ties.order_for(&tied),
     };
     order.and_then(|order| order.iter().find(|position| tied.contains(position))) == Some(&named)
 }

@@ -26,6 +26,7 @@ fn contest<'a>(candidates: &'a [Candidate], counts: &'a [u64]) -> BoundedContest
         without_seat: &[],
         seats: 1,
         same_sex_max: 0,
+        reserved_for_women: 0,
         ties: TieBreak::Lots(&[]),
         majority: None,
         against_all_fails: false,

@@ -1,0 +1,71 @@
+//! The revisions of the method that turns the records in force into an outcome.
+//!
+//! A correction of the method, or a new counting rule, is a new revision. Earlier revisions stay computable, so that an
+//! auditor can check a statement by the method that its signers used.
+
+use super::{CertainResult, basis_result, certain_results_by};
+use crate::codec;
+use crate::ids::Digest;
+use crate::kinds::{Basis, Constituency};
+use crate::state::State;
+use itertools::Itertools as _;
+use serde::{Deserialize, Serialize};
+
+/// A numbered revision of the method that computes results.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Revision(u32);
+
+impl Revision {
+    /// The method that the verdicts of rules versions 1 to 5 read. It never changes, and knows no counting rule.
+    pub const FROZEN: Self = Self(1);
+    /// The newest method that this release knows.
+    pub const CURRENT: Self = Self(2);
+
+    /// Returns the revision with this number, or `None` if this release cannot compute it.
+    #[must_use]
+    pub fn from_number(number: u32) -> Option<Self> {
+        (Self::FROZEN.0..=Self::CURRENT.0).contains(&number).then_some(Self(number))
+    }
+
+    /// Returns the revision by which a ledger's results are shown. Rules versions 1 to 5 keep the frozen one, because
+    /// their seals and flags depend on it.
+    #[must_use]
+    pub fn for_ledger(state: &State) -> Self {
+        if state.rules() <= 5 { Self::FROZEN } else { Self::CURRENT }
+    }
+
+    /// Returns the number by which records and results name this revision.
+    #[must_use]
+    pub const fn number(self) -> u32 {
+        self.0
+    }
+
+    pub(crate) const fn frozen() -> Self {
+        Self::FROZEN
+    }
+
+    pub(crate) const fn is_frozen(&self) -> bool {
+        self.0 == Self::FROZEN.0
+    }
+}
+
+/// Returns the digest of every constituency's counts, bound and outcome, as `revision` computes them under the acts in
+/// force at `time_ms`. Since rules version 6, a Results seal states this digest.
+#[must_use]
+pub fn outcome_digest(state: &State, time_ms: u64, revision: Revision) -> Digest {
+    let legal = state.legal_at(time_ms);
+    let row = |(constituency, result): (&Constituency, CertainResult)| {
+        let machine = basis_result(state, constituency, Basis::Machine, &legal).counts;
+        let elected = || result.elected.iter().map(|one| one.position).sorted_unstable().collect();
+        let winners = result.winners().unwrap_or_else(elected);
+        let advancing: Vec<u32> = result.advancing.iter().map(|one| one.position).sorted_unstable().collect();
+        let allocation = result.allocation().filter(|allocation| allocation.is_final);
+        let seats: Vec<u32> = allocation.into_iter().flat_map(|all| &all.lists).map(|list| list.seats).collect();
+        let CertainResult { counts, bound, outcome, .. } = result;
+        (constituency.number, machine, counts, bound.missing, bound.excess, outcome.slug(), winners, advancing, seats)
+    };
+    let constituencies = state.definition().constituencies().iter();
+    let rows: Vec<_> = constituencies.zip(certain_results_by(state, &legal, revision)).map(row).collect();
+    Digest(blake3::derive_key("tamga 2027 outcome v1", &codec::encode(&(revision.0, rows))))
+}
