@@ -1,14 +1,17 @@
 //! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
 //! validated once and assembled into a [`Definition`] for judging.
 //!
-//! The submodules have the parts that rules versions 4 and 5 add (docs/reference/RULES.md §5).
+//! The submodules have the parts that rules versions 4 to 6 add (docs/reference/RULES.md §5).
 
 mod carried;
 mod choices;
+mod counting;
 mod extra_parts;
+mod labels;
 mod law;
 mod limits;
 mod parallel;
+mod protocols_only;
 mod territories;
 
 pub use carried::{CarriedKey, CarriedKeys};
@@ -18,7 +21,13 @@ pub use choices::{
     VisitorCounts, Visitors, WinningRule,
 };
 #[doc(hidden)]
-pub use extra_parts::PARALLEL_PART_KIND;
+pub use counting::CountingRule;
+#[doc(hidden)]
+pub use extra_parts::{BALLOT_NUMBERS_PART_KIND, COUNTING_RULES_PART_KIND, PARALLEL_PART_KIND, PRESENTATION_PART_KIND, PROTOCOLS_ONLY_PART_KIND, STATION_LABELS_PART_KIND};
+#[doc(hidden)]
+pub use labels::{BallotNumbers, LABEL_BYTES_MAX, LinkedLedger, Presentation, StationLabel};
+#[doc(hidden)]
+pub use protocols_only::ProtocolsOnly;
 pub use extra_parts::{
     CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, STATION_LIMITS_PART_KIND,
     TERRITORIES_PART_KIND,
@@ -40,6 +49,7 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tamga_proof::genesis::Election;
 
 /// One of the records that make up the election's definition. The genesis record lists the digest of each.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -47,14 +57,14 @@ use std::sync::Arc;
 pub struct DefinitionPart {
     /// The kind of content in this part: 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule
     /// (since rules version 2). Since version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried
-    /// keys. Since version 5: 10 station limits, 11 the settings of a parallel count.
+    /// keys. Since version 5: 10 station limits, 11 the settings of a parallel count. Since version 6: 12 the settings
+    /// of a ledger of protocols, 13 station labels, 14 ballot numbers, 15 presentation, 16 counting rules.
     #[n(0)]
     pub part_kind: u8,
     /// The zero-based position of this part among all parts of the definition.
     #[n(1)]
     pub number: u32,
-    /// Canonical bytes of `Vec<Constituency>`, `Vec<Station>`, `Vec<Form>`, `SeatRule`, `MajorityRule`,
-    /// `LegalChoices`, `Vec<Territory>`, `Vec<UnitId>`, `CarriedKeys`, `Vec<StationLimits>` or `ParallelCount`.
+    /// The canonical bytes of the content, such as `Vec<Constituency>` or `SeatRule` (FORMAT.md §5).
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub content: Vec<u8>,
@@ -271,6 +281,16 @@ pub struct Definition {
     station_limits: Option<Vec<StationLimits>>,
     #[n(10)]
     parallel: Option<ParallelCount>,
+    #[n(11)]
+    protocols_only: Option<ProtocolsOnly>,
+    #[n(12)]
+    station_labels: Option<labels::StationLabels>,
+    #[n(13)]
+    ballot_numbers: Option<Vec<BallotNumbers>>,
+    #[n(14)]
+    presentation: Option<Presentation>,
+    #[n(15)]
+    counting_rules: Option<Vec<CountingRule>>,
     #[cbor(skip)]
     last_closing: law::LastClosing,
 }
@@ -340,10 +360,24 @@ impl Definition {
             return Err("no part has the seat rule".to_owned());
         }
         self.check_extra_parts()?;
-        let several = self.constituencies.iter().find(|one| self.majority.is_some() && one.seats != 1);
+        self.check_seats()?;
+        let several = self.without_counting_rule().find(|one| self.majority.is_some() && one.seats != 1);
         several.map_or(Ok(()), |one| {
             Err(format!("constituency {} has {} seats: a majority is for one seat", one.number, one.seats))
         })
+    }
+
+    /// Checks that there is a candidate for every seat. A counting rule gives the seats its own meaning: a list can win
+    /// many, and a referendum has none.
+    fn check_seats(&self) -> Result<(), String> {
+        let unfilled = self.without_counting_rule().find(|one| !(1..=one.candidates.len()).contains(&(one.seats as usize)));
+        unfilled.map_or(Ok(()), |one| {
+            Err(format!("constituency {}: {} seats for {} candidates", one.number, one.seats, one.candidates.len()))
+        })
+    }
+
+    fn without_counting_rule(&self) -> impl Iterator<Item = &Constituency> {
+        self.constituencies.iter().filter(|one| self.counting_rule(one.number).is_none())
     }
 
     fn add_constituencies(&mut self, list: Vec<Constituency>) -> Result<(), String> {
@@ -368,13 +402,6 @@ impl Definition {
             if candidates.iter().any(|candidate| candidate.sex > 1) {
                 return Err(format!("constituency {number}: sex is 0 or 1"));
             }
-            if constituency.seats == 0 || constituency.seats as usize > candidates.len() {
-                return Err(format!(
-                    "constituency {number}: {} seats for {} candidates",
-                    constituency.seats,
-                    candidates.len()
-                ));
-            }
         }
         if self.constituencies.len() + list.len() > CONSTITUENCIES_MAX {
             return Err(format!("more than {CONSTITUENCIES_MAX} constituencies"));
@@ -383,9 +410,9 @@ impl Definition {
         Ok(())
     }
 
-    fn add_stations(&mut self, list: Vec<Station>) -> Result<(), String> {
+    fn check_stations(&self, list: &[Station]) -> Result<(), String> {
         let mut seen = BTreeSet::new();
-        for station in &list {
+        for station in list {
             let number = station.number;
             if number == 0 || self.stations.contains_key(&number) || !seen.insert(number) {
                 return Err(format!("station {number} is zero or there twice"));
@@ -405,6 +432,11 @@ impl Definition {
                 return Err(format!("station {number} closes before it opens"));
             }
         }
+        Ok(())
+    }
+
+    fn add_stations(&mut self, list: Vec<Station>) -> Result<(), String> {
+        self.check_stations(&list)?;
         self.stations.extend(list.into_iter().map(|station| (station.number, station)));
         self.last_closing = law::LastClosing::default();
         Ok(())
@@ -509,6 +541,18 @@ pub fn part_digest(body: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 definition part v1").update(body).finalize().as_bytes())
 }
 
+fn is_valid_next_part(state: &State, election: &Election, part: &DefinitionPart) -> bool {
+    let is_last = state.parts + 1 == election.parts.len();
+    if !is_last && let Some(checked) = state.definition.check_station_list(part) {
+        return checked.is_ok();
+    }
+    let mut definition = (*state.definition).clone();
+    // Since version 6 the seats wait for the last part, because a counting rule may follow.
+    definition.add(part).is_ok()
+        && (state.rules() >= 6 || definition.check_seats().is_ok())
+        && (!is_last || (definition.check_whole().is_ok() && definition.is_parallel() == election.is_unofficial()))
+}
+
 pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
     state.check_commission(record)?;
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
@@ -523,17 +567,15 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ti
     require(part.part_kind < CHOICES_PART_KIND || state.has_rules_4(), "part_kind")?;
     require(part.part_kind != STATION_LIMITS_PART_KIND || state.has_rules_5(), "part_kind")?;
     require(part.part_kind != PARALLEL_PART_KIND || election.is_unofficial(), "part_kind")?;
-    let mut definition = (*state.definition).clone();
-    definition.add(part).map_err(|_| Denial::field("content"))?;
-    if state.parts + 1 == election.parts.len() {
-        definition.check_whole().map_err(|_| Denial::field("content"))?;
-        require(definition.is_parallel() == election.is_unofficial(), "content")?;
-    }
+    require(part.part_kind < PROTOCOLS_ONLY_PART_KIND || state.rules() >= 6, "part_kind")?;
+    require(is_valid_next_part(state, election, part), "content")?;
+    let part = part.clone();
     accept(Vec::new(), move |state, leaf| {
+        let added = Arc::make_mut(&mut state.definition).add(&part);
+        debug_assert_eq!(added, Ok(()), "the part was checked");
         let hours = state.election.as_ref().map_or(0, |election| election.official_hours.len());
-        let rows = definition.constituencies().len() + 1;
+        let rows = state.definition.constituencies().len() + 1;
         state.turnout = vec![vec![HourCount::default(); hours + 1]; rows];
-        state.definition = Arc::new(definition);
         state.parts += 1;
         if state.is_defined() {
             state.register_carried_keys(leaf);

@@ -465,12 +465,8 @@ impl LegalChoices {
     pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
         let constituencies = definition.constituencies();
         let is_single = constituencies.len() == 1;
-        let has_line = |code: &String| {
-            let mut forms = definition.forms().values();
-            forms.all(|form| form.lines.iter().any(|line| line.code == *code && line.discloses == 0))
-        };
         let base_fits = |base: &Base| match base {
-            Base::Line(code) => is_single && has_line(code),
+            Base::Line(code) => is_single && definition.has_public_line(code),
             _ => true,
         };
         let order_fits = match self.ties {

@@ -1,11 +1,11 @@
-//! Encodes and decodes the definition parts of kinds 6 to 11, and holds the list of units without a scanner.
+//! Encodes and decodes the definition parts of kinds 6 to 16, and holds the list of units without a scanner.
 
 use super::carried::CarriedKeys;
 use super::choices::LegalChoices;
 use super::limits::StationLimits;
 use super::parallel::ParallelCount;
 use super::territories::Territory;
-use super::{Definition, DefinitionPart};
+use super::{BallotNumbers, CountingRule, Definition, DefinitionPart, Presentation, ProtocolsOnly, StationLabel};
 use crate::codec;
 use crate::record::{RECORD_BYTES_MAX, UnitId};
 use minicbor::{Decode, Encode};
@@ -23,13 +23,23 @@ pub const CARRIED_KEYS_PART_KIND: u8 = 9;
 pub const STATION_LIMITS_PART_KIND: u8 = 10;
 /// The kind number of the definition part that makes the ledger a parallel count. It requires rules version 5.
 pub const PARALLEL_PART_KIND: u8 = 11;
+/// The kind number of the definition part that makes this a ledger of protocols. It and all later kinds require
+/// rules version 6.
+pub const PROTOCOLS_ONLY_PART_KIND: u8 = 12;
+/// The kind number of a definition part that lists stations' codes and electorates.
+pub const STATION_LABELS_PART_KIND: u8 = 13;
+/// The kind number of a definition part that lists ballot numbers.
+pub const BALLOT_NUMBERS_PART_KIND: u8 = 14;
+/// The kind number of the definition part with the zone, the features of the ballot and the linked ledgers.
+pub const PRESENTATION_PART_KIND: u8 = 15;
+/// The kind number of a definition part that lists counting rules.
+pub const COUNTING_RULES_PART_KIND: u8 = 16;
 
 /// The maximum size of the list items in one definition part, in bytes. This leaves 2 KiB for the record's header and
 /// the part's other fields.
 const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX - 2_048;
 
-/// The definition parts that rules versions 4 and 5 add (kinds 6 to 11): legal choices, territories, units without a
-/// scanner, carried keys, station limits and the settings of a parallel count.
+/// The definition parts that rules versions 4 to 6 add (kinds 6 to 16), such as legal choices and territories.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExtraParts {
@@ -46,6 +56,21 @@ pub struct ExtraParts {
     /// The settings of a parallel count, or `None` for an official ledger.
     #[doc(hidden)]
     pub parallel: Option<ParallelCount>,
+    /// The settings of a ledger of protocols.
+    #[doc(hidden)]
+    pub protocols_only: Option<ProtocolsOnly>,
+    /// The stations' labels, in ascending order of station.
+    #[doc(hidden)]
+    pub station_labels: Vec<StationLabel>,
+    /// The ballot numbers, in ascending order of constituency.
+    #[doc(hidden)]
+    pub ballot_numbers: Vec<BallotNumbers>,
+    /// The zone, the features of the ballot and the linked ledgers.
+    #[doc(hidden)]
+    pub presentation: Option<Presentation>,
+    /// The counting rules, in ascending order of constituency.
+    #[doc(hidden)]
+    pub counting_rules: Vec<CountingRule>,
 }
 
 impl ExtraParts {
@@ -54,17 +79,32 @@ impl ExtraParts {
     #[must_use]
     pub fn to_parts(&self, first_number: u32) -> Vec<DefinitionPart> {
         let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();
-        contents.extend(self.choices.iter().map(|choices| (CHOICES_PART_KIND, codec::encode(choices))));
-        contents.extend(split(&self.territories).iter().map(|list| (TERRITORIES_PART_KIND, codec::encode(list))));
-        contents.extend(split(&self.without_scanner).iter().map(|list| (NO_SCANNER_PART_KIND, codec::encode(list))));
-        let carried = self.carried_keys.iter().flat_map(split_carried_keys);
-        contents.extend(carried.map(|part| (CARRIED_KEYS_PART_KIND, codec::encode(&part))));
-        let limits = split(&self.station_limits);
-        contents.extend(limits.iter().map(|list| (STATION_LIMITS_PART_KIND, codec::encode(list))));
-        contents.extend(self.parallel.iter().map(|settings| (PARALLEL_PART_KIND, codec::encode(settings))));
+        append(&mut contents, CHOICES_PART_KIND, &self.choices);
+        append(&mut contents, TERRITORIES_PART_KIND, split(&self.territories));
+        append(&mut contents, NO_SCANNER_PART_KIND, split(&self.without_scanner));
+        append(&mut contents, CARRIED_KEYS_PART_KIND, self.carried_keys.iter().flat_map(split_carried_keys));
+        append(&mut contents, STATION_LIMITS_PART_KIND, split(&self.station_limits));
+        append(&mut contents, PARALLEL_PART_KIND, &self.parallel);
+        append(&mut contents, PROTOCOLS_ONLY_PART_KIND, &self.protocols_only);
+        append(&mut contents, STATION_LABELS_PART_KIND, split(&self.station_labels));
+        append(&mut contents, BALLOT_NUMBERS_PART_KIND, split(&self.ballot_numbers));
+        append(&mut contents, PRESENTATION_PART_KIND, &self.presentation);
+        append(&mut contents, COUNTING_RULES_PART_KIND, split(&self.counting_rules));
         let part = |((part_kind, content), number)| DefinitionPart { part_kind, number, content };
         contents.into_iter().zip(first_number..).map(part).collect()
     }
+}
+
+fn append<T: Encode<()>>(contents: &mut Vec<(u8, Vec<u8>)>, kind: u8, values: impl IntoIterator<Item = T>) {
+    contents.extend(values.into_iter().map(|value| (kind, codec::encode(&value))));
+}
+
+fn set_once<T>(slot: &mut Option<T>, value: T, kind: u8) -> Result<(), String> {
+    if slot.is_some() {
+        return Err(format!("part kind {kind} is given twice"));
+    }
+    *slot = Some(value);
+    Ok(())
 }
 
 /// Splits a list into as few chunks as possible, each small enough for one definition part.
@@ -105,7 +145,7 @@ impl CarriedKeys {
 }
 
 impl Definition {
-    /// Adds a definition part of kind 6 to 11. The definition is unchanged on error.
+    /// Adds a definition part of kind 6 to 16. The definition is unchanged on error.
     pub(super) fn add_extra_part(&mut self, part: &DefinitionPart) -> Result<(), String> {
         match part.part_kind {
             CHOICES_PART_KIND => self.add_choices(decode(part)?),
@@ -114,15 +154,36 @@ impl Definition {
             CARRIED_KEYS_PART_KIND => self.add_carried_keys(decode(part)?),
             STATION_LIMITS_PART_KIND => self.add_station_limits(decode(part)?),
             PARALLEL_PART_KIND => self.add_parallel(decode(part)?),
+            PROTOCOLS_ONLY_PART_KIND => set_once(&mut self.protocols_only, decode(part)?, part.part_kind),
+            STATION_LABELS_PART_KIND => self.add_station_labels(decode(part)?),
+            BALLOT_NUMBERS_PART_KIND => self.add_ballot_numbers(decode(part)?),
+            PRESENTATION_PART_KIND => set_once(&mut self.presentation, decode(part)?, part.part_kind),
+            COUNTING_RULES_PART_KIND => self.add_counting_rules(decode(part)?),
             other => Err(format!("part kind {other} does not exist")),
         }
     }
 
-    /// Checks the parts of kinds 6 to 11 against the complete definition.
+    /// Checks a part that has an item for each station, or returns `None` for another kind. A large election has many
+    /// such parts, and trying each on a copy of the definition would take quadratic time.
+    pub(super) fn check_station_list(&self, part: &DefinitionPart) -> Option<Result<(), String>> {
+        match part.part_kind {
+            2 => Some(decode(part).and_then(|list: Vec<_>| self.check_stations(&list))),
+            STATION_LIMITS_PART_KIND => Some(decode(part).and_then(|list: Vec<_>| self.check_station_limits(&list))),
+            STATION_LABELS_PART_KIND => Some(decode(part).and_then(|list: Vec<_>| self.check_station_labels(&list))),
+            _ => None,
+        }
+    }
+
+    /// Checks the parts of kinds 6 to 16 against the complete definition.
     pub(super) fn check_extra_parts(&self) -> Result<(), String> {
         self.choices.iter().try_for_each(|choices| choices.check_against(self))?;
         self.territories.iter().try_for_each(|territories| territories.check_against(self))?;
         self.parallel.iter().try_for_each(|settings| settings.check_against(self))?;
+        self.protocols_only.iter().try_for_each(|settings| settings.check_against(self))?;
+        self.presentation.iter().try_for_each(|presentation| presentation.check_against(self))?;
+        if ![0, self.stations().len()].contains(&self.station_labels().len()) {
+            return Err("either every station has a label, or none has".to_owned());
+        }
         self.carried_keys.iter().try_for_each(|carried| carried.check_against(self))
     }
 
@@ -158,7 +219,7 @@ impl Definition {
         !self.is_parallel() && self.units_without_scanner().binary_search(&unit).is_err()
     }
 
-    /// Returns the contents of the parts of kinds 6 to 11.
+    /// Returns the contents of the parts of kinds 6 to 16.
     #[must_use]
     pub fn extra_parts(&self) -> ExtraParts {
         ExtraParts {
@@ -168,6 +229,11 @@ impl Definition {
             carried_keys: self.carried_keys().cloned(),
             station_limits: self.station_limits().to_vec(),
             parallel: self.parallel.clone(),
+            protocols_only: self.protocols_only.clone(),
+            station_labels: self.station_labels().to_vec(),
+            ballot_numbers: self.ballot_numbers().to_vec(),
+            presentation: self.presentation.clone(),
+            counting_rules: self.counting_rules().to_vec(),
         }
     }
 }

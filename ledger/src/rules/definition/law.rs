@@ -79,6 +79,7 @@ impl Definition {
     pub fn holds_vote(&self, constituency: u32) -> bool {
         let Some(constituency) = self.constituency(constituency) else { return false };
         let is_limited = self.seat_rule().is_some_and(|rule| (1..constituency.seats).contains(&rule.same_sex_max));
+        let is_limited = is_limited && self.counting_rule(constituency.number).is_none();
         let has_one_sex = constituency.candidates.is_sorted_by(|a, b| a.sex == b.sex);
         !(self.choices().one_sex == OneSexRule::DoesNotVote && is_limited && has_one_sex)
     }
@@ -93,7 +94,13 @@ impl Definition {
     /// Returns whether the ballot offers "against all".
     #[must_use]
     pub fn offers_against_all(&self) -> bool {
-        !self.is_second_round() || self.choices().second_round.against_all == AgainstAllOption::OnBallot
+        self.presentation.as_ref().is_none_or(|presentation| presentation.has_against_all)
+            && (!self.is_second_round() || self.choices().second_round.against_all == AgainstAllOption::OnBallot)
+    }
+
+    /// Returns whether every form has this line, and none lets it disclose votes.
+    pub(super) fn has_public_line(&self, code: &str) -> bool {
+        self.forms().values().all(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 0))
     }
 
     /// Returns the latest scheduled closing time of any station, in Unix milliseconds. Extensions are not included.

@@ -38,11 +38,11 @@ impl StationLimits {
 }
 
 impl Definition {
-    pub(super) fn add_station_limits(&mut self, list: Vec<StationLimits>) -> Result<(), String> {
-        if !self.station_limits().last().into_iter().chain(&list).is_sorted_by(|a, b| a.station < b.station) {
+    pub(super) fn check_station_limits(&self, list: &[StationLimits]) -> Result<(), String> {
+        if !self.station_limits().last().into_iter().chain(list).is_sorted_by(|a, b| a.station < b.station) {
             return Err("station limits must be in ascending order of station, without duplicates".to_owned());
         }
-        for StationLimits { station, seats, desks, .. } in &list {
+        for StationLimits { station, seats, desks, .. } in list {
             if *station != 0 && self.station(*station).is_none() {
                 return Err(format!("station {station} has limits but does not exist"));
             }
@@ -50,6 +50,11 @@ impl Definition {
                 return Err(format!("station {station} needs 1 to {SEATS_MAX} seats and at least one desk"));
             }
         }
+        Ok(())
+    }
+
+    pub(super) fn add_station_limits(&mut self, list: Vec<StationLimits>) -> Result<(), String> {
+        self.check_station_limits(&list)?;
         self.station_limits.get_or_insert_default().extend(list);
         Ok(())
     }
@@ -69,10 +74,22 @@ impl Definition {
     }
 
     /// Returns a station's ceiling on voters, or 0 if it has none.
+    ///
+    /// On a ledger without a roll, it defaults to the station's electorate. A station without one, such as a hospital,
+    /// can still have hundreds of voters, so it gets the largest electorate of any station.
     #[doc(hidden)]
     #[must_use]
     pub fn ceiling(&self, station: u32) -> u64 {
-        self.find_limits(station).map_or(0, |limits| limits.voters_max.into())
+        let stated = self.find_limits(station).map_or(0, |limits| limits.voters_max.into());
+        if stated > 0 || self.has_roll() {
+            return stated;
+        }
+        Some(self.electorate(station)).filter(|voters| *voters > 0).unwrap_or_else(|| self.electorate_max())
+    }
+
+    /// Returns a station whose ballots a ledger without a roll could not bound: it has no ceiling, or several units.
+    pub(super) fn find_unbounded_station(&self) -> Option<u32> {
+        self.stations().values().find(|one| one.units.len() != 1 || self.ceiling(one.number) == 0).map(|one| one.number)
     }
 
     fn find_limits(&self, station: u32) -> Option<StationLimits> {

@@ -30,11 +30,9 @@ impl ParallelCount {
     }
 
     pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
-        for (number, station) in definition.stations() {
-            // An official figure for a whole station, minus the copy of one unit, would reveal the other unit.
-            if station.units.len() != 1 || definition.ceiling(*number) == 0 {
-                return Err(format!("in a parallel count, station {number} needs a ceiling and exactly one unit"));
-            }
+        // An official figure for a whole station, minus the copy of one unit, would reveal the other unit.
+        if let Some(number) = definition.find_unbounded_station() {
+            return Err(format!("in a parallel count, station {number} needs a ceiling and exactly one unit"));
         }
         let choices = definition.choices();
         let is_in_copies = |base: &Base| matches!(base, Base::ValidBallots | Base::AllBallots);
