@@ -32,12 +32,19 @@ pub enum UnitNote {
         /// The number of ballots in the protocol.
         ballots: u64,
     },
-    /// The unit admitted more voters than its ceiling.
+    /// The unit admitted more voters than its ceiling. On a ledger of protocols, its ballots stand for its voters.
     AboveCeiling {
         /// The number of voters whom the unit admitted.
         voters: u64,
         /// The ceiling in the definition.
         ceiling: u64,
+    },
+    /// The hand protocol has more ballots than it says that voters took part (only on a ledger of protocols).
+    SurplusBallots {
+        /// The number of ballots in the protocol.
+        ballots: u64,
+        /// The number of voters who took part, according to the protocol.
+        voters: u64,
     },
     /// The counts on a copy differ from a hand protocol that was filed after it (since rules version 5).
     EarlierCopyDiffers {
@@ -66,16 +73,68 @@ pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
 
     let stated =
         majority_line(state.definition()).and_then(|code| protocol.lines.iter().find(|line| line.code == code));
-    if let Some(line) = stated.map(|line| line.value) {
+    if let Some(line) = stated.map(|line| line.value).filter(|_| state.definition().has_roll()) {
         let voters = unit.served();
         let ballots = state.hand_ballots(id, 1).unwrap_or(0);
         notes.extend((line > voters || line < ballots).then_some(UnitNote::LineImplausible { line, voters, ballots }));
     }
+    let mut balances = BallotBalances::default();
+    balances.add_unit(state, id);
+    notes.extend(
+        balances.surplus.iter().map(|one| UnitNote::SurplusBallots { ballots: one.ballots, voters: one.voters }),
+    );
+    notes.extend(
+        balances.above_ceiling.iter().map(|one| UnitNote::AboveCeiling { voters: one.ballots, ceiling: one.voters }),
+    );
     // A copy that came after the protocol was compared with it, and has a flag of its own.
     let copies = state.details(id).into_iter().flat_map(|details| details.copies.iter().flatten());
     let differing = copies.filter(|(leaf, counts)| *leaf < protocol.leaf && *counts != digest_counts(&protocol.counts));
     notes.extend(differing.map(|(leaf, _)| UnitNote::EarlierCopyDiffers { leaf: *leaf }));
     notes
+}
+
+/// A hand protocol's ballots, and the number of voters from which they differ.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct BallotBalance {
+    /// The protocol's unit.
+    pub unit: UnitId,
+    /// The number of ballots, including invalid ones.
+    pub ballots: u64,
+    /// The voters who took part, or the ceiling in [`BallotBalances::above_ceiling`].
+    pub voters: u64,
+}
+
+/// The stations of a ledger of protocols whose ballots and voters differ, in ascending order.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct BallotBalances {
+    /// The stations with more ballots than voters who took part. Each is an irregularity.
+    pub surplus: Vec<BallotBalance>,
+    /// The stations with fewer ballots than voters. This is normal, because a voter may take the ballot away.
+    pub shortfalls: Vec<BallotBalance>,
+    /// The stations with more ballots than their ceiling. Each is an irregularity.
+    pub above_ceiling: Vec<BallotBalance>,
+}
+
+impl BallotBalances {
+    fn add_unit(&mut self, state: &State, unit: UnitId) {
+        let definition = state.definition();
+        let recorded = state.unit(unit).filter(|_| definition.is_protocols_only());
+        let Some(protocol) = recorded.and_then(|recorded| recorded.protocol(Basis::Hand)) else { return };
+        let ballots = state.hand_ballots(unit, definition.shown_constituency(unit.station)).unwrap_or(0);
+        let voters = definition.stated_voters(&protocol.lines).unwrap_or(ballots);
+        let ceiling = state.ceiling_in_force(unit);
+        self.surplus.extend((ballots > voters).then_some(BallotBalance { unit, ballots, voters }));
+        self.shortfalls.extend((ballots < voters).then_some(BallotBalance { unit, ballots, voters }));
+        self.above_ceiling.extend((ballots > ceiling).then_some(BallotBalance { unit, ballots, voters: ceiling }));
+    }
+}
+
+/// Compares the ballots and voters of every hand protocol in force. The lists are empty on other types of ledger.
+#[must_use]
+pub fn ballot_balances(state: &State) -> BallotBalances {
+    let mut balances = BallotBalances::default();
+    state.units().keys().for_each(|unit| balances.add_unit(state, *unit));
+    balances
 }
 
 /// Why a station's key is reported.

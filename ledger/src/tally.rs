@@ -372,7 +372,13 @@ fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal:
             add(&mut result.counts, counts);
         }
     }
-    if let Some(opening) = state.remote_openings(basis, number).last() {
+    if let Some(total) = state.remote_total(basis, number) {
+        result.remote_opened = true;
+        result.remote_counts = total.counts.clone();
+        add(&mut result.counts, &total.counts);
+    } else if state.definition().is_protocols_only() {
+        result.remote_opened = state.definition().remote_ballots_max(number) == 0;
+    } else if let Some(opening) = state.remote_openings(basis, number).last() {
         result.remote_opened = true;
         result.remote_counts = opening.counts.clone();
         result.remote_uncertain = state.remote_changes(opening, basis, number, legal).papers;
@@ -404,11 +410,11 @@ fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
 /// cell is too small to publish. Such a cell goes into the nationwide total instead.
 fn own_counts<'a>(state: &State, unit: &'a UnitState, constituency: u32, basis: Basis) -> Option<&'a [u64]> {
     match basis {
-        Basis::Hand => unit.protocol(basis).filter(|protocol| !protocol.blocked).map(|protocol| &protocol.counts[..]),
-        Basis::Machine => unit.own_opening.as_deref().or_else(|| {
+        Basis::Machine if !state.definition().is_protocols_only() => unit.own_opening.as_deref().or_else(|| {
             let cell = unit.cells.get(constituency as usize - 1)?;
             (state.last_batch_is_in(unit) && !state.may_show(u64::from(cell.papers))).then_some(&[][..])
         }),
+        _ => unit.protocol(basis).filter(|protocol| !protocol.blocked).map(|protocol| &protocol.counts[..]),
     }
 }
 

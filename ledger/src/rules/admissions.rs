@@ -71,7 +71,7 @@ impl State {
     }
 
     pub(super) fn has_final_admissions(&self) -> bool {
-        self.has_rules_4() && self.seals.contains_key(&Stage::Voting)
+        self.has_rules_4() && self.definition.has_roll() && self.seals.contains_key(&Stage::Voting)
     }
 
     /// Returns the voters whom the unit admitted, according to public figures. The public figures are incomplete until

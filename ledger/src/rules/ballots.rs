@@ -218,7 +218,8 @@ impl State {
     /// ballot secrecy.
     #[must_use]
     pub fn may_show(&self, papers: u64) -> bool {
-        papers >= self.election.as_ref().map_or(u64::MAX, |election| u64::from(election.cell_papers_min))
+        self.definition.publishes_every_station()
+            || papers >= self.election.as_ref().map_or(u64::MAX, |election| u64::from(election.cell_papers_min))
     }
 
     /// Returns a constituency's hidden cells, excluding those of annulled units. Returns `None` until every unit's cell

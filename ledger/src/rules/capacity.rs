@@ -7,6 +7,9 @@
 //!
 //! Version 5 separates the two. The capacity no longer grows when a unit falls silent, and the bound no longer shrinks
 //! when it reports. A protocol that the ledger cannot corroborate is blocked until two organisations confirm it.
+//!
+//! Since version 6, size alone blocks no protocol. Shown counts stay in the totals, where a correction can replace them.
+//! Hidden cells still wait for the confirmation, because a release cannot be taken back.
 
 use super::acts::{ActEffect, in_force};
 use super::admissions::PublishedVoters;
@@ -154,11 +157,27 @@ impl State {
         if details.is_some_and(|details| details.by_imposed_keys == Some(protocol.id)) {
             return Some(BlockReason::ImposedKeys);
         }
+        if self.has_rules_6() {
+            return None;
+        }
         // The Voting seal rechecks every unit, and admissions may arrive until then.
         let ceiling = self.exceeded_ceiling(unit).filter(|_| self.has_final_admissions());
         let voters = self.units.get(&unit).map_or(0, UnitState::identified);
         let above_ceiling = ceiling.map(|ceiling| BlockReason::AboveCeiling { voters, ceiling });
         self.reconcile(unit).iter().find_map(Reconciliation::excess).or(above_ceiling)
+    }
+
+    /// Returns whether the unit's hidden cell for `constituency` must be confirmed before a release may include it,
+    /// although its protocol is not blocked (since rules version 6).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn cell_awaits_confirmation(&self, unit: UnitId, constituency: u32) -> bool {
+        let is_too_large = || {
+            let (ballots, _) =
+                self.hand_protocol(unit)?.cells.get(&constituency).filter(|(ballots, _)| *ballots > 0)?;
+            Some(u64::from(*ballots) > self.capacity(unit, constituency)? || self.exceeded_ceiling(unit).is_some())
+        };
+        self.has_rules_6() && is_too_large() == Some(true) && !self.is_confirmed(unit)
     }
 
     /// Returns whether an act in force confirms the unit's hand protocol. Always false before rules version 5.
@@ -206,7 +225,7 @@ impl State {
 
     fn reconcile_with(&self, unit: UnitId, protocol: Option<&ProtocolInForce>) -> Vec<Reconciliation> {
         let batches = self.units.get(&unit).map_or(&[][..], |unit| &unit.cells);
-        let has_scanner = self.has_scanner(unit);
+        let has_scanner = self.has_scanner(unit) && self.definition.has_roll();
         let constituencies = self.definition.constituencies().iter().map(|constituency| constituency.number);
         let row = |(column, constituency): (usize, u32)| Reconciliation {
             constituency,
@@ -251,6 +270,9 @@ impl State {
     /// Returns the flags to put on the Voting seal if any hand protocols report too many ballots. Such protocols may
     /// have been accepted before the seal, when the units' admission counts and capacities were not yet known.
     pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
+        if !self.definition.has_roll() {
+            return Vec::new();
+        }
         let mut above_admitted = 0;
         let mut above_capacity = 0;
         for (id, protocol) in self.units.iter().filter_map(|(id, unit)| Some((*id, unit.protocol(Basis::Hand)?))) {

@@ -23,18 +23,21 @@ pub use choices::{
 #[doc(hidden)]
 pub use counting::CountingRule;
 #[doc(hidden)]
-pub use extra_parts::{BALLOT_NUMBERS_PART_KIND, COUNTING_RULES_PART_KIND, PARALLEL_PART_KIND, PRESENTATION_PART_KIND, PROTOCOLS_ONLY_PART_KIND, STATION_LABELS_PART_KIND};
-#[doc(hidden)]
-pub use labels::{BallotNumbers, LABEL_BYTES_MAX, LinkedLedger, Presentation, StationLabel};
-#[doc(hidden)]
-pub use protocols_only::ProtocolsOnly;
+pub use extra_parts::{
+    BALLOT_NUMBERS_PART_KIND, COUNTING_RULES_PART_KIND, PARALLEL_PART_KIND, PRESENTATION_PART_KIND,
+    PROTOCOLS_ONLY_PART_KIND, STATION_LABELS_PART_KIND,
+};
 pub use extra_parts::{
     CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, STATION_LIMITS_PART_KIND,
     TERRITORIES_PART_KIND,
 };
+#[doc(hidden)]
+pub use labels::{BallotNumbers, LABEL_BYTES_MAX, LinkedLedger, Presentation, StationLabel};
 pub use limits::{SEATS_MAX, StationLimits};
 #[doc(hidden)]
 pub use parallel::ParallelCount;
+#[doc(hidden)]
+pub use protocols_only::ProtocolsOnly;
 pub use territories::{TERRITORIES_MAX, Territory};
 
 use super::denial::{Denial, require};
@@ -370,7 +373,8 @@ impl Definition {
     /// Checks that there is a candidate for every seat. A counting rule gives the seats its own meaning: a list can win
     /// many, and a referendum has none.
     fn check_seats(&self) -> Result<(), String> {
-        let unfilled = self.without_counting_rule().find(|one| !(1..=one.candidates.len()).contains(&(one.seats as usize)));
+        let unfilled =
+            self.without_counting_rule().find(|one| !(1..=one.candidates.len()).contains(&(one.seats as usize)));
         unfilled.map_or(Ok(()), |one| {
             Err(format!("constituency {}: {} seats for {} candidates", one.number, one.seats, one.candidates.len()))
         })

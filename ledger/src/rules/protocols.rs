@@ -11,7 +11,7 @@ use super::denial::{Denial, require};
 use super::keys::{Majority, unit_of};
 use super::seals::Stage;
 use super::versions::Guard;
-use super::{Context, Decision, accept};
+use super::{Context, Decision, accept, publication};
 use crate::commitment::Commitment;
 use crate::forms;
 use crate::forms::Operand;
@@ -23,7 +23,8 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// A unit's protocol. Its scope is the unit, and a quorum of members signs it.
+/// A unit's protocol. Its scope is the unit, and a quorum of members signs it. On a ledger of protocols, the
+/// commission does.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Protocol {
@@ -142,7 +143,7 @@ pub struct ProtocolInForce {
     #[n(1)]
     pub id: RecordId,
     /// Whether the protocol is blocked, which means that it is shown but left out of all totals. This happens if it
-    /// breaks a hard control relation or, since rules version 4, exceeds the unit's capacity. See
+    /// breaks a hard control relation or, under rules versions 4 and 5, exceeds the unit's capacity. See
     /// [`State::block_reason`].
     #[n(2)]
     pub blocked: bool,
@@ -246,6 +247,11 @@ impl State {
         if counts.is_empty() {
             return if discloses(form, lines, counts) { Err(Refusal::SmallCell.into()) } else { Ok(()) };
         }
+        self.check_shown_counts(counts, home)
+    }
+
+    /// Checks that `counts` fit the ballot of constituency `home`, and cover enough ballots to be published.
+    pub(super) fn check_shown_counts(&self, counts: &[u64], home: u32) -> Result<(), Denial> {
         let positions = self.definition.constituency(home).map_or(0, crate::kinds::Constituency::positions);
         require(counts.len() == positions && counts.iter().all(|count| *count <= u64::from(u32::MAX)), "counts")?;
         if self.may_show(counts.iter().sum()) { Ok(()) } else { Err(Refusal::SmallCell.into()) }
@@ -301,14 +307,16 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
         && stated == ProtocolBasis::Recount
         && state.awaits_recount(unit_id, &state.legal_at(time_ms));
     let mut flags = general_flags(&protocol, &broken, replaced.filter(|_| !obeys_order));
-    if basis == Basis::Machine {
+    if state.definition.is_protocols_only() {
+        flags.extend(publication::protocols::size_flags(state, unit_id, body));
+    } else if basis == Basis::Machine {
         machine_flags(body, unit, &mut flags);
     } else if state.has_rules_4() {
         flags.extend(state.reconciliation_flags(unit_id, &protocol));
     } else if ballot_count(body) != unit.papers() {
         flags.push(Flag::with(FlagCode::PapersDiffer, unit.papers()));
     }
-    let version = (basis == Basis::Hand && state.enforces(Guard::UnsentPredecessors)).then_some((id, record.sequence));
+    let version = (basis == Basis::Hand && allows_unsent_versions(state)).then_some((id, record.sequence));
     accept(flags, move |state, leaf| {
         if let Some(version) = version {
             state.details_mut(unit_id).hand_versions.get_or_insert_default().push(version);
@@ -332,6 +340,7 @@ fn check_late_recount(state: &State, stated: ProtocolBasis, unit: UnitId, time_m
 /// organisations. Since version 5, the members who sign a hand protocol must hold a majority of the seats.
 fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<Majority, Refusal> {
     match stated {
+        _ if state.definition.is_protocols_only() => state.check_commission(record)?,
         ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record)?,
         ProtocolBasis::Transcribed if state.check_commission(record).is_ok() => {}
         ProtocolBasis::Machine => state.check_member_quorum(record)?,
@@ -363,13 +372,21 @@ fn check_body<'a>(
     require(body.present.len() <= SEALS_MAX, "present")?;
     require(body.dissenting.len() <= SEALS_MAX, "dissenting")?;
     state.check_shown(&body.lines, &body.counts, form, home)?;
-    check_cells(state, body, stated.side(), home)?;
+    if state.definition.is_protocols_only() {
+        publication::protocols::check_counts(state, body, home)?;
+    } else {
+        check_cells(state, body, stated.side(), home)?;
+    }
     Ok(form)
 }
 
 /// Checks a protocol against the limits of rules version 4. The limits ensure that a cell proof can be made for every
 /// hidden cell. They also cap the number of protocols per unit, and therefore the number of cell proofs.
 fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: UnitId) -> Result<(), Denial> {
+    // There are no proofs, and a limit on corrections could leave a wrong figure in force for good.
+    if state.definition.is_protocols_only() {
+        return Ok(());
+    }
     if stated == ProtocolBasis::Machine {
         return Ok(state.check_working_scanner(unit)?);
     }
@@ -394,12 +411,7 @@ fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: O
         let code = if *hard { FlagCode::HardRelationBroken } else { FlagCode::SoftRelationBroken };
         flags.push(Flag::with(code, *number));
     }
-    if let Some(leaf) = replaced {
-        flags.push(Flag::with(FlagCode::Correction, leaf));
-        if protocol.explanation == 0 {
-            flags.push(Flag::new(FlagCode::CorrectionUnexplained));
-        }
-    }
+    flags.extend(correction_flags(replaced, protocol.explanation));
     if protocol.basis == ProtocolBasis::Transcribed {
         flags.push(Flag::new(FlagCode::Transcribed));
     }
@@ -409,6 +421,14 @@ fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: O
     if !protocol.dissenting.is_empty() {
         flags.push(Flag::with(FlagCode::Dissent, protocol.dissenting.len() as u64));
     }
+    flags
+}
+
+/// Returns the flags of a record that replaces the one at leaf `replaced`, if any.
+pub(super) fn correction_flags(replaced: Option<u64>, explanation: u32) -> Vec<Flag> {
+    let Some(leaf) = replaced else { return Vec::new() };
+    let mut flags = vec![Flag::with(FlagCode::Correction, leaf)];
+    flags.extend((explanation == 0).then(|| Flag::new(FlagCode::CorrectionUnexplained)));
     flags
 }
 
@@ -423,6 +443,9 @@ fn put_in_force(state: &mut State, unit: UnitId, protocol: ProtocolInForce) {
             details.hand_protocols += u32::from(!is_transcribed);
             details.breaks_hard_relation = protocol.blocked;
         }
+    }
+    if basis == Basis::Machine && state.definition.is_protocols_only() {
+        state.publication.get_or_insert_default().has_machine_counts = true;
     }
     state.unit_entry(unit).protocols[basis as usize] = Some(protocol);
     if state.has_rules_4() {
@@ -499,6 +522,12 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if is_valid { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
+/// Returns whether a correction may name a protocol that the ledger lacks. The commission prints no protocols, so each
+/// of its corrections must name the one in force.
+fn allows_unsent_versions(state: &State) -> bool {
+    state.enforces(Guard::UnsentPredecessors) && !state.definition.is_protocols_only()
+}
+
 /// Returns whether this is the members' correction of a protocol that the ledger lacks, and is newer than the protocol
 /// in force.
 ///
@@ -507,7 +536,7 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
 fn skips_unsent_versions(state: &State, record: &Record, stated: ProtocolBasis, unit: UnitId) -> bool {
     let is_by_members = |basis: ProtocolBasis| matches!(basis, ProtocolBasis::Hand | ProtocolBasis::Recount);
     let versions = state.hand_versions(unit);
-    state.enforces(Guard::UnsentPredecessors)
+    allows_unsent_versions(state)
         && is_by_members(stated)
         && state.hand_protocol(unit).is_none_or(|in_force| is_by_members(in_force.basis))
         && record.supersedes.0.is_some_and(|named| versions.iter().all(|(id, _)| *id != named))
@@ -547,7 +576,12 @@ fn machine_flags(body: &Protocol, unit: &UnitState, flags: &mut Vec<Flag>) {
     }
 }
 
-fn ballot_count(body: &Protocol) -> u64 {
+/// Adds up counts that have not been checked yet, and so could overflow.
+pub(super) fn count_ballots(counts: &[u64]) -> u64 {
+    counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
+}
+
+pub(super) fn ballot_count(body: &Protocol) -> u64 {
     body.counts.iter().sum::<u64>() + body.cells.iter().map(|cell| u64::from(cell.papers)).sum::<u64>()
 }
 

@@ -34,6 +34,10 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn withholds_scanner_counts(&self, id: UnitId, scanned: u64) -> bool {
+        // A ledger of protocols does not show who voted when, so it ties no difference to any voter.
+        if self.definition.is_protocols_only() {
+            return false;
+        }
         let is_small = |gap: u64| gap > 0 && !self.may_show(gap);
         let home = self.definition.shown_constituency(id.station);
         if self.hand_protocol(id).is_some_and(|protocol| !protocol.blocked) {

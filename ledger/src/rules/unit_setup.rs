@@ -1,5 +1,6 @@
 //! Units that count without a ballot scanner, and mobile boxes that were not used (since rules version 4).
 
+use super::ballots::Basis;
 use super::denial::Denial;
 use super::keys::{Majority, unit_of};
 use super::{Context, Decision, accept};
@@ -39,8 +40,15 @@ tamga_proof::numbered! {
 
 impl State {
     /// Returns whether the unit was set up with a ballot scanner. Always true before version 4 of the rules.
+    ///
+    /// A ledger of protocols expects machine counts only once the commission has filed one.
     #[must_use]
     pub fn has_scanner(&self, unit: UnitId) -> bool {
+        if self.definition.is_protocols_only() {
+            let is_expected = self.publication.as_ref().is_some_and(|publication| publication.has_machine_counts);
+            return (is_expected && self.definition.has_scanner(unit))
+                || self.unit(unit).is_some_and(|unit| unit.protocol(Basis::Machine).is_some());
+        }
         self.details(unit).and_then(|details| details.scanner).unwrap_or_else(|| self.definition.has_scanner(unit))
     }
 

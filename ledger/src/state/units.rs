@@ -178,9 +178,10 @@ impl State {
     }
 
     /// Returns the units that have never opened, in ascending order. The Voting seal lists them. Mobile boxes that
-    /// were declared unused are left out.
+    /// were declared unused are left out. A ledger of protocols records no openings, and lists none.
     pub fn never_opened(&self) -> impl Iterator<Item = UnitId> + '_ {
-        self.definition.units().filter(|id| !self.has_opened(*id) && !self.is_unused(*id))
+        let units = self.definition.units().filter(|_| !self.definition.is_protocols_only());
+        units.filter(|id| !self.has_opened(*id) && !self.is_unused(*id))
     }
 
     /// Returns whether a unit has sent all its ballot batches. Since rules version 2, this is always true after the
@@ -200,7 +201,9 @@ impl State {
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
         let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
-        let may_have_ballots = self.has_opened(unit) || !(self.voting_is_over() || self.is_unused(unit));
+        let may_have_ballots = self.definition.is_protocols_only()
+            || self.has_opened(unit)
+            || !(self.voting_is_over() || self.is_unused(unit));
         match basis {
             Basis::Machine => may_have_ballots && self.has_working_scanner(unit),
             Basis::Hand => may_have_ballots || has_protocol(),
@@ -249,7 +252,9 @@ impl State {
 
     /// Returns the unit's mutable state, creating it on first use with one cell per constituency.
     pub(crate) fn unit_entry(&mut self, unit: UnitId) -> &mut UnitState {
-        let constituencies = self.definition.constituencies().len();
+        // Without ballot batches, the cells would only take memory for every pair of station and constituency.
+        let has_batches = self.definition.has_roll() || !self.has_rules_6();
+        let constituencies = if has_batches { self.definition.constituencies().len() } else { 0 };
         let unit = self.units.entry(unit).or_default();
         if unit.cells.is_empty() {
             unit.cells = vec![CellSum::empty(); constituencies];

@@ -4,7 +4,7 @@ use super::{ConstituencyResult, MajorityContest, Seats, SecondRound, own_counts,
 use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
-use crate::state::{Legal, State};
+use crate::state::{BlockReason, Legal, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -24,7 +24,8 @@ pub struct UnitResult {
     /// The legally binding hand count, or `None` if it is missing or withheld.
     pub hand: Option<Vec<u64>>,
     /// Why the hand count is withheld, or `None` if it is shown or still expected. The machine count may be shown in
-    /// either case.
+    /// either case. It is also `None` for a protocol that is blocked without breaking a relation; see
+    /// [`State::block_reason`].
     pub withheld: Option<UnitWithheld>,
     /// The leaf indexes of the acts that annul the unit's ballots, whether they name the unit, its station or its
     /// constituency.
@@ -60,7 +61,9 @@ pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
         let empty = |counts: &Option<Vec<u64>>| counts.as_ref().is_some_and(Vec::is_empty);
         let withheld = match hand_protocol {
             _ if home == 0 => Some(UnitWithheld::NoOwnConstituency),
-            Some(protocol) if protocol.blocked => Some(UnitWithheld::RelationBroken),
+            Some(protocol) if protocol.blocked => {
+                (state.block_reason(id) == Some(BlockReason::HardRelation)).then_some(UnitWithheld::RelationBroken)
+            }
             // The counts are still owed, whatever the protocol says.
             _ if state.needlessly_hidden_ballots(id).is_some() && state.enforces(Guard::HiddenLabels) => None,
             Some(_) if empty(&hand) => Some(UnitWithheld::TooFewPapers),

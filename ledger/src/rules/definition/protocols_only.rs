@@ -1,4 +1,4 @@
-//! Definition part 12, which makes the ledger a [ledger of protocols](crate::publication) (since rules version 6).
+//! Definition part 12, which makes the ledger a ledger of protocols (since rules version 6).
 
 use super::{Base, Definition};
 use crate::rules::protocols::LineValue;

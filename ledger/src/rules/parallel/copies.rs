@@ -172,12 +172,6 @@ impl State {
         }
     }
 
-    /// Returns the most ballots that a station may hold while no copy of it is counted.
-    pub(crate) fn uncounted_ballots_max(&self, station: u32) -> u64 {
-        let stated = self.copies(station).into_iter().map(|copy| count_ballots(&copy.counts));
-        stated.fold(self.definition.ceiling(station), u64::max)
-    }
-
     fn file_copy(&mut self, unit: UnitId, copy: FiledCopy) {
         let filed = self.parallel.get_or_insert_default().copies.entry(unit.station).or_default();
         filed.retain(|earlier| earlier.organisation != copy.organisation);

@@ -273,7 +273,9 @@ impl State {
     /// valid.
     fn countable_cells(&self, constituency: u32, legal: &Legal, first: Option<&ReleaseSet>) -> ReleaseSet {
         let is_counted = |unit: &UnitId| {
-            !legal.is_annulled(*unit) && self.hand_protocol(*unit).is_some_and(|protocol| !protocol.blocked)
+            !legal.is_annulled(*unit)
+                && self.hand_protocol(*unit).is_some_and(|protocol| !protocol.blocked)
+                && !self.cell_awaits_confirmation(*unit, constituency)
         };
         let countable = |unit: UnitId| {
             let cell = self.hidden_cell_in_force(unit, constituency)?;

@@ -4,6 +4,8 @@
 use super::contest::{Interval, MajorityBase};
 use super::units::{TallyUnit, TallyUnits};
 use crate::definition::{Base, Definition};
+use crate::kinds::Basis;
+use crate::record::UnitId;
 use crate::state::{ProtocolInForce, State, UnitState};
 use crate::tally::{Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
@@ -71,6 +73,8 @@ pub struct Turnout {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Participation {
     pub(super) roll: u64,
+    /// How many voters the outstanding protocols may add to `roll`, on a ledger of protocols.
+    pub(super) roll_growth_max: u64,
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
@@ -89,13 +93,19 @@ impl Participation {
     pub(super) fn of_constituency(units: &TallyUnits<'_>, constituency: u32) -> Self {
         let definition = units.state.definition();
         let is_national = definition.constituencies().len() == 1;
-        let stations = definition.stations().values();
-        let stations = stations.filter(|station| is_national || station.constituency == constituency);
-        let roll = stations.map(|station| roll_size(units.state, station.number)).sum();
-        let mut sums = Self { roll, ..Self::default() };
-        for unit in &units.all {
-            sums.identified += match is_national {
-                true => unit.recorded.map_or(0, UnitState::identified),
+        let remote = units.state.remote_total(Basis::Hand, constituency).map_or(0, |total| total.ballots);
+        let mut sums = Self { identified: remote, ballots: remote, ..Self::default() };
+        if definition.has_roll() {
+            let stations = definition.stations().values();
+            let stations = stations.filter(|station| is_national || station.constituency == constituency);
+            sums.roll = stations.map(|station| roll_size(units.state, station.number)).sum();
+        }
+        for unit in units.serving(constituency) {
+            if !definition.has_roll() {
+                sums.add_electorate(units, unit);
+            }
+            sums.identified += match is_national || !definition.has_roll() {
+                true => count_voters(units, unit),
                 false => identified_for(unit, constituency),
             };
             sums.ballots += unit.counted().map_or(0, |protocol| unit.ballots(protocol, constituency));
@@ -107,6 +117,16 @@ impl Participation {
             sums.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
         }
         sums
+    }
+
+    /// Adds a station's electorate, on a ledger without a roll.
+    fn add_electorate(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
+        let electorate = roll_size(units.state, unit.id.station);
+        self.roll += electorate;
+        let is_stated = units.state.definition().protocols_only().is_some_and(|one| !one.electorate_lines.is_empty());
+        if is_stated && unit.is_outstanding() && !unit.is_annulled {
+            self.roll_growth_max += units.ballots_max(unit, unit.shown).saturating_sub(electorate);
+        }
     }
 
     /// Returns the figure that `counts` are divided by to give vote shares.
@@ -127,7 +147,10 @@ impl Participation {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
             BaseKind::ProtocolLine => MajorityBase::External(self.share_line),
-            BaseKind::Roll => MajorityBase::External(Interval::exactly(base.value)),
+            BaseKind::Roll => MajorityBase::External(Interval {
+                min: base.value,
+                max: base.value.saturating_add(self.roll_growth_max),
+            }),
         }
     }
 
@@ -154,8 +177,26 @@ pub(super) fn valid_votes(counts: &[u64], struck: &[u32]) -> u64 {
     without(counts, struck).iter().rev().skip(1).sum()
 }
 
+/// Returns a station's electorate. Without a roll, its protocol gives the figure, or else the definition does.
 pub(super) fn roll_size(state: &State, station: u32) -> u64 {
-    state.roll(station).map_or(0, |roll| u64::from(roll.total()))
+    let definition = state.definition();
+    if definition.has_roll() {
+        return state.roll(station).map_or(0, |roll| u64::from(roll.total()));
+    }
+    let mut units = state.units().range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });
+    let protocol = units.find_map(|(_, unit)| unit.protocol(Basis::Hand)).filter(|protocol| !protocol.blocked);
+    let stated = protocol.and_then(|protocol| definition.stated_electorate(&protocol.lines));
+    stated.unwrap_or_else(|| definition.electorate(station))
+}
+
+/// Returns how many voters took part at a unit. If they were identified elsewhere, its counted protocol says so.
+pub(super) fn count_voters(units: &TallyUnits<'_>, unit: &TallyUnit<'_>) -> u64 {
+    let definition = units.state.definition();
+    if definition.has_roll() || !units.state.has_rules_6() {
+        return unit.recorded.map_or(0, UnitState::identified);
+    }
+    let Some(protocol) = unit.counted() else { return 0 };
+    definition.stated_voters(&protocol.lines).unwrap_or_else(|| unit.ballots(protocol, unit.shown))
 }
 
 /// Returns one unit's value for the protocol line that `base` names, or zero if `base` is not a protocol line.
@@ -169,15 +210,19 @@ pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Bas
     let Base::Line(code) = base else { return Interval::default() };
     let protocol = match unit.protocol {
         _ if unit.is_annulled => return Interval::default(),
-        Err(_) => return Interval::up_to(line_max(units, unit).unwrap_or(0)),
-        Ok(protocol) => protocol,
+        Ok(protocol) if !unit.awaits_recount => protocol,
+        _ if units.state.definition().is_protocols_only() => return Interval::up_to(units.ballots_max(unit, 1)),
+        _ => return Interval::up_to(line_max(units, unit).unwrap_or(0)),
     };
     let stated = read_stated_line(units, unit, code);
     if !units.checks.line || unit.is_confirmed || majority_line(units.state.definition()) != Some(code) {
         return Interval::exactly(stated);
     }
     let voters = unit.recorded.map_or(0, UnitState::served);
-    Interval { min: stated.min(voters), max: stated.max(voters).max(unit.ballots(protocol, 1)) }
+    Interval {
+        min: if unit.is_above_ceiling { 0 } else { stated.min(voters) },
+        max: stated.max(voters).max(unit.ballots(protocol, 1)),
+    }
 }
 
 /// Returns the figure on a line of the unit's protocol. Unless the protocol is confirmed, the figure is capped.

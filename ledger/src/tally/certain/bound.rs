@@ -7,7 +7,7 @@ use super::units::{TallyUnit, TallyUnits, hidden_ballots};
 use crate::kinds::{Basis, Constituency};
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
-use crate::state::State;
+use crate::state::{ProtocolInForce, State};
 use crate::tally::{Coverage, add};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
@@ -105,12 +105,18 @@ pub enum Reason {
     /// The unit's hand protocol was signed with keys that were added or replaced, or by the commission alone. This is
     /// only ever a doubt.
     UnusualSigners,
-    /// The organisations' copies disagree. This and the next two only occur in a parallel count.
+    /// The organisations' copies disagree. This only occurs in a parallel count.
     CopiesDiffer,
-    /// The station has too few ballots for a copy to show their counts.
+    /// The station has too few ballots to show their counts, on a ledger without a roll. If the cause lists no units,
+    /// it is the remote total that has too few.
     TooFewBallots,
     /// The ballots were cast for the constituency at other stations, so no copy shows them. The cause lists no units.
     RemoteBallots,
+    /// The commission has not stated the constituency's remote total, on a ledger of protocols. No units are listed.
+    RemoteTotalMissing,
+    /// The unit has more voters than its ceiling (since rules version 6). If the cause lists no units, the remote total
+    /// is above its ceiling.
+    AboveCeiling,
 }
 
 impl Reason {
@@ -135,6 +141,8 @@ impl Reason {
             Self::CopiesDiffer => "copies-differ",
             Self::TooFewBallots => "too-few-ballots",
             Self::RemoteBallots => "remote-ballots",
+            Self::RemoteTotalMissing => "remote-total-missing",
+            Self::AboveCeiling => "above-ceiling",
         }
     }
 }
@@ -195,6 +203,8 @@ pub enum Remedy {
     Copy,
     /// A parallel count can never have these ballots. Only the official result includes them.
     OfficialResult,
+    /// The commission's remote total, or a correction of it, can resolve the uncertainty.
+    RemoteTotal,
 }
 
 impl Remedy {
@@ -211,6 +221,7 @@ impl Remedy {
             Self::Confirmation => "confirmation",
             Self::Copy => "copy",
             Self::OfficialResult => "official-result",
+            Self::RemoteTotal => "remote-total",
         }
     }
 }
@@ -232,7 +243,7 @@ impl Count {
         let mut counts = vec![0; constituency.positions()];
         add(&mut counts, total.counts);
         let mut coverage = Coverage::default();
-        for unit in units.all.iter().filter(|unit| unit.shown == number && !unit.is_annulled) {
+        for unit in units.serving(number).filter(|unit| unit.shown == number && !unit.is_annulled) {
             coverage.of += u32::from(units.state.is_due(unit.id, Basis::Hand));
             if let Some(protocol) = unit.counted() {
                 coverage.n += 1;
@@ -241,7 +252,7 @@ impl Count {
         }
         let mut builder = BoundBuilder::new(units, number, &total);
         if units.are_bounded {
-            units.all.iter().for_each(|unit| builder.add_unit(unit));
+            units.serving(number).for_each(|unit| builder.add_unit(unit));
         }
         let annulled = builder.annulled;
         Self { counts, remote_counts: total.counts.to_vec(), coverage, bound: builder.finish(), annulled }
@@ -272,6 +283,12 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
                 self.push(reason, Effect::Missing, unit, self.units.ballots_max(unit, self.constituency));
                 self.push(reason, Effect::Excess, unit, in_total.ballots);
             }
+            Ok(protocol) if unit.awaits_recount => {
+                let counted = self.shown_ballots(unit, protocol) + in_total.ballots;
+                self.push(Reason::RecountAwaited, Effect::Excess, unit, counted);
+                let most = self.units.ballots_max(unit, self.constituency);
+                return self.push(Reason::RecountAwaited, Effect::Missing, unit, most);
+            }
             Ok(_) if in_total.is_current => {}
             Ok(protocol) => {
                 self.push(Reason::ReplacedInTotal, Effect::Excess, unit, in_total.ballots);
@@ -282,14 +299,29 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
             }
         }
         if let Some(protocol) = unit.counted() {
-            let shown: u64 = if unit.shown == self.constituency { protocol.counts.iter().sum() } else { 0 };
+            let shown = self.shown_ballots(unit, protocol);
             self.add_uncorroborated(unit, shown + if in_total.is_current { in_total.ballots } else { 0 });
+            if self.units.checks.plausibility && !unit.is_confirmed {
+                self.add_implausible(unit, protocol, shown);
+            }
         }
+    }
+
+    fn shown_ballots(&self, unit: &TallyUnit<'_>, protocol: &ProtocolInForce) -> u64 {
+        if unit.shown == self.constituency { protocol.counts.iter().sum() } else { 0 }
+    }
+
+    /// Adds those of a protocol's `shown` ballots that exceed its own voters or its ceiling.
+    fn add_implausible(&mut self, unit: &TallyUnit<'_>, protocol: &ProtocolInForce, shown: u64) {
+        let state = self.units.state;
+        let voters = state.definition().stated_voters(&protocol.lines).map_or(shown, |voters| voters.min(shown));
+        self.push(Reason::SurplusBallots, Effect::Excess, unit, shown - voters);
+        self.push(Reason::AboveCeiling, Effect::Excess, unit, voters.saturating_sub(state.ceiling_in_force(unit.id)));
     }
 
     /// Adds what the ledger cannot corroborate in a protocol, of which `counted` ballots are in the counts.
     fn add_uncorroborated(&mut self, unit: &TallyUnit<'_>, counted: u64) {
-        self.push(Reason::SurplusBallots, Effect::Excess, unit, self.units.surplus(unit, self.constituency, counted));
+        self.push(surplus_reason(unit), Effect::Excess, unit, self.units.surplus(unit, self.constituency, counted));
         let definition = self.units.state.definition();
         if self.units.checks.line && majority_line(definition).is_some() {
             let line = read_line(self.units, unit, share_base(definition));
@@ -304,7 +336,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
             let surplus = self.units.surplus(unit, self.constituency, ballots);
             self.annulled.add(Interval { min: ballots - surplus, max: ballots });
             if is_limited {
-                self.push(Reason::SurplusBallots, Effect::Cancelled, unit, surplus);
+                self.push(surplus_reason(unit), Effect::Cancelled, unit, surplus);
             }
             return;
         }
@@ -321,37 +353,58 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
         }
     }
 
+    /// Returns why the remote ballots of a ledger without a roll are uncertain, if they are.
+    fn remote_cause(&self) -> Option<Cause> {
+        let state = self.units.state;
+        let ceiling = state.definition().remote_ballots_max(self.constituency);
+        let (reason, effect, remedy, ballots) = match state.remote_total(Basis::Hand, self.constituency) {
+            None if state.definition().is_protocols_only() => {
+                (Reason::RemoteTotalMissing, Effect::Missing, Remedy::RemoteTotal, ceiling)
+            }
+            None if state.enforces(Guard::RemoteBallots) => {
+                (Reason::RemoteBallots, Effect::Missing, Remedy::OfficialResult, ceiling)
+            }
+            Some(total) if total.counts.is_empty() => {
+                (Reason::TooFewBallots, Effect::Missing, Remedy::Act, total.ballots)
+            }
+            Some(total) if self.units.checks.plausibility => {
+                (Reason::AboveCeiling, Effect::Excess, Remedy::RemoteTotal, total.ballots.saturating_sub(ceiling))
+            }
+            _ => return None,
+        };
+        let cause = Cause { reason, effect, remedy, ballots, unit_count: 0, units: Vec::new() };
+        (ballots > 0 && self.units.are_bounded).then_some(cause)
+    }
+
     fn finish(self) -> Bound {
-        let mut bound = Bound::default();
+        let remote = self.remote_cause();
+        let mut causes = Vec::new();
         for ((reason, effect), mut units) in self.causes {
             units.sort_by_key(|one| Reverse(one.ballots));
             let ballots = units.iter().map(|one| one.ballots).fold(0, u64::saturating_add);
-            match effect {
-                Effect::Missing => bound.missing = bound.missing.saturating_add(ballots),
-                Effect::Excess => bound.excess = bound.excess.saturating_add(ballots),
-                Effect::Cancelled | Effect::Base => {}
-            }
             let remedy = remedy_for(reason, self.total, self.units.state);
-            bound.causes.push(Cause { reason, effect, remedy, ballots, unit_count: units.len() as u64, units });
+            causes.push(Cause { reason, effect, remedy, ballots, unit_count: units.len() as u64, units });
         }
-        let state = self.units.state;
-        let settings = state.definition().parallel().filter(|_| state.enforces(Guard::RemoteBallots));
-        let ballots = settings.map_or(0, |settings| u64::from(settings.remote_ballots_max));
-        if ballots > 0 && self.units.are_bounded {
-            let reason = Reason::RemoteBallots;
-            let remedy = remedy_for(reason, self.total, state);
-            bound.missing = bound.missing.saturating_add(ballots);
-            bound.causes.push(Cause { reason, effect: Effect::Missing, remedy, ballots, unit_count: 0, units: vec![] });
-        }
-        bound.causes.sort_by_key(|cause| Reverse(cause.ballots));
-        bound
+        causes.extend(remote);
+        causes.sort_by_key(|cause| Reverse(cause.ballots));
+        let sum = |effect| {
+            causes.iter().filter(|one| one.effect == effect).map(|one| one.ballots).fold(0, u64::saturating_add)
+        };
+        Bound { missing: sum(Effect::Missing), excess: sum(Effect::Excess), causes }
     }
+}
+
+const fn surplus_reason(unit: &TallyUnit<'_>) -> Reason {
+    if unit.is_above_ceiling { Reason::AboveCeiling } else { Reason::SurplusBallots }
 }
 
 fn remedy_for(reason: Reason, total: &TotalInForce<'_>, state: &State) -> Remedy {
     match reason {
         Reason::ProtocolMissing | Reason::ProtocolBlocked if state.definition().is_parallel() => Remedy::Copy,
         Reason::CopiesDiffer => Remedy::Copy,
+        Reason::RemoteTotalMissing => Remedy::RemoteTotal,
+        Reason::AboveCeiling => Remedy::Confirmation,
+        Reason::TooFewBallots if state.definition().is_protocols_only() => Remedy::Act,
         Reason::TooFewBallots | Reason::RemoteBallots => Remedy::OfficialResult,
         Reason::ProtocolMissing | Reason::AnnulledWithoutProtocol => Remedy::Protocol,
         Reason::ProtocolUnconfirmed | Reason::SurplusBallots | Reason::LineUnconfirmed if state.has_rules_5() => {

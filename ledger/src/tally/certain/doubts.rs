@@ -1,7 +1,8 @@
-//! Finds the outcomes of rules versions 1 to 4 that rest on figures which the ledger cannot corroborate.
+//! Finds the outcomes that rest on figures which the ledger cannot corroborate.
 //!
-//! Verdicts read those outcomes, so they cannot change. Instead, the result is computed again as version 5 would, and
-//! every output shows a warning if that names fewer winners.
+//! The verdicts of rules versions 1 to 5 read their outcomes, so those cannot change. On a ledger of protocols, the
+//! commission's figures are the result even if they are implausible. In both cases the result is computed again with
+//! stricter checks, and every output shows a warning if that names fewer winners.
 
 use super::calculation::Calculation;
 use super::contest::Conclusion;
@@ -16,10 +17,10 @@ use crate::state::{KeyEntry, Legal, ProtocolInForce, State};
 
 /// Fills in [`CertainResult::doubts`].
 pub(super) fn add_doubts(state: &State, legal: &Legal, results: &mut [CertainResult]) {
-    if state.has_rules_5() || !state.enforces(Guard::Doubts) || !results.iter().any(names_anything) {
+    if !state.enforces(Guard::Doubts) || !results.iter().any(names_anything) {
         return;
     }
-    let units = TallyUnits::with_doubts(state, legal);
+    let Some(units) = TallyUnits::with_doubts(state, legal) else { return };
     for result in results.iter_mut().filter(|result| names_anything(result)) {
         let Some(constituency) = state.definition().constituency(result.constituency) else { continue };
         let calculation = Calculation::new(&units, constituency);

@@ -3,12 +3,12 @@
 //! These figures are sums of what units publish. They never include an opened total: it covers the whole country, and
 //! dividing it among territories would let a subtraction reveal a hidden cell.
 
-use super::bases::{Participation, read_line, roll_size, share_base, valid_votes};
+use super::bases::{Participation, count_voters, read_line, roll_size, share_base, valid_votes};
 use super::contest::Interval;
 use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
 use crate::kinds::Basis;
-use crate::state::{Legal, State, UnitState};
+use crate::state::{Legal, State};
 use crate::tally::{Coverage, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -96,7 +96,7 @@ impl TerritorySums {
 
     fn add_unit(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
         let definition = units.state.definition();
-        self.participation.identified += unit.recorded.map_or(0, UnitState::identified);
+        self.participation.identified += count_voters(units, unit);
         self.protocols.of += u32::from(!unit.is_annulled && units.state.is_due(unit.id, Basis::Hand));
         let Some(protocol) = unit.counted() else { return };
         let hidden: u64 = protocol.cells.values().map(|(ballots, _)| u64::from(*ballots)).sum();

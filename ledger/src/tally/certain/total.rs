@@ -39,7 +39,9 @@ enum Cells<'a> {
 impl<'a> TotalInForce<'a> {
     pub(super) fn new(units: &'a TallyUnits<'a>, constituency: u32) -> Self {
         let state = units.state;
-        let opened = if state.has_rules_4() {
+        let opened = if let Some(total) = state.remote_total(Basis::Hand, constituency) {
+            Some((&total.counts[..], Cells::Inferred(BTreeMap::new())))
+        } else if state.has_rules_4() {
             state.opened_total(constituency).map(|(set, total)| (&total.counts[..], Cells::Released(set)))
         } else {
             let opening = state.remote_openings(Basis::Hand, constituency).last();
@@ -67,6 +69,12 @@ impl<'a> TotalInForce<'a> {
     /// Returns why a unit's hidden cell is not in the total.
     pub(super) fn reason_for_omitting(&self, unit: UnitId) -> Reason {
         let state = self.units.state;
+        if state.definition().is_protocols_only() {
+            return Reason::TooFewBallots;
+        }
+        if state.cell_awaits_confirmation(unit, self.constituency) {
+            return Reason::ProtocolUnconfirmed;
+        }
         let cell = || state.hidden_cell_in_force(unit, self.constituency);
         // A proof is no remedy if too few ballots are hidden for a first release, or if both releases are used.
         let proof_would_help = || state.total_releases(self.constituency).len() == 1 || self.may_change();

@@ -2,12 +2,14 @@
 
 use super::Reason;
 use super::doubts::find_doubt;
-use crate::kinds::{Basis, Stage};
+use crate::kinds::{Basis, CELL_BALLOTS_MAX, Stage};
 use crate::parallel::CopyStatus;
 use crate::record::{Scope, UnitId};
 use crate::rules::capacity::Capacities;
 use crate::rules::versions::Guard;
 use crate::state::{BlockReason, Legal, ProtocolInForce, State, UnitState};
+use itertools::Either;
+use std::collections::BTreeMap;
 
 /// All units in the election's definition, in ascending order, each with its status in the hand count. This is computed
 /// once and shared by all constituencies.
@@ -15,14 +17,16 @@ pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
     pub(super) all: Vec<TallyUnit<'a>>,
+    /// The positions in `all` of the units that show each constituency. Empty if the ledger has a roll.
+    by_constituency: BTreeMap<u32, Vec<usize>>,
     /// Whether every unit has an upper bound on its number of ballots. This is false before the Voting seal, because
     /// more voters may still arrive.
     pub(super) are_bounded: bool,
     pub(super) checks: Checks,
 }
 
-/// The figures that a calculation treats as uncertain unless the ledger corroborates them. Rules version 5 has all but
-/// the last of these checks, and the doubts about an earlier ledger use them all.
+/// The figures that a calculation treats as uncertain unless the ledger corroborates them. Each rules version has more
+/// of these checks than the one before, and the doubts about a result use more than its ledger's version has.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Checks {
     /// Whether ballots beyond the admitted voters are uncertain.
@@ -31,8 +35,12 @@ pub(super) struct Checks {
     whole_roll: bool,
     /// Whether the line that is the base of a majority is compared with the ledger's own figures.
     pub(super) line: bool,
-    /// Whether protocols that version 5 would reject or block are set aside.
-    doubts: bool,
+    /// Whether a unit whose protocol is not counted may hold all the ballots that it states.
+    stated: bool,
+    /// Whether such a unit may hold its ceiling if its station has no roll.
+    ceiling: bool,
+    /// Whether ballots beyond a ceiling, or beyond their own protocol's voters, are uncertain on a ledger of protocols.
+    pub(super) plausibility: bool,
 }
 
 /// One unit's contribution to the hand count.
@@ -43,6 +51,10 @@ pub(super) struct TallyUnit<'a> {
     pub(super) is_annulled: bool,
     /// Whether two organisations have confirmed the hand protocol.
     pub(super) is_confirmed: bool,
+    /// Whether `protocol` stays in the counts while an ordered recount is awaited (since rules version 6).
+    pub(super) awaits_recount: bool,
+    /// Whether the unit admitted more voters than its ceiling and is not confirmed (since rules version 6).
+    pub(super) is_above_ceiling: bool,
     /// The hand protocol that gives the unit's ballot counts, or the reason why there is none.
     pub(super) protocol: Result<&'a ProtocolInForce, Reason>,
     pub(super) recorded: Option<&'a UnitState>,
@@ -57,35 +69,58 @@ impl<'a> TallyUnits<'a> {
         let has_protocol =
             |unit: &TallyUnit<'_>| unit.is_annulled || unit.protocol.err() != Some(Reason::ProtocolMissing);
         let is_counted = !state.has_rules_4() && all.iter().all(has_protocol);
-        // A parallel count has no admissions to compare ballots with, and no seal to end the vote.
-        let is_parallel = state.definition().is_parallel();
-        let is_counted = is_counted || (is_parallel && !state.is_embargoed(Scope::Election, state.time_ms()));
+        // Without a roll, there are no admissions to compare ballots with, and no seal is needed to end them.
+        let has_roll = state.definition().has_roll();
+        let is_counted = is_counted || (!has_roll && !state.is_embargoed(Scope::Election, state.time_ms()));
         let checks = Checks {
-            surplus: state.enforces(Guard::SurplusBallots) && !is_parallel,
+            surplus: state.enforces(Guard::SurplusBallots) && has_roll,
             whole_roll: state.enforces(Guard::WholeRoll),
-            line: state.enforces(Guard::LineRange),
-            doubts: false,
+            line: state.enforces(Guard::LineRange) && has_roll,
+            stated: state.has_rules_6(),
+            ceiling: state.has_rules_6(),
+            plausibility: false,
         };
-        Self { state, legal, all, are_bounded: state.seal(Stage::Voting).is_some() || is_counted, checks }
+        let mut by_constituency: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
+        for (position, unit) in all.iter().enumerate().filter(|_| !has_roll) {
+            by_constituency.entry(unit.shown).or_default().push(position);
+        }
+        let are_bounded = state.seal(Stage::Voting).is_some() || is_counted;
+        Self { state, legal, all, by_constituency, are_bounded, checks }
     }
 
-    /// Returns the units of an earlier ledger as rules version 5 would see them.
-    pub(super) fn with_doubts(state: &'a State, legal: &'a Legal) -> Self {
+    /// Returns the units under stricter checks than the ledger's own, or `None` if those would change nothing.
+    pub(super) fn with_doubts(state: &'a State, legal: &'a Legal) -> Option<Self> {
+        let is_protocols_only = state.definition().is_protocols_only();
+        if state.definition().is_parallel() || (state.has_rules_6() && !is_protocols_only) {
+            return None;
+        }
         let mut units = Self::new(state, legal);
+        if state.has_rules_5() {
+            units.checks = Checks { stated: true, ceiling: true, plausibility: is_protocols_only, ..units.checks };
+            return (is_protocols_only || units.all.iter().any(|unit| unit.protocol.is_err())).then_some(units);
+        }
         // A ledger of paper protocols alone has no voters to compare them with.
         let has_roll = state.counts().roll > 0;
-        units.checks = Checks { surplus: has_roll, whole_roll: true, line: has_roll, doubts: true };
+        units.checks = Checks { surplus: has_roll, whole_roll: true, line: has_roll, stated: true, ..units.checks };
         for unit in &mut units.all {
             unit.protocol =
                 unit.protocol.and_then(|protocol| find_doubt(state, unit.id, protocol).map_or(Ok(protocol), Err));
         }
-        units
+        Some(units)
+    }
+
+    /// Iterates over the units whose protocols can have ballots for a constituency. With a roll, that is all of them.
+    pub(super) fn serving(&self, constituency: u32) -> impl Iterator<Item = &TallyUnit<'a>> {
+        if self.state.definition().has_roll() {
+            return Either::Left(self.all.iter());
+        }
+        Either::Right(self.by_constituency.get(&constituency).into_iter().flatten().filter_map(|at| self.all.get(*at)))
     }
 
     /// Returns the most ballots that a unit without a usable protocol may hold for a constituency.
     pub(super) fn ballots_max(&self, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
-        if self.state.definition().is_parallel() {
-            return if unit.shown == constituency { self.state.uncounted_ballots_max(unit.id.station) } else { 0 };
+        if !self.state.definition().has_roll() {
+            return if unit.shown == constituency { self.state.uncounted_ballots_max(unit.id) } else { 0 };
         }
         let mut most = self.capacity(unit, constituency);
         // Before version 4, a mobile box cannot be declared unused. It just never opens.
@@ -93,16 +128,39 @@ impl<'a> TallyUnits<'a> {
         if self.checks.whole_roll && unit.shown == constituency && may_have_voters() {
             most = most.max(unit.admitted(constituency) + self.state.unrecorded_voters_max(unit.id));
         }
-        if self.checks.doubts {
-            most = most.max(self.state.hand_ballots(unit.id, constituency).unwrap_or(0));
+        if self.checks.stated {
+            most = most.max(unit.filed().map_or(0, |protocol| unit.ballots(protocol, constituency)));
+        }
+        if self.checks.ceiling && unit.is_outstanding() && [0, constituency].contains(&unit.shown) {
+            most = most.max(self.voters_without_roll_max(unit));
         }
         most
+    }
+
+    /// Returns how many voters a unit may have served if its station has no roll to limit them, and otherwise 0.
+    fn voters_without_roll_max(&self, unit: &TallyUnit<'_>) -> u64 {
+        let definition = self.state.definition();
+        let station = unit.id.station;
+        let has_roll = self.state.roll(station).is_some_and(|roll| roll.total() > 0);
+        if has_roll || (self.state.is_unused(unit.id) && unit.filed().is_none()) {
+            return 0;
+        }
+        // An ordinary station has voters of its own, and nothing says how many. The others serve only visitors.
+        let is_ordinary = definition.station(station).is_some_and(|station| station.constituency != 0);
+        match definition.ceiling(station) {
+            0 if is_ordinary => CELL_BALLOTS_MAX.into(),
+            ceiling => ceiling,
+        }
     }
 
     /// Returns how many of a protocol's `ballots` for a constituency the ledger cannot account for.
     pub(super) fn surplus(&self, unit: &TallyUnit<'_>, constituency: u32, ballots: u64) -> u64 {
         if !self.checks.surplus || unit.is_confirmed || ballots == 0 {
             return 0;
+        }
+        if unit.is_above_ceiling {
+            // The admissions are in doubt themselves, so they corroborate nothing.
+            return ballots;
         }
         let corroborated = unit.capacities.as_ref().map(|capacities| capacities.corroborated(constituency));
         ballots.saturating_sub(corroborated.unwrap_or_else(|| unit.admitted(constituency)))
@@ -125,8 +183,7 @@ impl<'a> TallyUnits<'a> {
         let allowance = self.state.election().map_or(0, |election| u64::from(election.offline_identifications_max));
         let identified = unit.admitted(constituency);
         // Nothing stops a protocol from stating more, for example where voters were identified on paper.
-        let stated = unit.recorded.and_then(|recorded| recorded.protocol(Basis::Hand));
-        let stated = stated.map_or(0, |protocol| unit.ballots(protocol, constituency));
+        let stated = unit.filed().map_or(0, |protocol| unit.ballots(protocol, constituency));
         stated.max(identified + if unit.shown == constituency { allowance } else { 0 })
     }
 }
@@ -134,6 +191,8 @@ impl<'a> TallyUnits<'a> {
 impl<'a> TallyUnit<'a> {
     fn new(state: &'a State, legal: &Legal, id: UnitId) -> Self {
         let recorded = state.unit(id);
+        let is_annulled = legal.is_annulled(id);
+        let awaits_recount = state.awaits_recount(id, legal);
         let protocol = match recorded.and_then(|recorded| recorded.protocol(Basis::Hand)) {
             None if state.copy_status(id.station) == CopyStatus::WithoutCounts => Err(Reason::TooFewBallots),
             None => Err(Reason::ProtocolMissing),
@@ -141,7 +200,9 @@ impl<'a> TallyUnit<'a> {
                 CopyStatus::Disputed => Err(Reason::CopiesDiffer),
                 _ => Err(Reason::ProtocolBlocked),
             },
-            Some(_) if state.awaits_recount(id, legal) => Err(Reason::RecountAwaited),
+            Some(protocol) if awaits_recount && (protocol.blocked || is_annulled || !state.has_rules_6()) => {
+                Err(Reason::RecountAwaited)
+            }
             Some(protocol) if protocol.blocked => {
                 let can_be_confirmed = state.has_rules_5() && state.block_reason(id) != Some(BlockReason::HardRelation);
                 Err(if can_be_confirmed { Reason::ProtocolUnconfirmed } else { Reason::ProtocolBlocked })
@@ -152,7 +213,9 @@ impl<'a> TallyUnit<'a> {
         Self {
             id,
             shown,
-            is_annulled: legal.is_annulled(id),
+            is_annulled,
+            awaits_recount: awaits_recount && protocol.is_ok(),
+            is_above_ceiling: state.has_rules_6() && state.exceeded_ceiling(id).is_some() && !state.is_confirmed(id),
             is_confirmed: state.is_confirmed(id),
             protocol,
             recorded,
@@ -171,6 +234,16 @@ impl<'a> TallyUnit<'a> {
             shown if shown == constituency => u64::from(recorded.identified_local),
             _ => u64::from(recorded.identified_remote),
         })
+    }
+
+    /// Returns the unit's hand protocol, even if it is not usable.
+    fn filed(&self) -> Option<&'a ProtocolInForce> {
+        self.recorded?.protocol(Basis::Hand)
+    }
+
+    /// Returns whether the unit still owes a usable protocol or a recount.
+    pub(super) const fn is_outstanding(&self) -> bool {
+        self.protocol.is_err() || self.awaits_recount
     }
 
     /// Returns the unit's protocol if it is part of the result.

@@ -1,0 +1,103 @@
+//! The total of the ballots that were cast for a constituency at other stations. The commission states it, and nothing
+//! proves it.
+
+use crate::ids::RecordId;
+use crate::kinds::{Basis, EXPLANATION_MAX};
+use crate::record::Scope;
+use crate::rules::denial::{Denial, require};
+use crate::rules::protocols::{correction_flags, count_ballots};
+use crate::rules::{Context, Decision, accept};
+use crate::state::State;
+use crate::verdict::{FlagKind, Refusal};
+use minicbor::{Decode, Encode};
+
+/// A constituency's remote ballots, on a ledger of protocols. Scope: the constituency; signed by the commission.
+///
+/// It must not include the ballots of stations whose counts are withheld.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct RemoteTotal {
+    /// A [`Basis`], as a number.
+    #[n(0)]
+    pub basis: u8,
+    /// The number of ballots.
+    #[n(1)]
+    pub ballots: u64,
+    /// The counts by ballot position. Empty if there are too few ballots to show them.
+    #[n(2)]
+    pub counts: Vec<u64>,
+    /// The reason for a correction, as in a [`Protocol`](crate::kinds::Protocol).
+    #[n(3)]
+    pub explanation: u32,
+}
+
+body!(RemoteTotal, RemoteTotal);
+
+/// A constituency's latest [`RemoteTotal`] of one basis.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct RemoteTotalInForce {
+    /// The record's leaf index.
+    #[n(0)]
+    pub leaf: u64,
+    /// The record's id.
+    #[n(1)]
+    pub id: RecordId,
+    /// The number of ballots.
+    #[n(2)]
+    pub ballots: u64,
+    /// The counts by ballot position. Empty if they are withheld.
+    #[n(3)]
+    pub counts: Vec<u64>,
+}
+
+#[doc(hidden)]
+impl State {
+    /// Returns the remote total that the commission has stated for a constituency.
+    #[must_use]
+    pub fn remote_total(&self, basis: Basis, constituency: u32) -> Option<&RemoteTotalInForce> {
+        self.publication.as_ref()?.remote_totals.get(&(basis, constituency))
+    }
+
+    /// Returns the body of a remote total, without the counts if they may not be shown.
+    #[must_use]
+    pub fn build_remote_total(&self, basis: Basis, counts: Vec<u64>) -> RemoteTotal {
+        let ballots = count_ballots(&counts);
+        let counts = if self.may_show(ballots) { counts } else { Vec::new() };
+        RemoteTotal { basis: basis as u8, ballots, counts, explanation: 0 }
+    }
+}
+
+pub(in crate::rules) fn decide(state: &State, body: &RemoteTotal, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
+    state.check_commission(record)?;
+    let Scope::Constituency(number) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
+    let ceiling = state.definition.remote_ballots_max(number);
+    if ceiling == 0 {
+        return Err(Refusal::ScopeInvalid.into());
+    }
+    let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
+    require(body.explanation <= EXPLANATION_MAX, "explanation")?;
+    if state.is_embargoed(Scope::Election, time_ms) {
+        return Err(Refusal::Embargo.into());
+    }
+    if body.counts.is_empty() {
+        require(!state.may_show(body.ballots), "counts")?;
+    } else {
+        state.check_shown_counts(&body.counts, number)?;
+        state.check_against_all(&body.counts)?;
+        require(body.ballots == count_ballots(&body.counts), "ballots")?;
+    }
+    let replaced = state.remote_total(basis, number);
+    if record.supersedes.0 != replaced.map(|total| total.id) {
+        return Err(Refusal::SupersedesInvalid.into());
+    }
+    let mut flags = correction_flags(replaced.map(|total| total.leaf), body.explanation);
+    flags.extend((body.ballots > ceiling).then(|| FlagKind::AboveCeiling.with(ceiling)));
+    let total = RemoteTotalInForce { leaf: 0, id, ballots: body.ballots, counts: body.counts.clone() };
+    accept(flags, move |state, leaf| {
+        let totals = &mut state.publication.get_or_insert_default().remote_totals;
+        totals.insert((basis, number), RemoteTotalInForce { leaf, ..total });
+    })
+}
