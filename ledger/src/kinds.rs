@@ -33,6 +33,8 @@ pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole
 pub use crate::rules::protocols::{
     CELL_BALLOTS_MAX, EXPLANATION_MAX, HAND_PROTOCOLS_MAX, LineValue, Protocol, ProtocolBasis,
 };
+pub use crate::rules::publication::remote_totals::RemoteTotal;
+pub use crate::rules::publication::scans::ProtocolScan;
 pub use crate::rules::refusals::{REFUSAL_CODE_BYTES_MAX, REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
 pub use crate::rules::remote::{CellProof, Holder, Holders, Release, ReleaseItem, ReleaseStep, ShareComplaint};
 pub use crate::rules::rolls::{

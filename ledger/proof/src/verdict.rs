@@ -190,6 +190,7 @@ growing_codes! {
         OutcomeFalse = 302, "outcome-false", "The stated outcome does not follow from the protocols and acts in force.";
         RevisionUnknown = 303, "revision-unknown", "This software does not know the revision of the method that the record names, so it cannot check the outcome.";
         RuleNotAuditable = 304, "rule-not-auditable", "Paper audits do not support this constituency's counting rule.";
+        KindNotTaken = 310, "kind-not-taken", "This type of ledger does not take such records.";
     }
 }
 
@@ -199,6 +200,7 @@ impl RefusalKind {
     pub fn general(self) -> Refusal {
         match self {
             Self::OutcomeOutdated => Refusal::Expired,
+            Self::KindNotTaken => Refusal::KeyNotAuthorised,
             _ => Refusal::from_number(self.number()).unwrap_or(Refusal::ContentInvalid),
         }
     }
@@ -286,6 +288,8 @@ growing_codes! {
     }
     /// The code of any flag, including those that were added after rules version 5.
     later FlagKind {
+        SurplusBallots = 79, "surplus-ballots", "The protocol has more ballots than voters who took part (detail: the voters).";
+        AboveCeiling = 80, "above-ceiling", "There are more ballots than the declared ceiling (detail: the ceiling).";
     }
 }
 

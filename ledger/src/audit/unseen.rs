@@ -78,6 +78,7 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
     let time_ms = state.sequenced_ms(entry.time_ms);
     let expected = state
         .check_authority(time_ms, authentic)
+        .map_err(crate::verdict::RefusalKind::general)
         .and_then(|()| public_flags(state, public, authentic.record(), time_ms).map_err(|denial| denial.refusal));
     match (expected, &entry.verdict) {
         (Err(refusal), stated) => {

@@ -6,7 +6,8 @@ use super::secrecy::HiddenCells;
 use super::{MediaType, Page, Secrecy, UnitSecrecy, Withheld};
 use crate::ids::{Digest, KeyId, Maybe, PublicKey, RecordId};
 use crate::kinds::{
-    Basis, Body as _, Case, Countersign, LegalAct, Protocol, ProtocolBasis, RecordKind, Statement, Takedown,
+    Basis, Body as _, Case, Countersign, LegalAct, Protocol, ProtocolBasis, ProtocolScan, RecordKind, Statement,
+    Takedown,
 };
 use crate::record::{Record, Scope, UnitId};
 use crate::rules::Content;
@@ -21,6 +22,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const STATION_DOCUMENTS_MAX: u32 = 64;
 /// The most documents that any other key can name. Each vote for a takedown also counts as one.
 const DOCUMENTS_MAX: u32 = 65_536;
+/// How many more documents such a key can name for each station, on a ledger where one key files all protocols.
+const PUBLISHED_DOCUMENTS_MAX: u32 = 8;
 
 /// Before rules version 6, a takedown is a statement with this topic and a text that starts with [`TAKEDOWN_TEXT`]. The
 /// text is needed because the topic's number is free for other uses.
@@ -53,6 +56,7 @@ pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
 pub fn named_digest(record: &Record) -> Option<Digest> {
     match RecordKind::from_number(record.kind)? {
         RecordKind::Protocol => Protocol::from_bytes(&record.body).ok()?.scan.0,
+        RecordKind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
         RecordKind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
         RecordKind::LegalAct => LegalAct::from_bytes(&record.body).ok().map(|act| act.document),
         RecordKind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
@@ -70,7 +74,7 @@ pub struct NamedDocument {
     /// The record's id.
     #[n(1)]
     pub record: RecordId,
-    /// The record's kind.
+    /// The record's kind. A scan that followed its protocol is listed as the protocol's own.
     #[n(2)]
     pub kind: RecordKind,
     /// The record's scope.
@@ -204,6 +208,12 @@ impl State {
                 let is_public = Secrecy::from_case(case) == Secrecy::Public;
                 (Some(case.document), None, if is_public { Subject::Decision } else { Subject::Complaint })
             }
+            (Content::ProtocolScan(body), Scope::Unit(unit)) => {
+                (Some(body.scan), Some(body.protocol), self.register_published_protocol(unit, body.protocol))
+            }
+            (Content::Protocol(body), Scope::Unit(unit)) if self.definition.is_protocols_only() => {
+                (body.scan.0, Some(id), self.register_published_protocol(unit, id))
+            }
             (Content::Protocol(body), Scope::Unit(unit)) => {
                 let is_of_machine = body.basis == ProtocolBasis::Machine as u8;
                 // Under earlier rules, the saved state of a ledger without documents must stay the same.
@@ -228,17 +238,44 @@ impl State {
             _ => return,
         };
         let author = record.author_key();
-        let is_local = author.is_some_and(|author| self.is_station_key(&author));
+        let documents_max = author.map_or(0, |author| self.documents_max(&author));
         let register = self.document_register.get_or_insert_default();
         let Some((digest, author)) = digest.zip(author) else { return };
-        if register.charge(author, if is_local { STATION_DOCUMENTS_MAX } else { DOCUMENTS_MAX }) {
+        if register.charge(author, documents_max) {
             let position = register.named.len();
             let kind = authentic.content().record_kind();
+            let kind = if kind == RecordKind::ProtocolScan { RecordKind::Protocol } else { kind };
             let scope = record.scope;
             register.by_digest.insert((digest, position));
             register.by_station.extend(scope.station().map(|station| (station, position)));
             register.named.push(NamedDocument { leaf, record: id, kind, scope, author, digest, protocol, subject });
         }
+    }
+
+    fn documents_max(&self, author: &KeyId) -> u32 {
+        if self.is_station_key(author) {
+            return STATION_DOCUMENTS_MAX;
+        }
+        let stations = if self.definition.is_protocols_only() { self.definition.stations().len() as u32 } else { 0 };
+        DOCUMENTS_MAX.saturating_add(stations.saturating_mul(PUBLISHED_DOCUMENTS_MAX))
+    }
+
+    /// Registers a protocol in force on a ledger of protocols, and returns the subject of its scans. Both kinds of count
+    /// are treated alike, so that no later version can expose the scan of one that withheld its counts.
+    fn register_published_protocol(&mut self, unit: UnitId, id: RecordId) -> Subject {
+        self.register_hidden_cells(unit, id);
+        let has_counts = self.find_protocol(unit, id).is_some_and(|protocol| !protocol.counts.is_empty());
+        if has_counts { Subject::PaperWithCounts } else { Subject::Paper }
+    }
+
+    /// Returns whether `scan` is already named as a scan of this protocol.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_scan(&self, unit: UnitId, protocol: RecordId, scan: &Digest) -> bool {
+        let named = self.select_documents(DocumentFilter::Station(unit.station));
+        named
+            .iter()
+            .any(|one| one.kind == RecordKind::Protocol && one.protocol == Some(protocol) && one.digest == *scan)
     }
 
     /// Remembers what the protocol `id` hides, so that its image stays withheld after a correction. A version that was
@@ -260,9 +297,10 @@ impl State {
 
     fn register_takedown(&mut self, file: Option<Digest>, record: &Record, leaf: u64) {
         let Some((digest, author)) = file.zip(record.author_key()) else { return };
+        let documents_max = self.documents_max(&author);
         let is_record_key = self.nodes.organisations().any(|(_, organisation)| organisation.record_key.id() == author);
         let register = self.document_register.get_or_insert_default();
-        if !is_record_key || register.taken_down.contains_key(&digest) || !register.charge(author, DOCUMENTS_MAX) {
+        if !is_record_key || register.taken_down.contains_key(&digest) || !register.charge(author, documents_max) {
             return;
         }
         let votes = register.votes.entry(digest).or_default();
@@ -369,15 +407,22 @@ impl State {
         let shows_scanner_counts = unit.is_some_and(|unit| {
             unit.own_opening.is_some() || unit.protocol(Basis::Machine).is_some_and(|one| !one.counts.is_empty())
         });
+        let has_secrets = !self.definition.publishes_every_station();
+        // A ledger of protocols does not say which stations have remote ballots.
+        let has_remote_ballots = match self.definition.is_protocols_only() {
+            true => self.definition.has_remote_votes(),
+            false => in_force.remote || pictured.remote || HiddenCells::new(batches, home).remote,
+        };
         UnitSecrecy {
             is_embargoed: self.is_embargoed(named.scope, self.time_ms),
             hides_own_counts: match named.subject {
+                _ if !has_secrets => false,
                 Subject::PaperWithCounts => false,
                 Subject::MachineProtocol => !shows_scanner_counts,
                 _ => in_force.own || pictured.own,
             },
-            hides_remote_counts: in_force.remote || pictured.remote || HiddenCells::new(batches, home).remote,
-            withholds_scanner_counts: !shows_scanner_counts,
+            hides_remote_counts: has_secrets && has_remote_ballots,
+            withholds_scanner_counts: has_secrets && !shows_scanner_counts,
         }
     }
 

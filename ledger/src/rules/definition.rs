@@ -553,7 +553,7 @@ fn is_valid_next_part(state: &State, election: &Election, part: &DefinitionPart)
     let mut definition = (*state.definition).clone();
     // Since version 6 the seats wait for the last part, because a counting rule may follow.
     definition.add(part).is_ok()
-        && (state.rules() >= 6 || definition.check_seats().is_ok())
+        && (state.has_rules_6() || definition.check_seats().is_ok())
         && (!is_last || (definition.check_whole().is_ok() && definition.is_parallel() == election.is_unofficial()))
 }
 
@@ -571,7 +571,7 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ti
     require(part.part_kind < CHOICES_PART_KIND || state.has_rules_4(), "part_kind")?;
     require(part.part_kind != STATION_LIMITS_PART_KIND || state.has_rules_5(), "part_kind")?;
     require(part.part_kind != PARALLEL_PART_KIND || election.is_unofficial(), "part_kind")?;
-    require(part.part_kind < PROTOCOLS_ONLY_PART_KIND || state.rules() >= 6, "part_kind")?;
+    require(part.part_kind < PROTOCOLS_ONLY_PART_KIND || state.has_rules_6(), "part_kind")?;
     require(is_valid_next_part(state, election, part), "content")?;
     let part = part.clone();
     accept(Vec::new(), move |state, leaf| {

@@ -29,7 +29,7 @@ use crate::ids::{KeyId, PublicKey, Signature};
 use crate::record::{Record, RecordKind, Scope, UnitId};
 use crate::state::State;
 use crate::submission::Authentic;
-use crate::verdict::Refusal;
+use crate::verdict::{Refusal, RefusalKind};
 
 use super::seals::Stage;
 use super::versions::Guard;
@@ -321,23 +321,23 @@ impl State {
 }
 
 impl State {
-    pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), Refusal> {
+    pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), RefusalKind> {
         let record = authentic.record();
         let kind = authentic.content().record_kind();
         self.check_keys(time_ms, &record.signers, Some(&record.scope), kind)?;
         self.check_sequence(record.author_key(), record.sequence)?;
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {
-            return Err(Refusal::Expired);
+            return Err(RefusalKind::Expired);
         }
         self.check_stage(kind)?;
         let row = row(kind);
         if record.supersedes.0.is_some() && !row.has(Special::Corrects) {
-            return Err(Refusal::SupersedesInvalid);
+            return Err(RefusalKind::SupersedesInvalid);
         }
         if !self.exists(record.scope, row.about) {
-            return Err(Refusal::ScopeInvalid);
+            return Err(RefusalKind::ScopeInvalid);
         }
-        if self.takes(authentic.content()) { Ok(()) } else { Err(Refusal::KeyNotAuthorised) }
+        if self.takes(authentic.content()) { Ok(()) } else { Err(RefusalKind::KindNotTaken) }
     }
 
     /// Like [`check_authority`](Self::check_authority), but for a stub. Runs only the checks that are possible without

@@ -47,6 +47,7 @@ pub mod parallel;
 pub(crate) mod phases;
 pub(crate) mod policies;
 pub(crate) mod protocols;
+pub(crate) mod publication;
 pub(crate) mod refusals;
 pub mod remote;
 pub(crate) mod rolls;
@@ -60,6 +61,7 @@ pub mod summary;
 pub(crate) mod takedowns;
 pub(crate) mod unit_setup;
 pub(crate) mod versions;
+mod without_roll;
 
 use crate::codec::CodecError;
 use crate::ids::RecordId;
@@ -81,6 +83,8 @@ use paper_audit::{AuditCount, AuditPlan, AuditSeed, BettingPlan, PileCount};
 use parallel::{OfficialCounts, OfficialFigures};
 use phases::{StationPhase, UnitClosure};
 use protocols::Protocol;
+use publication::remote_totals::RemoteTotal;
+use publication::scans::ProtocolScan;
 use refusals::RefusalSummary;
 use remote::{CellProof, Holders, ProofCheck, Release, ShareComplaint};
 use rolls::{RollAmendment, RollChunk};
@@ -164,6 +168,7 @@ struct KindProperties {
 }
 
 const ELECTION: &[Level] = &[Level::Election];
+const CONSTITUENCY: &[Level] = &[Level::Constituency];
 const STATION: &[Level] = &[Level::Station];
 const UNIT: &[Level] = &[Level::Unit];
 const STATION_OR_UNIT: &[Level] = &[Level::Station, Level::Unit];
@@ -349,6 +354,10 @@ kinds! {
         UNIT, [ORGANISATION], ARCHIVE, [];
     35 KeyReplacement 1: KeyReplacement(body: KeyReplacement) => keys::decide_replacement;
         STATION_OR_UNIT, [ORGANISATION, TERRITORIAL, MEMBER], ARCHIVE, [Background];
+    36 RemoteTotal 1: RemoteTotal(body: RemoteTotal) => publication::remote_totals::decide;
+        CONSTITUENCY, [COMMISSION], RESULTS, [Corrects];
+    37 ProtocolScan 1: ProtocolScan(body: ProtocolScan) => publication::scans::decide;
+        UNIT, [COMMISSION], ARCHIVE, [];
     38 OfficialFigures 1: OfficialCounts(body: OfficialCounts) => parallel::decide_official_counts;
         UNIT, [ORGANISATION], ARCHIVE, [];
     39 Takedown 1: Takedown(body: Takedown) => takedowns::decide;

@@ -33,6 +33,7 @@ impl Content {
             Self::OfficialFigures(figures) | Self::OfficialCounts(OfficialCounts(figures)) => {
                 Some((&[], &figures.counts))
             }
+            Self::RemoteTotal(total) => Some((&[], &total.counts)),
             Self::SummaryTable(table) => Some((&table.lines, &table.counts)),
             Self::TerritorialTable(body) => Some((&body.table.lines, &body.table.counts)),
             _ => None,

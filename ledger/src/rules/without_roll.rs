@@ -5,7 +5,7 @@ use super::Content;
 use super::keys::{HolderClass, KeyGrant};
 use super::protocols::count_ballots;
 use super::versions::Guard;
-use crate::record::UnitId;
+use crate::record::{RecordKind, UnitId};
 use crate::state::State;
 
 impl State {
@@ -15,7 +15,8 @@ impl State {
         let is_parallel = self.election.as_ref().is_some_and(|election| election.is_unofficial());
         let is_protocols_only = self.definition.is_protocols_only();
         match content {
-            Content::OfficialFigures(_) => is_parallel,
+            Content::OfficialFigures(_) => is_parallel && !self.has_rules_6(),
+            Content::OfficialCounts(_) => is_parallel,
             Content::RemoteTotal(_) | Content::ProtocolScan(_) => is_protocols_only,
             Content::DefinitionPart(_)
             | Content::Delegation(_)
@@ -23,11 +24,17 @@ impl State {
             | Content::Countersign(_)
             | Content::Governance(_)
             | Content::RefusalSummary(_)
+            | Content::Takedown(_)
             | Content::Statement(_) => true,
             _ if is_parallel => !self.enforces(Guard::CopiesOnly),
             Content::Key(registration) if is_protocols_only => registration.grants.iter().all(is_for_oversight),
-            Content::Protocol(_) | Content::LegalAct(_) | Content::Case(_) | Content::Seal(_) | Content::VotingSeal(_) => true,
-            _ => !is_protocols_only,
+            _ => {
+                !is_protocols_only
+                    || matches!(
+                        content.record_kind(),
+                        RecordKind::Protocol | RecordKind::LegalAct | RecordKind::Case | RecordKind::Seal
+                    )
+            }
         }
     }
 

@@ -51,6 +51,8 @@ pub use crate::rules::keys::{DelegatedRights, KeyEntry};
 pub use crate::rules::paper_audit::{PaperAudit, RecordedAuditCount, RecordedSeed};
 pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
+#[doc(hidden)]
+pub use crate::rules::publication::remote_totals::RemoteTotalInForce;
 pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
@@ -172,6 +174,9 @@ pub struct State {
     /// The documents that records name, and takedowns. No verdict depends on them.
     #[n(35)]
     pub(crate) document_register: Option<crate::documents::DocumentRegister>,
+    /// The remote totals of a ledger of protocols, and whether it has machine counts.
+    #[n(38)]
+    pub(crate) publication: Option<crate::rules::publication::PublicationState>,
     /// The copies, official figures and sample of a parallel count.
     #[n(36)]
     pub(crate) parallel: Option<crate::rules::parallel::ParallelState>,

@@ -27,9 +27,8 @@ pub use sample::{
 };
 pub use tamga_proof::genesis::is_unofficial_origin;
 
-use super::Content;
 use super::keys::HolderClass;
-use super::versions::Guard;
+use super::protocols::count_ballots;
 use crate::ids::{Digest, KeyId};
 use crate::record::Record;
 use crate::state::State;
@@ -62,33 +61,10 @@ impl ParallelState {
 }
 
 impl State {
-    /// Returns whether this type of ledger takes the record. The first organisation of a parallel count has the keys of
-    /// a commission, and must not be able to annul a station or to invent its members.
-    pub(super) fn takes(&self, content: &Content) -> bool {
-        let is_parallel = self.election.as_ref().is_some_and(|election| election.is_unofficial());
-        match content {
-            Content::OfficialFigures(_) => is_parallel && !self.has_rules_6(),
-            Content::OfficialCounts(_) => is_parallel,
-            Content::DefinitionPart(_)
-            | Content::Delegation(_)
-            | Content::KeyRevocation(_)
-            | Content::Countersign(_)
-            | Content::Governance(_)
-            | Content::RefusalSummary(_)
-            | Content::Takedown(_)
-            | Content::Statement(_) => true,
-            _ => !(is_parallel && self.enforces(Guard::CopiesOnly)),
-        }
-    }
-
     /// Returns the only signer of a record, and the organisation for which it signs.
     fn filer(&self, record: &Record) -> Result<(KeyId, String), Refusal> {
         self.check_single(record, HolderClass::Organisation)?;
         let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
         Ok((author, self.organisation_of(&author).ok_or(Refusal::KeyNotAuthorised)?.to_owned()))
     }
-}
-
-fn count_ballots(counts: &[u64]) -> u64 {
-    counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
 }

@@ -70,7 +70,11 @@ impl State {
     }
 }
 
-pub(in crate::rules) fn decide(state: &State, body: &RemoteTotal, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
+pub(in crate::rules) fn decide(
+    state: &State,
+    body: &RemoteTotal,
+    &Context { record, id, time_ms }: &Context<'_>,
+) -> Decision {
     state.check_commission(record)?;
     let Scope::Constituency(number) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
     let ceiling = state.definition.remote_ballots_max(number);

@@ -74,7 +74,7 @@ pub struct Turnout {
 pub(super) struct Participation {
     pub(super) roll: u64,
     /// How many voters the outstanding protocols may add to `roll`, on a ledger of protocols.
-    pub(super) roll_growth_max: u64,
+    roll_growth_max: u64,
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
@@ -119,6 +119,11 @@ impl Participation {
         sums
     }
 
+    /// Returns the largest electorate that the outstanding protocols may lead to.
+    pub(super) const fn roll_max(&self) -> u64 {
+        self.roll.saturating_add(self.roll_growth_max)
+    }
+
     /// Adds a station's electorate, on a ledger without a roll.
     fn add_electorate(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
         let electorate = roll_size(units.state, unit.id.station);
@@ -147,10 +152,7 @@ impl Participation {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
             BaseKind::ProtocolLine => MajorityBase::External(self.share_line),
-            BaseKind::Roll => MajorityBase::External(Interval {
-                min: base.value,
-                max: base.value.saturating_add(self.roll_growth_max),
-            }),
+            BaseKind::Roll => MajorityBase::External(Interval { min: base.value, max: self.roll_max() }),
         }
     }
 

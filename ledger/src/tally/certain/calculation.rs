@@ -29,7 +29,7 @@ impl<'a> Calculation<'a> {
         let number = constituency.number;
         let participation = Participation::of_constituency(units, number);
         let applies =
-            |rule: &Rule| !units.revision.is_frozen() && (participation.roll_max > 0 || !rule.reads_electorate());
+            |rule: &Rule| !units.revision.is_frozen() && (participation.roll_max() > 0 || !rule.reads_electorate());
         Self {
             units,
             constituency,
@@ -56,7 +56,8 @@ impl<'a> Calculation<'a> {
         CertainResult {
             constituency: self.constituency.number,
             advisory: !state.has_rules_4(),
-            remote_unproven: !state.has_rules_4() && !remote_counts.is_empty(),
+            remote_unproven: (!state.has_rules_4() || state.definition().is_protocols_only())
+                && !remote_counts.is_empty(),
             shares: base.shares(&counts, &self.struck),
             turnout: self.participation.turnout(state.definition(), valid_votes(&counts, &self.struck)),
             counts,
@@ -95,7 +96,7 @@ impl<'a> Calculation<'a> {
             Some(rule) => {
                 let reads_nation = matches!(rule, Rule::ClosedLists(lists) if lists.reads_nation());
                 let nation = reads_nation.then(|| self.units.nation.get_or_init(|| sum_nation(self.units)));
-                let electorate = Interval { min: self.participation.roll, max: self.participation.roll_max };
+                let electorate = Interval { min: self.participation.roll, max: self.participation.roll_max() };
                 rule.apply(contest, electorate, nation)
             }
             None => (Conclusion::new(Outcome::UnknownRule), RuleCalculation::Unknown { name: stated.name.clone() }),

@@ -7,7 +7,7 @@
 use super::calculation::Calculation;
 use super::contest::Conclusion;
 use super::units::TallyUnits;
-use super::{Cause, CertainResult, Reason};
+use super::{Cause, CertainResult, Outcome, Reason};
 use crate::ids::KeyId;
 use crate::irregularities::expected_keys;
 use crate::kinds::{HolderClass, ProtocolBasis};
@@ -51,7 +51,8 @@ pub(super) fn find_doubt(state: &State, unit: UnitId, protocol: &ProtocolInForce
 }
 
 fn names_anything(result: &CertainResult) -> bool {
-    result.is_decided() || result.second_round || !result.elected.is_empty()
+    // Any uncertain ballot makes the seats of lists provisional, so a doubt about them would say nothing.
+    result.outcome != Outcome::Allocated && (result.is_decided() || result.second_round || !result.elected.is_empty())
 }
 
 /// Returns whether the stricter `conclusion` names everything that `result` does.

@@ -13,7 +13,7 @@
 //! | `counting` | the counting rules that a definition can name, which are pure functions too |
 //! | `nation` | the votes of lists across constituencies and in each region |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
-//! | `doubts` | why a result of an earlier rules version would not be certain under version 5 |
+//! | `doubts` | why a result would not be certain under stricter checks |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
 //! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
 //! | `territories` | [`territory_results`]: sums of the shown counts by territory |
@@ -142,8 +142,8 @@ pub struct CertainResult {
     /// Whether this result is only advisory. This is the case under rules versions 1 to 3, where the
     /// [`Tally`](super::Tally) is authoritative.
     pub advisory: bool,
-    /// Whether `counts` includes a total of hidden cells whose validity was never proved. This is always `false` under
-    /// rules version 4.
+    /// Whether `counts` includes a total of hidden cells whose validity was never proved. Since rules version 4, only
+    /// the remote total of a ledger of protocols is unproven.
     pub remote_unproven: bool,
     /// The sum of the published counts and the opened total of hidden cells, by ballot position: first the candidates,
     /// then "against all", then invalid ballots.
@@ -176,8 +176,8 @@ pub struct CertainResult {
     /// The number of votes known to be cancelled. It includes the ballots of annulled units. If the definition says so,
     /// it also includes votes for disqualified candidates.
     pub cancelled: u64,
-    /// Why the outcome is doubtful, although this ledger's rules name it. Rules versions 1 to 4 trust figures that the
-    /// ledger cannot corroborate, and these could change the outcome. Empty if they could not, and under version 5.
+    /// Why the outcome is doubtful, although this ledger's rules name it. Rules versions 1 to 5 and ledgers of
+    /// protocols trust figures that cannot be corroborated. Empty if those could not change the outcome.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Cause>,
     /// The revision of the method that computed this result. JSON omits revision 1, whose output is frozen.

@@ -1,6 +1,7 @@
 //! Decides for each unit whether its hand protocol counts, and bounds its ballots if it does not.
 
 use super::Reason;
+use super::counting::Nation;
 use super::doubts::find_doubt;
 use crate::kinds::{Basis, CELL_BALLOTS_MAX, Stage};
 use crate::parallel::CopyStatus;
@@ -8,7 +9,9 @@ use crate::record::{Scope, UnitId};
 use crate::rules::capacity::Capacities;
 use crate::rules::versions::Guard;
 use crate::state::{BlockReason, Legal, ProtocolInForce, State, UnitState};
+use crate::tally::Revision;
 use itertools::Either;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 /// All units in the election's definition, in ascending order, each with its status in the hand count. This is computed
@@ -23,6 +26,9 @@ pub(super) struct TallyUnits<'a> {
     /// more voters may still arrive.
     pub(super) are_bounded: bool,
     pub(super) checks: Checks,
+    pub(super) revision: Revision,
+    /// The national sums that lists' thresholds need, computed on first use.
+    pub(super) nation: OnceCell<Nation>,
 }
 
 /// The figures that a calculation treats as uncertain unless the ledger corroborates them. Each rules version has more
@@ -64,6 +70,10 @@ pub(super) struct TallyUnit<'a> {
 
 impl<'a> TallyUnits<'a> {
     pub(super) fn new(state: &'a State, legal: &'a Legal) -> Self {
+        Self::with_revision(state, legal, Revision::for_ledger(state))
+    }
+
+    pub(super) fn with_revision(state: &'a State, legal: &'a Legal, revision: Revision) -> Self {
         let all: Vec<TallyUnit<'a>> = state.definition().units().map(|id| TallyUnit::new(state, legal, id)).collect();
         // Earlier versions allow a result from paper protocols alone, without any seal.
         let has_protocol =
@@ -71,7 +81,9 @@ impl<'a> TallyUnits<'a> {
         let is_counted = !state.has_rules_4() && all.iter().all(has_protocol);
         // Without a roll, there are no admissions to compare ballots with, and no seal is needed to end them.
         let has_roll = state.definition().has_roll();
-        let is_counted = is_counted || (!has_roll && !state.is_embargoed(Scope::Election, state.time_ms()));
+        // A clock that steps back must not undo an outcome that somebody is about to declare.
+        let time_ms = if state.has_rules_6() { state.highest_time_ms(state.time_ms()) } else { state.time_ms() };
+        let is_counted = is_counted || (!has_roll && !state.is_embargoed(Scope::Election, time_ms));
         let checks = Checks {
             surplus: state.enforces(Guard::SurplusBallots) && has_roll,
             whole_roll: state.enforces(Guard::WholeRoll),
@@ -85,7 +97,7 @@ impl<'a> TallyUnits<'a> {
             by_constituency.entry(unit.shown).or_default().push(position);
         }
         let are_bounded = state.seal(Stage::Voting).is_some() || is_counted;
-        Self { state, legal, all, by_constituency, are_bounded, checks }
+        Self { state, legal, all, by_constituency, are_bounded, checks, revision, nation: OnceCell::new() }
     }
 
     /// Returns the units under stricter checks than the ledger's own, or `None` if those would change nothing.
