@@ -14,7 +14,7 @@ use crate::rules::{self, Content, Context, Decision, Effect};
 use crate::state::{PENDING_HEADS_MAX, State};
 use crate::submission::{Authentic, Rejection, parse_unsigned};
 use crate::tree::{LeafHashes, LeafIndex, TreeHead};
-use crate::verdict::{Refusal, Verdict};
+use crate::verdict::{Refusal, RefusalKind, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::judge::*;
@@ -136,6 +136,13 @@ impl State {
         self.decide(self.sequenced_ms(time_ms), &draft).err()?.field
     }
 
+    /// Returns the exact reason why the rules would now reject this unsigned record, if they would.
+    #[must_use]
+    pub fn exact_refusal(&self, time_ms: u64, record: &[u8]) -> Option<RefusalKind> {
+        let draft = parse_unsigned(record, &self.election_id(), self).ok()?;
+        Some(self.decide(self.sequenced_ms(time_ms), &draft).err()?.exact)
+    }
+
     /// Judges a record and appends it as a leaf.
     pub fn integrate(&mut self, time_ms: u64, authentic: Authentic) -> IntegrationOutcome {
         if let Some(leaf) = self.leaf_of(authentic.id()) {
@@ -219,12 +226,19 @@ impl State {
         let is_needed = kind != Kind::CellProof || verdict.is_accepted();
         let confidential = if is_needed { authentic.confidential().to_vec() } else { Vec::new() };
 
+        let statement =
+            effect.as_ref().and_then(|_| self.check_statement(time_ms, authentic.content(), authentic.record()));
+
         self.count(authentic, &verdict);
         self.move_clock(time_ms);
         self.ids.push(Some(id.short()));
         if let Some(effect) = effect {
             effect(self, index.get());
             self.register_document(authentic, index.get());
+            self.track_outcome_inputs(authentic.content(), index.get());
+        }
+        if let Some(statement) = statement {
+            self.keep_statement(statement);
         }
         // The index exists, so the frontier is not full.
         let _ = self.frontier.push(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)));
@@ -280,6 +294,7 @@ impl State {
         let context = Context { record: authentic.record(), id: *authentic.id(), time_ms };
         let (mut flags, effect) = rules::decide(self, authentic.content(), &context)?;
         rules::check_shared(self, authentic.content(), context.record)?;
+        self.check_claim(authentic.content(), context.record, time_ms)?;
         flags.extend(self.step_back_flag(time_ms));
         Ok((flags, effect))
     }

@@ -88,12 +88,17 @@ pub mod time;
 
 #[doc(hidden)]
 pub use compat::root::*;
-#[doc(hidden)]
-pub use rules::parallel;
 pub use rules::{definition, remote, summary};
 pub use tamga_proof::{
     codec, entry, history, ids, nodes, policy, promise, receipt, record, sign, tree, trust, verdict,
 };
+
+/// The rules and the estimate of a parallel count. Tamga's own crates share this module. It is not part of the API.
+#[doc(hidden)]
+pub mod parallel {
+    pub use crate::rules::parallel::*;
+    pub use crate::tally::estimate::*;
+}
 
 /// Signed notes and checkpoints. They live in [`tamga_proof::note`] and [`tamga_proof::checkpoint`].
 pub mod note {

@@ -13,17 +13,24 @@
 //! | `places` | results by station and unit |
 //! | `share` | [`share`], [`shares`]: percentages, rounded half up |
 //! | `succession` | [`successor`]: who takes a vacant seat |
+//! | `statements` | whether a seal, a declaration or an audit plan states the true outcome |
+//! | `paper_audits` | which paper audit applies to an outcome |
+//! | `estimate` | the estimate from a parallel count's sample |
 //! | `margin` | [`Contest`]: winning margins, and what would change the outcome |
 
 mod certain;
 mod difference;
+pub(crate) mod estimate;
 mod majority;
 mod margin;
+mod paper_audits;
 mod places;
 mod revision;
 mod seats;
 mod share;
 mod standing;
+#[doc(hidden)]
+pub mod statements;
 mod succession;
 
 #[doc(hidden)]
@@ -46,6 +53,7 @@ pub use revision::{Revision, outcome_digest};
 pub use seats::{ElectedCandidate, Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::LegalStatus;
+pub(crate) use succession::succession_fits;
 pub use succession::{Succession, successor};
 
 use crate::codec;

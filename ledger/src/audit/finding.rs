@@ -37,6 +37,10 @@ pub enum Check {
     /// 106: an entry is backdated. It was added after a checkpoint was cosigned, but its timestamp is much earlier than
     /// the cosignatures.
     Backdated = 106,
+    /// 107: a seal, an act or an audit plan states an outcome that the revision of the method it names does not give.
+    OutcomeFalse = 107,
+    /// 108: a stated outcome names a revision of the method that this software does not know.
+    OutcomeUnchecked = 108,
     /// 201: a checkpoint does not satisfy the trust policy.
     CheckpointInvalid = 201,
     /// 202: the entries do not hash to a published root.
@@ -65,13 +69,15 @@ pub enum Check {
 
 impl Check {
     /// All checks, in ascending order of number.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 20] = [
         Self::EntryMalformed,
         Self::RecordUnauthentic,
         Self::TimeReversed,
         Self::Duplicate,
         Self::VerdictDiffers,
         Self::Backdated,
+        Self::OutcomeFalse,
+        Self::OutcomeUnchecked,
         Self::CheckpointInvalid,
         Self::RootDiffers,
         Self::SplitView,
@@ -98,7 +104,12 @@ impl Check {
     pub const fn refutes(self) -> bool {
         !matches!(
             self,
-            Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing | Self::BodyMissing | Self::BundleLong
+            Self::OutcomeUnchecked
+                | Self::NoCheckpoint
+                | Self::EntriesMissing
+                | Self::CheckpointMissing
+                | Self::BodyMissing
+                | Self::BundleLong
         )
     }
 
@@ -107,7 +118,13 @@ impl Check {
     #[must_use]
     pub const fn is_of_copy(self) -> bool {
         let of_files = matches!(self, Self::TileDiffers | Self::LeafDiffers | Self::RootDiffers | Self::OtherElection);
-        of_files || matches!(self, Self::CheckpointInvalid) || !self.refutes()
+        of_files || matches!(self, Self::CheckpointInvalid) || !(self.refutes() || self.is_of_outcome())
+    }
+
+    /// Returns whether this check concerns an outcome that a record's signers stated, rather than the ledger itself.
+    #[must_use]
+    pub const fn is_of_outcome(self) -> bool {
+        matches!(self, Self::OutcomeFalse | Self::OutcomeUnchecked)
     }
 
     /// Returns the guarantee that this check tests.
@@ -120,10 +137,14 @@ impl Check {
             Self::RecordUnauthentic | Self::CheckpointInvalid | Self::OtherElection | Self::PolicyDiffers => {
                 Class::Authenticity
             }
-            Self::TimeReversed | Self::Duplicate | Self::VerdictDiffers | Self::Backdated => Class::Consistency,
-            Self::NoCheckpoint | Self::EntriesMissing | Self::CheckpointMissing | Self::BodyMissing => {
-                Class::Completeness
+            Self::TimeReversed | Self::Duplicate | Self::VerdictDiffers | Self::Backdated | Self::OutcomeFalse => {
+                Class::Consistency
             }
+            Self::OutcomeUnchecked
+            | Self::NoCheckpoint
+            | Self::EntriesMissing
+            | Self::CheckpointMissing
+            | Self::BodyMissing => Class::Completeness,
             Self::SplitView => Class::Evidence,
         }
     }
@@ -195,6 +216,8 @@ pub enum NotProven {
     Unpublished,
     /// Ledger time moved backwards, and the audit cannot prove that the reason was a genuine clock correction.
     TimeSetBack,
+    /// The calculation does not confirm some stated outcome, for a reason that accuses nobody.
+    Outcomes,
 }
 
 impl NotProven {
@@ -239,6 +262,10 @@ impl NotProven {
             }
             Self::Unpublished => {
                 "Anything about entries after the last published checkpoint: nobody has cosigned them yet."
+            }
+            Self::Outcomes => {
+                "That every stated outcome follows from the counts: some rest on a court's decision, a lot, a counting \
+                 rule that gives no answer, or an earlier revision of the method."
             }
             Self::TimeSetBack => {
                 "That the ledger's time went back only to correct a wrong clock: ask the organisations to explain each step back."

@@ -30,6 +30,7 @@ use crate::state::State;
 use crate::submission::{
     Authentic, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
 };
+use crate::tally::statements::{CheckedStatement, StatementStatus};
 use crate::tally::{Tally, tally};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
@@ -158,6 +159,24 @@ impl Auditor {
     #[must_use]
     pub fn findings(&self) -> &[Finding] {
         &self.progress.findings
+    }
+
+    /// Returns the findings about stated outcomes that [`finish`](Self::finish) would add now. They are not among the
+    /// [`findings`](Self::findings), because a later act can withdraw a false declaration.
+    #[must_use]
+    pub fn outcome_findings(&self) -> Vec<Finding> {
+        let describe = |CheckedStatement { leaf, revision, status, .. }| {
+            let (check, problem) = match status {
+                StatementStatus::False => (Check::OutcomeFalse, "gives another outcome"),
+                StatementStatus::UnknownRevision => (Check::OutcomeUnchecked, "this software does not know"),
+                _ => return None,
+            };
+            let text = format!("entry {leaf} names revision {revision} of the method, which {problem}");
+            Some(Finding::new(check, Some(leaf), text))
+        };
+        // A damaged copy must not accuse the signers, so only entries that match a checkpoint are reported.
+        let published = self.state.stated_outcomes().into_iter().filter(|one| one.leaf < self.progress.confirmed);
+        published.filter_map(describe).collect()
     }
 
     /// Returns the election, keys and trust policies that this audit verifies against.
@@ -584,6 +603,7 @@ impl Auditor {
         }
         self.compare_policies();
         self.check_bodies_complete();
+        self.outcome_findings().into_iter().for_each(|finding| self.progress.add(finding));
         (Report::new(self.progress, &self.state), self.state)
     }
 }

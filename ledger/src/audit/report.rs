@@ -2,6 +2,7 @@
 
 use super::{Check, Class, FINDINGS_MAX, Finding, NotProven};
 use crate::state::State;
+use crate::tally::statements::StatementStatus::{Revised, Unconfirmed};
 use crate::tree::TreeHead;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -111,6 +112,15 @@ pub struct Report {
 }
 
 impl Report {
+    /// Returns whether the entries and their verdicts passed every check, whatever outcomes the signers stated.
+    ///
+    /// Tools that only need the state should ask this rather than [`ok`](Self::ok). Otherwise one false declaration
+    /// would stop every holder, mirror and audit board.
+    #[must_use]
+    pub fn is_ledger_sound(&self) -> bool {
+        self.ok || (!self.findings.is_empty() && self.findings.iter().all(|finding| finding.check.is_of_outcome()))
+    }
+
     /// Returns whether any finding proves that the audited data is false.
     ///
     /// If entries are missing, findings from the first missing entry onwards are ignored, because the gap may have
@@ -146,7 +156,11 @@ impl Report {
             entries_unconfirmed: entries.saturating_sub(progress.confirmed),
             verdicts_not_rederived: progress.withheld,
             stubs: progress.stubs,
-            checks: Check::ALL.iter().map(count).collect(),
+            checks: Check::ALL
+                .iter()
+                .filter(|check| state.has_rules_6() || !check.is_of_outcome())
+                .map(count)
+                .collect(),
             not_proven: not_proven(&progress, state),
             findings: progress.findings,
             findings_total: total,
@@ -164,6 +178,7 @@ fn not_proven(progress: &Progress, state: &State) -> Vec<NotProven> {
         (progress.resumed_from > 0, NotProven::EarlierRun),
         (progress.confirmed < state.size().get(), NotProven::Unpublished),
         (!state.steps_back().is_empty(), NotProven::TimeSetBack),
+        (state.stated_outcomes().iter().any(|one| matches!(one.status, Revised | Unconfirmed)), NotProven::Outcomes),
     ];
     // From version 4 of the rules, a total only contains proven cells.
     let always = always.into_iter().filter(|what| *what != NotProven::ClosedCells || !state.has_rules_4());

@@ -58,7 +58,7 @@ pub fn named_digest(record: &Record) -> Option<Digest> {
         RecordKind::Protocol => Protocol::from_bytes(&record.body).ok()?.scan.0,
         RecordKind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
         RecordKind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
-        RecordKind::LegalAct => LegalAct::from_bytes(&record.body).ok().map(|act| act.document),
+        RecordKind::LegalAct => LegalAct::from_record(record).ok().map(|act| act.document),
         RecordKind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
         _ => None,
     }

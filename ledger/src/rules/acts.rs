@@ -2,18 +2,18 @@
 //!
 //! An act records a decision made outside the ledger. It is refused only if it cannot be interpreted, for example
 //! because its target does not exist or a position is not on the ballot. An act that contradicts the ledger's own
-//! computation is recorded and flagged.
+//! computation is recorded. Rules versions 1 to 5 flag it, and since version 6 auditors report it.
 
+use super::claims::Stated;
 use super::definition::Constituency;
 use super::denial::{Denial, require};
 use super::protocols::CELL_BALLOTS_MAX;
 use super::room::acts_max;
-use super::{Content, Context, Decision, accept};
+use super::{Content, Context, Decision, accept, frozen_tally};
 use crate::codec::CodecError;
 use crate::ids::{Digest, RecordId};
 use crate::record::{Body as _, Record, Scope, UnitId};
 use crate::state::State;
-use crate::tally::{Seats, Succession, certainly_succeeds, result_of, successor};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,6 +62,20 @@ pub struct LegalAct {
 }
 
 body!(LegalAct, LegalAct);
+
+impl LegalAct {
+    /// Decodes the body of a legal act's record, whether or not it is [`Stated`].
+    ///
+    /// # Errors
+    /// Fails if the body is not an act of the record's body version.
+    pub fn from_record(record: &Record) -> Result<Self, CodecError> {
+        if record.kind_version == Stated::<Self>::VERSION {
+            Stated::<Self>::from_bytes(&record.body).map(|stated| stated.body)
+        } else {
+            Self::from_bytes(&record.body)
+        }
+    }
+}
 
 /// The effect of a legal act.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -538,61 +552,10 @@ fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, tim
     {
         flags.push(Flag::with(FlagCode::IssuerBelowTarget, earlier.leaf));
     }
-    let Scope::Constituency(number) = scope else { return flags };
-    let Some(constituency) = state.definition.constituency(number) else { return flags };
-    match &act.effect {
-        ActEffect::Elect { positions } => {
-            let legal = state.legal_at(time_ms);
-            if result_of(state, constituency, &legal).elected().as_ref() != Some(positions) {
-                flags.push(Flag::new(FlagCode::SeatsDiffer));
-            }
-        }
-        ActEffect::Lot { order } => {
-            let legal = state.legal_at(time_ms);
-            let due = match result_of(state, constituency, &legal).seats {
-                Seats::NeedsLot { tied, .. } => tied.iter().all(|position| order.contains(position)),
-                _ => false,
-            };
-            if !due {
-                flags.push(Flag::new(FlagCode::LotNotDue));
-            }
-        }
-        ActEffect::Succeed { vacated, successor: named }
-            if !succession_fits(state, constituency, *vacated, *named, time_ms) =>
-        {
-            flags.push(Flag::new(FlagCode::SuccessionDiffers));
-        }
-        _ => {}
+    if !state.has_rules_6() {
+        flags.extend(frozen_tally::act_flag(state, &act.effect, scope, time_ms));
     }
     flags
-}
-
-/// Returns whether the candidate `named` is entitled to the vacated seat, either under the rule for allocating seats or
-/// by winning a tie-break by lot.
-fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, named: u32, time_ms: u64) -> bool {
-    let number = constituency.number;
-    let legal = state.legal_at(time_ms);
-    let result = result_of(state, constituency, &legal);
-    let mut gone = legal.gone(number);
-    gone.extend(legal.successions.get(&number).into_iter().flatten().map(|(left, _)| *left));
-    let same_sex_max = state.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    let seated = &result.standing.seated;
-    if !seated.contains(&vacated) {
-        return false;
-    }
-    if state.has_rules_4() {
-        return certainly_succeeds(state, constituency, &legal, seated, vacated, &gone, named);
-    }
-    let counts = &result.hand.counts;
-    match successor(&constituency.candidates, counts, seated, vacated, &gone, same_sex_max) {
-        Succession::Next { position, .. } => position == named,
-        Succession::NeedsLot { tied } => {
-            let lots = legal.lots.get(&number).map_or(&[][..], Vec::as_slice);
-            let drawn = lots.iter().rev().find(|lot| tied.iter().all(|position| lot.contains(position)));
-            drawn.and_then(|lot| lot.iter().find(|position| tied.contains(position))) == Some(&named)
-        }
-        Succession::Nobody => false,
-    }
 }
 
 /// Checks a short identifier, such as an act number, a serial number or a storage site's name. Free text is not

@@ -354,7 +354,7 @@ impl State {
         roll.saturating_sub(units.map(|(_, unit)| u64::from(unit.identified_local)).sum())
     }
 
-    pub(super) fn hand_protocol(&self, unit: UnitId) -> Option<&ProtocolInForce> {
+    pub(crate) fn hand_protocol(&self, unit: UnitId) -> Option<&ProtocolInForce> {
         self.units.get(&unit)?.protocol(Basis::Hand)
     }
 

@@ -8,6 +8,8 @@
 //! To add a kind, add its number to `tamga_proof::record::RecordKind`, a file here, a row in the table, its names in
 //! [`crate::kinds`], and a field in [`State`] if it needs to be remembered.
 //!
+//! The rules know nothing about outcomes, except that the verdicts of versions 1 to 5 read them through `frozen_tally`.
+//!
 //! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
 //!
 //! The behaviour of a released rules version never changes, and `versions` lists the differences between them. A
@@ -29,6 +31,7 @@ pub(crate) mod admissions;
 pub(crate) mod ballots;
 pub(crate) mod capacity;
 pub(crate) mod cases;
+pub(crate) mod claims;
 mod clock;
 mod commission;
 pub(crate) mod countersigns;
@@ -37,6 +40,7 @@ mod deadlines;
 pub mod definition;
 pub(crate) mod denial;
 pub(crate) mod embargo;
+mod frozen_tally;
 mod genesis;
 pub(crate) mod governance;
 pub(crate) mod identification;
@@ -234,7 +238,7 @@ macro_rules! kinds {
         pub(crate) fn read(kind: RecordKind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
                 $((RecordKind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
-                _ => None,
+                _ => claims::read(record).map(|stated| stated.map(|(content, _)| content)),
             }
         }
 

@@ -1,10 +1,11 @@
 //! Stage seals. A seal ends a stage of the election and refers to an earlier tree head that was cut for a checkpoint.
 
 use super::cases::open_cases;
+use super::claims::Stated;
 use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
 use super::versions::Guard;
-use super::{Context, Decision, accept};
+use super::{Context, Decision, accept, frozen_tally};
 use crate::codec::CodecError;
 use crate::ids::{Digest, Maybe};
 use crate::record::{Body, Kind, Record, UnitId};
@@ -92,7 +93,7 @@ impl Body for VotingSeal {
 }
 
 impl VotingSeal {
-    /// Decodes the body of a [`Kind::Seal`] record of either version. For version 1, `units` is empty.
+    /// Decodes the body of a [`Kind::Seal`] record of any version. Only version 2 has `units`.
     ///
     /// # Errors
     /// Fails if [`Body::from_bytes`] cannot decode the body.
@@ -107,6 +108,8 @@ impl VotingSeal {
     pub fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
         if version == Self::VERSION {
             Self::from_bytes(body)
+        } else if version == Stated::<Seal>::VERSION {
+            Stated::<Seal>::from_bytes(body).map(|stated| Self { seal: stated.body, units: Vec::new() })
         } else {
             Seal::from_bytes(body).map(|seal| Self { seal, units: Vec::new() })
         }
@@ -166,7 +169,7 @@ fn decide_stage(
     match stage {
         Stage::Roll => {
             on_several = check_rolls(state)?;
-            if state.has_rules_4() {
+            if state.has_rules_4() && !state.definition.is_protocols_only() {
                 state.check_holders_ready()?;
             }
         }
@@ -256,6 +259,9 @@ impl State {
     pub(super) fn has_voting_ended(&self, time_ms: u64) -> bool {
         let legal = self.legal_at(time_ms);
         let hours_are_over = self.definition.units().all(|id| time_ms >= self.closing_hour_ms(id, &legal));
+        if self.definition.is_protocols_only() {
+            return hours_are_over;
+        }
         let is_over = |(id, unit): (&UnitId, &UnitState)| match unit.status {
             UnitStatus::NotOpened => true,
             UnitStatus::Closed => unit.batches_complete || self.closures.contains_key(id),
@@ -294,6 +300,5 @@ fn check_results(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal
     if !state.seals.contains_key(&Stage::Voting) {
         return Err(Refusal::SealPremature);
     }
-    let digest: Digest = crate::tally::results_digest(state, time_ms);
-    if seal.tally.0 == Some(digest) { Ok(()) } else { Err(Refusal::SealTallyMismatch) }
+    if state.has_rules_6() { Ok(()) } else { frozen_tally::check_seal(state, seal, time_ms) }
 }

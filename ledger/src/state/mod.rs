@@ -180,6 +180,21 @@ pub struct State {
     /// The copies, official figures and sample of a parallel count.
     #[n(36)]
     pub(crate) parallel: Option<crate::rules::parallel::ParallelState>,
+    /// The records that stated outcomes, and what they depend on (rules version 6).
+    #[n(37)]
+    pub(crate) outcomes: Option<OutcomeRegister>,
+}
+
+/// The part of the state that concerns stated outcomes.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct OutcomeRegister {
+    /// The leaf of the latest record that could change a count or a bound.
+    #[n(0)]
+    pub(crate) figures_leaf: u64,
+    /// How each statement compared with the results, in leaf order. No verdict depends on this.
+    #[n(1)]
+    pub(crate) checked_statements: Vec<crate::tally::statements::CheckedStatement>,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most

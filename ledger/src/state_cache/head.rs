@@ -120,6 +120,9 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
     if raw.state.lacks_document_register() {
         return Err(SavedError::Head("from a version that did not keep the documents that records name"));
     }
+    if raw.state.has_checks_by_other_revision() {
+        return Err(SavedError::Head("from a version that computed outcomes by another revision of the method"));
+    }
     let size = TreeSize::new(raw.size).map_err(|error| shape(error.to_string()))?;
     let roots = Roots { sha256: Hash::new(raw.sha256.0), blake3: Hash::new(raw.blake3.0) };
     let position = raw.position.map(|(term, leader, index)| LogPosition { term, leader, index });

@@ -6,7 +6,9 @@
 //! Source: the constitutional law of the Kyrgyz Republic on the elections of the President and of deputies of the
 //! Jogorku Kenesh, as amended in 2025 (three-member constituencies, at most two members of one sex).
 
-use crate::kinds::Candidate;
+use super::{certainly_succeeds, result_of};
+use crate::kinds::{Candidate, Constituency};
+use crate::state::State;
 use serde::{Deserialize, Serialize};
 
 /// The outcome of filling a vacant seat.
@@ -59,5 +61,39 @@ pub fn successor(
     match tied[..] {
         [position] => Succession::Next { position, votes: most },
         _ => Succession::NeedsLot { tied },
+    }
+}
+
+/// Returns whether the candidate `named` is entitled to the vacated seat, either under the rule for allocating seats or
+/// by winning a tie-break by lot.
+pub(crate) fn succession_fits(
+    state: &State,
+    constituency: &Constituency,
+    vacated: u32,
+    named: u32,
+    time_ms: u64,
+) -> bool {
+    let number = constituency.number;
+    let legal = state.legal_at(time_ms);
+    let result = result_of(state, constituency, &legal);
+    let mut gone = legal.gone(number);
+    gone.extend(legal.successions.get(&number).into_iter().flatten().map(|(left, _)| *left));
+    let same_sex_max = state.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+    let seated = &result.standing.seated;
+    if !seated.contains(&vacated) {
+        return false;
+    }
+    if state.has_rules_4() {
+        return certainly_succeeds(state, constituency, &legal, seated, vacated, &gone, named);
+    }
+    let counts = &result.hand.counts;
+    match successor(&constituency.candidates, counts, seated, vacated, &gone, same_sex_max) {
+        Succession::Next { position, .. } => position == named,
+        Succession::NeedsLot { tied } => {
+            let lots = legal.lots.get(&number).map_or(&[][..], Vec::as_slice);
+            let drawn = lots.iter().rev().find(|lot| tied.iter().all(|position| lot.contains(position)));
+            drawn.and_then(|lot| lot.iter().find(|position| tied.contains(position))) == Some(&named)
+        }
+        Succession::Nobody => false,
     }
 }

@@ -4,15 +4,15 @@ use super::RecordedAuditCount;
 use crate::codec::CodecError;
 use crate::definition::Base;
 use crate::ids::RecordId;
-use crate::record::{Body, Kind, Record};
+use crate::record::{Body, Kind, Record, UnitId};
 use crate::rules::denial::{Denial, require};
 use crate::rules::keys::unit_of;
 use crate::rules::versions::Guard;
-use crate::rules::{Context, Decision, accept};
+use crate::rules::{Context, Decision, accept, frozen_tally};
 use crate::state::State;
-use crate::tally::FrozenUnit;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
 
 /// A record of what an audit board found in one unit's ballots. It never replaces the unit's protocol. Scope: the unit;
 /// signed by at least two organisations, and by nobody else.
@@ -97,6 +97,39 @@ impl AuditCount {
     }
 }
 
+/// The figures of a hand protocol with which a board's count is compared.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(in crate::rules) struct PlannedProtocol {
+    /// The constituency that `counts` belong to, or 0 if the protocol shows none of the plan's.
+    #[n(0)]
+    pub(in crate::rules) shown: u32,
+    #[n(1)]
+    pub(in crate::rules) counts: Vec<u64>,
+    /// The figure on the line against which a majority is measured, or 0 if there is no such line.
+    #[n(2)]
+    pub(in crate::rules) line: u64,
+}
+
+/// Copies every hand protocol in force, for a plan that covers `constituencies`. Which of them count towards an outcome
+/// is not for the rules to say.
+pub(super) fn freeze_protocols(state: &State, constituencies: &[u32]) -> BTreeMap<UnitId, PlannedProtocol> {
+    let definition = &state.definition;
+    let code = match &definition.choices().majority_base {
+        Base::Line(code) if definition.needs_majority() => Some(code),
+        _ => None,
+    };
+    let freeze = |unit: &UnitId| {
+        let protocol = state.hand_protocol(*unit)?;
+        let home = definition.shown_constituency(unit.station);
+        let is_shown = !protocol.counts.is_empty() && constituencies.contains(&home);
+        let (shown, counts) = if is_shown { (home, protocol.counts.clone()) } else { (0, Vec::new()) };
+        let line = protocol.lines.iter().find(|line| Some(&line.code) == code).map_or(0, |line| line.value);
+        Some((*unit, PlannedProtocol { shown, counts, line }))
+    };
+    state.units.keys().filter_map(freeze).collect()
+}
+
 pub(in crate::rules) fn decide_count(state: &State, body: &AuditCount, context: &Context<'_>) -> Decision {
     decide_any_count(state, body, None, context.record)
 }
@@ -119,7 +152,11 @@ fn decide_any_count(state: &State, body: &AuditCount, listed: Option<&[u32]>, re
     let condition = BallotCondition::from_number(body.condition).ok_or(Denial::field("condition"))?;
     let unit = unit_of(record)?;
     let audit = state.paper_audit(&body.plan).ok_or(Refusal::AuditUnknown)?;
-    let frozen = audit.frozen.units.get(&unit).ok_or(Refusal::AuditUnknown)?;
+    let frozen = match &audit.protocols {
+        Some(protocols) => protocols.get(&unit).cloned(),
+        None => frozen_tally::planned_protocol(audit, unit),
+    };
+    let frozen = frozen.as_ref().ok_or(Refusal::AuditUnknown)?;
     require(listed.is_some() == audit.method.is_some(), "plan")?;
     let planned = audit.plan.constituencies.as_slice();
     let piles = listed.unwrap_or(planned);
@@ -153,7 +190,7 @@ fn decide_any_count(state: &State, body: &AuditCount, listed: Option<&[u32]>, re
 /// Checks that a count of `piles` has the same structure as the protocol frozen by the audit plan. This ensures that
 /// the count publishes nothing that the protocol hides. It has no figure that spans piles, so two counts of different
 /// piles cannot be subtracted to isolate a hidden one.
-fn check_figures(state: &State, frozen: &FrozenUnit, piles: &[u32], body: &AuditCount) -> Result<(), Denial> {
+fn check_figures(state: &State, frozen: &PlannedProtocol, piles: &[u32], body: &AuditCount) -> Result<(), Denial> {
     let is_in_range = |figure: &u64| *figure <= u64::from(u32::MAX);
     let positions = if piles.contains(&frozen.shown) { frozen.counts.len() } else { 0 };
     require(body.counts.len() == positions && body.counts.iter().all(is_in_range), "counts")?;
@@ -173,7 +210,7 @@ fn check_figures(state: &State, frozen: &FrozenUnit, piles: &[u32], body: &Audit
 
 /// Returns the number of differences between an audit board's count and the frozen protocol. It compares the vote
 /// counts, the hidden cells and the audited form line.
-fn count_differences(frozen: &FrozenUnit, body: &AuditCount) -> u64 {
+fn count_differences(frozen: &PlannedProtocol, body: &AuditCount) -> u64 {
     let counts = body.counts.iter().zip(&frozen.counts).filter(|(found, stated)| found != stated).count();
     (counts + body.mismatches.len() + usize::from(body.line != frozen.line)) as u64
 }

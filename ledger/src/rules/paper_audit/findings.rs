@@ -6,8 +6,6 @@
 use super::{BallotCondition, PaperAudit};
 use crate::ids::KeyId;
 use crate::record::UnitId;
-use crate::state::State;
-use crate::tally::{FrozenUnit, majority_line};
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::btree_map::Entry;
@@ -60,14 +58,6 @@ impl RecordedAuditCount {
     pub fn signers(&self) -> &[KeyId] {
         self.signers.as_deref().unwrap_or_default()
     }
-
-    /// Returns whether the board found anything but the frozen figures in the pile of `constituency`.
-    fn differs(&self, frozen: &FrozenUnit, constituency: u32) -> bool {
-        self.condition != BallotCondition::Intact
-            || self.line != frozen.line
-            || self.mismatches.contains(&constituency)
-            || (frozen.shown == constituency && self.counts != frozen.counts)
-    }
 }
 
 impl PaperAudit {
@@ -111,30 +101,5 @@ impl PaperAudit {
             }
             Entry::Occupied(_) => self.later_counts.get_or_insert_default().entry(unit).or_default().push(count),
         }
-    }
-}
-
-impl State {
-    /// Returns whether a board of this audit has disagreed with a protocol about `constituency`, and the unit has not
-    /// put that right.
-    pub(super) fn has_standing_discrepancy(&self, audit: &PaperAudit, constituency: u32) -> bool {
-        audit.all_counts().filter(|(_, count)| count.covers(constituency)).any(|(unit, count)| {
-            let Some(frozen) = audit.frozen.units.get(&unit) else { return false };
-            count.differs(frozen, constituency) && !self.is_put_right(unit, frozen, count)
-        })
-    }
-
-    /// Returns whether a later protocol has the board's figures, or has been confirmed by two organisations. Any other
-    /// correction is only the station's word, and must not earn another roll.
-    fn is_put_right(&self, unit: UnitId, frozen: &FrozenUnit, count: &RecordedAuditCount) -> bool {
-        let Some(protocol) = self.hand_protocol(unit).filter(|protocol| protocol.id != frozen.protocol) else {
-            return false;
-        };
-        let has_line = |code: &str| protocol.lines.iter().any(|line| line.code == code && line.value == count.line);
-        let has_figures = !count.counts.is_empty()
-            && protocol.counts == count.counts
-            && count.mismatches.is_empty()
-            && majority_line(&self.definition).is_none_or(has_line);
-        has_figures || self.is_confirmed(unit)
     }
 }

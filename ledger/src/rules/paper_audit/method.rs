@@ -3,6 +3,7 @@
 use super::{AuditPlan, PaperAudit};
 use crate::codec::CodecError;
 use crate::record::{Body, Kind};
+use crate::rules::claims::Stated;
 use crate::rules::denial::{Denial, require};
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -77,13 +78,15 @@ impl BettingPlan {
 }
 
 impl AuditPlan {
-    /// Decodes the body of a [`Kind::AuditPlan`] record of either version, with its method if it has one. The two
-    /// versions have different lengths, so a body is never ambiguous.
+    /// Decodes the body of a [`Kind::AuditPlan`] record of any version, with its method if it has one. The
+    /// versions have different shapes, so a body is never ambiguous.
     ///
     /// # Errors
-    /// Fails if the bytes are not a valid body of either version.
+    /// Fails if the bytes are not a valid body of any version.
     pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<AuditMethod>), CodecError> {
-        match BettingPlan::from_bytes(body) {
+        match BettingPlan::from_bytes(body)
+            .or_else(|_| Stated::<BettingPlan>::from_bytes(body).map(|stated| stated.body))
+        {
             Ok(BettingPlan { plan, method }) => Ok((plan, Some(method))),
             Err(_) => Ok((Self::from_bytes(body)?, None)),
         }

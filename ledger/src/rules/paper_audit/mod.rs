@@ -10,18 +10,16 @@ mod findings;
 mod method;
 
 pub use counts::{AuditCount, BallotCondition, PileCount};
-pub(super) use counts::{decide_count, decide_pile_count};
+pub(super) use counts::{PlannedProtocol, decide_count, decide_pile_count};
 pub use findings::RecordedAuditCount;
 pub use method::{AUDIT_DRAWS_MAX, AUDIT_STAKE_PPM, AuditMethod, BettingPlan};
 
 use super::denial::require;
-use super::versions::Guard;
-use super::{Context, Decision, accept};
+use super::{Context, Decision, accept, frozen_tally};
 use crate::ids::RecordId;
 use crate::record::UnitId;
-use crate::state::{Legal, State};
+use crate::state::{FrozenResults, State};
 use crate::state_cache::compact;
-use crate::tally::{CertainResult, FrozenContest, FrozenResults};
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -85,7 +83,8 @@ pub struct PaperAudit {
     /// The plan's body.
     #[n(2)]
     pub plan: AuditPlan,
-    /// The results and protocols as they were when the plan was accepted.
+    /// The results and protocols as they were when the plan was accepted. Since rules version 6 no verdict reads them,
+    /// and they leave out any constituency whose outcome was undecided or had already had its dice roll.
     #[n(3)]
     #[cbor(with = "compact::arc")]
     pub frozen: Arc<FrozenResults>,
@@ -102,6 +101,9 @@ pub struct PaperAudit {
     /// The counts that followed each unit's first, oldest first.
     #[n(7)]
     later_counts: Option<BTreeMap<UnitId, Vec<RecordedAuditCount>>>,
+    /// Since rules version 6, the hand protocols that were in force when the plan was accepted.
+    #[n(8)]
+    protocols: Option<BTreeMap<UnitId, PlannedProtocol>>,
 }
 
 /// The dice roll that seeds a paper audit's random sample, as recorded in the ledger.
@@ -128,33 +130,6 @@ impl State {
     #[must_use]
     pub fn paper_audit(&self, plan: &RecordId) -> Option<&PaperAudit> {
         self.paper_audits().iter().find(|audit| audit.id == *plan)
-    }
-
-    /// Returns the paper audit that applies to `result`: the latest one that was planned for the same outcome. Returns
-    /// `None` if there is none, for example because a correction has changed the winners.
-    #[must_use]
-    pub fn paper_audit_of(&self, result: &CertainResult) -> Option<&PaperAudit> {
-        self.paper_audit_under(result, &self.legal())
-    }
-
-    /// Like [`paper_audit_of`](Self::paper_audit_of), for a caller that has the acts in force. If the outcome has
-    /// several plans, it prefers one in which the same candidates were in the running. But a plan that has found a
-    /// discrepancy keeps applying, so that striking a minor candidate cannot buy another roll.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
-        let is_current = |contest: &FrozenContest| contest.has_same_runners(&contest.under(legal));
-        let has_outcome =
-            |audit: &&PaperAudit| audit.frozen.contests.iter().any(|contest| contest.has_outcome_of(result));
-        let mut plans = self.paper_audits().iter().filter(has_outcome);
-        plans
-            .find(|audit| self.has_standing_discrepancy(audit, result.constituency))
-            .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest)))
-            .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result)))
-    }
-
-    fn latest_audit(&self, is_wanted: impl Fn(&FrozenContest) -> bool) -> Option<&PaperAudit> {
-        self.paper_audits().iter().rfind(|audit| audit.frozen.contests.iter().any(&is_wanted))
     }
 
     fn paper_audit_mut(&mut self, plan: &RecordId) -> Option<&mut PaperAudit> {
@@ -191,29 +166,15 @@ fn decide_any_plan(
     if state.paper_audits().len() >= AUDIT_PLANS_MAX {
         return Err(Refusal::TooManyActs.into());
     }
-    let legal = state.legal_at(time_ms);
-    let frozen = match method {
-        Some(_) => state.freeze_results_with_rolls(numbers, &legal)?,
-        None => state.freeze_results(numbers, &legal)?,
+    let (frozen, protocols) = match state.has_rules_6() {
+        true => (FrozenResults::default(), Some(counts::freeze_protocols(state, numbers))),
+        false => (frozen_tally::freeze_for_plan(state, numbers, method.is_some(), time_ms)?, None),
     };
-    // Each outcome gets one roll, even if that roll is never recorded. Otherwise plans could be repeated until a sample
-    // misses the false protocols.
-    let is_rolled = |audit: &PaperAudit| audit.seed.is_some() || audit.plan.roll_ms <= now_ms;
-    // Since version 5, an outcome among other candidates is a different outcome, because it needs other assertions.
-    let ignores_runners = !state.enforces(Guard::NewAuditPlan);
-    let earlier = |contest: &FrozenContest| {
-        state.latest_audit(|other| {
-            other.has_same_outcome(contest) && (ignores_runners || other.has_same_runners(contest))
-        })
-    };
-    if frozen.contests.iter().filter_map(earlier).any(is_rolled) {
-        return Err(Refusal::AuditExists.into());
-    }
     let plan = plan.clone();
     accept(Vec::new(), move |state, leaf| {
         let frozen = Arc::new(frozen);
         let counts = BTreeMap::new();
-        let audit = PaperAudit { id, leaf, plan, frozen, seed: None, counts, method, later_counts: None };
+        let audit = PaperAudit { id, leaf, plan, frozen, seed: None, counts, method, later_counts: None, protocols };
         state.paper_audits.get_or_insert_default().push(audit);
     })
 }

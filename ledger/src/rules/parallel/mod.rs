@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `copies` | each organisation's copy of a station's protocol, and which counts stand |
 //! | `official` | dated versions of the official figures, and where they differ |
-//! | `sample` | the sample that was drawn in advance, and its estimate |
+//! | `sample` | the sample that was drawn in advance |
 
 mod copies;
 mod official;
@@ -21,10 +21,7 @@ pub use official::{
     compare_station, official_differences,
 };
 pub(super) use official::{decide_official_counts, decide_official_figures};
-pub use sample::{
-    ConstituencyEstimate, RELIABLE_STATIONS_MIN, SAMPLE_CONTEXT, SampleEstimate, SampleStatus, ShareEstimate, Z_95,
-    commit_to_sample, draw_lowest_tickets, draw_stations, estimate_ratio, reveal_sample, sample_status,
-};
+pub use sample::{SAMPLE_CONTEXT, commit_to_sample, draw_lowest_tickets, draw_stations, reveal_sample};
 pub use tamga_proof::genesis::is_unofficial_origin;
 
 use super::keys::HolderClass;
@@ -42,7 +39,7 @@ use std::collections::BTreeMap;
 pub(crate) struct ParallelState {
     /// The ledger time at which the definition was complete.
     #[n(0)]
-    defined_ms: u64,
+    pub(crate) defined_ms: u64,
     /// Each organisation's latest copy, by station and in leaf order. Withdrawals are kept, for their sequence numbers.
     #[n(1)]
     copies: BTreeMap<u32, Vec<FiledCopy>>,
@@ -51,7 +48,7 @@ pub(crate) struct ParallelState {
     official: Vec<OfficialVersion>,
     /// The sample's seed, with the leaf of the statement that revealed it.
     #[n(3)]
-    seed: Option<(Digest, u64)>,
+    pub(crate) seed: Option<(Digest, u64)>,
 }
 
 impl ParallelState {

@@ -20,7 +20,7 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
 /// A snapshot of the decided results in selected constituencies, with the protocols that those results are based on.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct FrozenResults {
@@ -232,7 +232,7 @@ fn freeze_contest(units: &TallyUnits<'_>, constituency: &Constituency) -> Option
     let line = calculation.participation.share_line;
     let result = calculation.finish();
     let base = if result.base.kind == BaseKind::ProtocolLine { line } else { Interval::exactly(result.base.value) };
-    if !result.is_decided() || matches!(result.outcome, Outcome::Annulled | Outcome::NoVote) {
+    if !result.can_be_audited() {
         return None;
     }
     Some(FrozenContest {
