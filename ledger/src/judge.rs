@@ -143,6 +143,20 @@ impl State {
         Some(self.decide(self.sequenced_ms(time_ms), &draft).err()?.exact)
     }
 
+    /// Returns why an honest node keeps this record out of the ledger: it would expose counts, harm the election, or
+    /// state an outcome that fails the audit.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reason_to_turn_away(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
+        let refusal = self.exposes_counts(time_ms, authentic).or_else(|| self.admission_refusal(time_ms, authentic));
+        refusal.map(RefusalKind::from).or_else(|| {
+            // A claim that looks outdated is left to the verdict, because this node may be behind.
+            let is_stated = self.has_rules_6() && authentic.content().states_outcome();
+            let is_accepted = is_stated && self.review(time_ms, authentic)?.is_accepted();
+            is_accepted.then(|| self.outcome_refusal(time_ms, authentic.record()))?
+        })
+    }
+
     /// Judges a record and appends it as a leaf.
     pub fn integrate(&mut self, time_ms: u64, authentic: Authentic) -> IntegrationOutcome {
         if let Some(leaf) = self.leaf_of(authentic.id()) {

@@ -20,7 +20,7 @@ pub struct Options {
     #[command(flatten)]
     pub day: Arguments,
     /// The rules version. Version 3 has no proofs and no holders, and only runs the parliamentary election.
-    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = clap::value_parser!(u32).range(3..=5))]
+    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = clap::value_parser!(u32).range(3..=6))]
     pub rules: u32,
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]

@@ -41,6 +41,7 @@ pub(crate) fn plan_and_roll(cluster: &Cluster, progress: &SavedProgress) -> Step
         let keys = cluster.organisation_keys(&ORGANISATIONS)?;
         let signers: Vec<_> = keys.iter().map(public_key).collect();
         let draft = cluster.builder()?.audit_plan_with(&signers, &plan, default_method(&state))?;
+        let draft = draft.with_claim(&state, SystemClock.now_ms())?;
         cluster.publish(&[draft.sign(&keys.iter().collect::<Vec<_>>())?])?;
     }
     let state = cluster.state()?;

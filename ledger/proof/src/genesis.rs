@@ -79,6 +79,20 @@ impl Body for Election {
 }
 
 impl Election {
+    /// Returns whether Results seals, declarations and audit plans name the method that computed their outcome.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_stated_outcomes(&self) -> bool {
+        self.rules_version >= 6
+    }
+
+    /// Returns whether the election's rules version has this kind of record.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_kind(&self, kind: crate::record::RecordKind) -> bool {
+        kind.rules_of(1).is_some_and(|since| since <= self.rules_version)
+    }
+
     /// Looks up an organisation's record key by id. This is used for the genesis record's signatures, which are made
     /// with keys listed in that same record.
     #[must_use]

@@ -8,6 +8,7 @@ use super::Content;
 use super::acts::{ActEffect, LegalAct, RecordedAct, in_force};
 use super::denial::{Denial, require};
 use super::paper_audit::BettingPlan;
+use super::protocols::ProtocolBasis;
 use super::remote::ReleaseStep;
 use super::seals::{Seal, Stage};
 use crate::codec::{self, CodecError};
@@ -133,13 +134,15 @@ impl Content {
 
     /// Returns whether accepting the record can change a count or a bound once voting is over. Acts are tracked
     /// separately, because they can also take effect by the passing of time.
-    const fn changes_figures(&self) -> bool {
-        use RecordKind::{CellProof, Protocol, RemoteTotal, ShareComplaint, TotalOpening};
+    const fn changes_figures(&self, is_protocols_only: bool) -> bool {
+        use RecordKind::{CellProof, RemoteTotal, ShareComplaint, TotalOpening};
         match self {
+            // A station can file any number of machine protocols, and must not be able to hold up a seal that way.
+            Self::Protocol(protocol) => is_protocols_only || protocol.basis != ProtocolBasis::Machine as u8,
             Self::Release(release) => release.step == ReleaseStep::Sum as u8,
             Self::Seal(seal) => seal.stage == Stage::Voting as u8,
             Self::VotingSeal(_) => true,
-            _ => matches!(self.record_kind(), Protocol | TotalOpening | RemoteTotal | CellProof | ShareComplaint),
+            _ => matches!(self.record_kind(), TotalOpening | RemoteTotal | CellProof | ShareComplaint),
         }
     }
 }
@@ -147,7 +150,7 @@ impl Content {
 impl State {
     /// Notes that a record has just been accepted at `leaf`.
     pub(crate) fn track_outcome_inputs(&mut self, content: &Content, leaf: u64) {
-        if content.changes_figures() && self.has_rules_6() {
+        if content.changes_figures(self.definition.is_protocols_only()) && self.has_rules_6() {
             self.outcomes.get_or_insert_default().figures_leaf = leaf;
         }
     }

@@ -253,7 +253,6 @@ macro_rules! kinds {
         const fn row(kind: RecordKind) -> KindProperties {
             match kind {
                 $(RecordKind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
-                _ => KindProperties { about: &[], by: &[], until: NEVER, special: &[] },
             }
         }
 

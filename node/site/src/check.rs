@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::{Value, json};
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::tree::LeafIndex;
 
 use super::answer::{Response, respond, tag_of, with_etag};
@@ -39,7 +39,7 @@ pub(super) fn embed_script_messages(scene: &Scene) -> Markup {
 /// none could close the element early.
 fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
-        .filter(|number| Kind::from_number(*number).is_some())
+        .filter(|number| RecordKind::from_number(*number).is_some())
         .map(|number| (number.to_string(), lang.phrase(lists::kind_word(number))))
         .collect();
     let mut messages: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();

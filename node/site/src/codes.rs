@@ -1,7 +1,7 @@
 //! Describes flags and refusals in the reader's language.
 
 use maud::{Markup, html};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
+use tamga_ledger::verdict::{Flag, FlagCode, FlagKind, Refusal};
 
 use super::lang::Lang;
 
@@ -23,7 +23,7 @@ pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
 /// Returns the message for the flag with this code. For a flag added in a later software version, the message contains
 /// only the code.
 pub(super) fn describe_flag(lang: Lang, code: u16) -> String {
-    match FlagCode::from_number(code) {
+    match FlagKind::from_number(code) {
         Some(known) => tamga_labels::flag_code(known, lang.language()).to_owned(),
         None => tamga_words::say!(lang.language(), "Unknown flag, code {code}.", code),
     }

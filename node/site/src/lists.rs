@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage};
+use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, RecordKind, Stage};
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::say;
 
@@ -289,7 +289,7 @@ pub(super) fn kind(scene: &Scene, line: &Line) -> String {
 
 /// Returns the name of a record kind. An unknown kind from a later version is shown as "another record".
 pub(super) fn kind_word(number: u16) -> Phrase {
-    Kind::from_number(number).map_or(words::KIND_OTHER, words::kind)
+    RecordKind::from_number(number).map_or(words::KIND_OTHER, words::kind)
 }
 
 /// Returns a mid-sentence phrase for how a protocol's figures were obtained, such as "counted by hand".

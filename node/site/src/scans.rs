@@ -6,7 +6,7 @@
 use maud::{Markup, html};
 use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, PageRole};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::summary::paper_code;
@@ -23,7 +23,7 @@ fn list_published(scene: &Scene, filter: DocumentFilter) -> Vec<ListedDocument> 
 /// Returns the scans and photographs of a unit's protocols, newest first.
 fn list_scans(scene: &Scene, unit: UnitId) -> Vec<ListedDocument> {
     let documents = list_published(scene, DocumentFilter::Station(unit.station)).into_iter().rev();
-    let is_scan = |one: &ListedDocument| matches!(one.named.kind, Kind::Protocol | Kind::Countersign);
+    let is_scan = |one: &ListedDocument| matches!(one.named.kind, RecordKind::Protocol | RecordKind::Countersign);
     documents.filter(|one| is_scan(one) && one.named.scope == Scope::Unit(unit)).collect()
 }
 
@@ -102,7 +102,7 @@ fn describe_scan(scene: &Scene, scan: &ListedDocument) -> &'static str {
     let station = scan.named.scope.station().unwrap_or(0);
     if scene.site.record_index.now().is_member(station, scan.named.author) {
         scene.say("Scan of the signed protocol, from the station's commission")
-    } else if scan.named.kind == Kind::Protocol {
+    } else if scan.named.kind == RecordKind::Protocol {
         scene.say("Scan from which the protocol was transcribed")
     } else {
         scene.say("Photograph from an observer or organisation")

@@ -2,7 +2,7 @@
 //! translations are in `ledger/words/po`. Use plain words that tell readers what they need, not what the software does.
 
 use tamga_ledger::balance::BalanceCheck;
-use tamga_ledger::kinds::{CaseState, CustodyEvent, EquipmentKind, Issuer, Kind, Phase, ProtocolBasis, Stage};
+use tamga_ledger::kinds::{CaseState, CustodyEvent, EquipmentKind, Issuer, Phase, ProtocolBasis, RecordKind, Stage};
 use tamga_ledger::state::CustodyStatus;
 
 use super::lang::Phrase;
@@ -236,7 +236,7 @@ named! {
 }
 
 shared! {
-    kind(Kind) = kind;
+    kind(RecordKind) = kind;
     phase(Phase) = phase;
     protocol(ProtocolBasis) = protocol;
     issuer(Issuer) = issuer;

@@ -12,13 +12,14 @@ use serde_json::{Value, json};
 use tamga_ledger::codec;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
-use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_ledger::verdict::{FlagKind, Verdict};
 
 use super::SiteState;
 use super::entries::verdict_name;
 use super::problem::Problem;
 use super::site::{field_hint, flag_text, refusal_text};
 use crate::core::DraftFailed;
+use crate::intake::drafts::RefusalDetail;
 
 /// The route at which an author requests a sequence number for a draft record.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";
@@ -59,8 +60,8 @@ pub(super) async fn ask(
     }
     let reservation = reservation.map(|signed| BASE64.decode(signed)).transpose();
     let reservation = reservation.map_err(|_| Problem::bad_draft("The field reservation is not base64."))?;
-    let (drafted, field) =
-        site.core.review_draft_with_field(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
+    let (drafted, detail) =
+        site.core.review_draft_in_detail(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
             |error| match error {
                 DraftFailed::Unavailable(why) => Problem::no_quorum_now(&why.to_string()),
                 refused => Problem::bad_draft(&refused.to_string()),
@@ -72,25 +73,26 @@ pub(super) async fn ask(
     }
     if let Some(verdict) = &drafted.verdict {
         answer["verdict"] = verdict_name(verdict.number()).into();
-        answer["refusal"] = refusal(verdict, field, &headers);
+        answer["refusal"] = refusal(verdict, detail, &headers);
         answer["flags"] = flags(verdict, &headers);
     }
     Ok(Json(answer))
 }
 
-fn refusal(verdict: &Verdict, field: Option<&str>, headers: &HeaderMap) -> Value {
+fn refusal(verdict: &Verdict, detail: RefusalDetail, headers: &HeaderMap) -> Value {
     let Verdict::Refused(refusal) = verdict else { return Value::Null };
+    let refusal = detail.exact.unwrap_or_else(|| (*refusal).into());
     let mut answer =
-        json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal_text(headers, *refusal) });
-    if let Some(field) = field {
-        answer["text"] = format!("{} {}", refusal_text(headers, *refusal), field_hint(headers, field)).into();
+        json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal_text(headers, refusal) });
+    if let Some(field) = detail.field {
+        answer["text"] = format!("{} {}", refusal_text(headers, refusal), field_hint(headers, field)).into();
         answer["field"] = field.into();
     }
     answer
 }
 
 fn flags(verdict: &Verdict, headers: &HeaderMap) -> Value {
-    let codes = verdict.flags().iter().filter_map(|flag| Some((flag, FlagCode::from_number(flag.code)?)));
+    let codes = verdict.flags().iter().filter_map(|flag| Some((flag, FlagKind::from_number(flag.code)?)));
     let flags_json = codes.map(|(flag, code)| {
         json!({ "code": flag.code, "detail": flag.detail, "name": code.slug(), "text": flag_text(headers, code) })
     });

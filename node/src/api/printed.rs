@@ -65,7 +65,7 @@ pub(super) async fn post(State(site): SiteState, headers: HeaderMap, body: Bytes
     if site.read(move |core| core.read_key_state(|state| blocks_opening(state, scope))).await {
         return Err(Problem::bad_protocol("Under rules version 4, the station's opening report must arrive first."));
     }
-    let review = site.core.review_draft_with_field(signed.record.clone().into(), 0, None).await;
+    let review = site.core.review_draft_in_detail(signed.record.clone().into(), 0, None).await;
     let (review, _) = review.map_err(|error| match error {
         DraftFailed::Unavailable(why) => Problem::no_quorum_now(&why.to_string()),
         refused => Problem::bad_protocol(&refused.to_string()),
@@ -77,7 +77,7 @@ pub(super) async fn post(State(site): SiteState, headers: HeaderMap, body: Bytes
     Ok(Json(match outcome {
         Outcome::Judged(Verdict::Accepted(_)) => json!({ "outcome": "accepted" }),
         Outcome::Judged(Verdict::Refused(refusal)) => {
-            json!({ "outcome": "rejected", "name": refusal.slug(), "text": refusal_text(&headers, refusal) })
+            json!({ "outcome": "rejected", "name": refusal.slug(), "text": refusal_text(&headers, refusal.into()) })
         }
         Outcome::Pending => json!({ "outcome": "pending" }),
         Outcome::TurnedAway { text, .. } => return Err(Problem::bad_protocol(&text)),

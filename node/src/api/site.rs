@@ -12,7 +12,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_ledger::verdict::{FlagKind, RefusalKind};
 use tamga_site::download::TableFile;
 use tamga_site::view::CountersignedView;
 use tamga_site::{Lang, Ledger, Page, SeenNode, encoded};
@@ -44,8 +44,8 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
 }
 
 /// Explains the reason for a record's rejection in the caller's language, which defaults to English.
-pub(crate) fn refusal_text(headers: &HeaderMap, refusal: Refusal) -> &'static str {
-    tamga_site::refusal_text(preferred_language(headers), refusal)
+pub(crate) fn refusal_text(headers: &HeaderMap, refusal: RefusalKind) -> &'static str {
+    preferred_language(headers).language().localize(refusal.text())
 }
 
 /// Returns a sentence in the caller's language that names the invalid field in a record's body.
@@ -54,8 +54,8 @@ pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
 }
 
 /// Returns the explanation of a flag in the caller's language, which defaults to English.
-pub(crate) fn flag_text(headers: &HeaderMap, code: FlagCode) -> &'static str {
-    tamga_site::flag_text(preferred_language(headers), code)
+pub(crate) fn flag_text(headers: &HeaderMap, code: FlagKind) -> &'static str {
+    preferred_language(headers).language().localize(code.text())
 }
 
 fn preferred_language(headers: &HeaderMap) -> Lang {

@@ -467,17 +467,16 @@ impl Core {
         numbers: u32,
         reservation: Option<Bytes>,
     ) -> Result<DraftReview, DraftFailed> {
-        self.review_draft_with_field(record, numbers, reservation).await.map(|(drafted, _)| drafted)
+        self.review_draft_in_detail(record, numbers, reservation).await.map(|(drafted, _)| drafted)
     }
 
-    /// Like [`review_draft`](Self::review_draft), but if the record's body is invalid, also returns the name of the
-    /// invalid field.
-    pub(crate) async fn review_draft_with_field(
+    /// Like [`review_draft`](Self::review_draft), but also says exactly why a draft would be refused.
+    pub(crate) async fn review_draft_in_detail(
         &self,
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<(DraftReview, Option<&'static str>), DraftFailed> {
+    ) -> Result<(DraftReview, crate::intake::drafts::RefusalDetail), DraftFailed> {
         self.parts.drafts.review(record, numbers, reservation).await
     }
 

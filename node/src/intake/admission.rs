@@ -30,7 +30,7 @@ use tamga_ledger::submission::{
     Authentic, Content, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate,
     submission_digest,
 };
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::verdict::{Refusal, RefusalKind, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
 use tamga_words::frozen_text;
@@ -76,7 +76,7 @@ enum AdmissionResult {
     /// secret counts.
     TurnedAway {
         author: Option<KeyId>,
-        refusal: Refusal,
+        refusal: RefusalKind,
     },
     Refused {
         author: Option<KeyId>,
@@ -91,7 +91,7 @@ impl AdmissionResult {
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
-            Self::TurnedAway { refusal, .. } => !matches!(refusal, Refusal::Embargo),
+            Self::TurnedAway { refusal, .. } => !matches!(refusal, RefusalKind::Embargo),
             Self::Authentic | Self::Proof(_) | Self::HolderRecord(_) | Self::Refused { .. } => false,
         }
     }
@@ -326,10 +326,10 @@ impl Intake {
     }
 
     /// Refuses a submission that breaks the rules and whose content must not become public. It never enters the ledger.
-    pub(super) async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
+    pub(super) async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: RefusalKind) -> Answer {
         let evidence = Arc::clone(&self.evidence);
         let submission = bytes.clone();
-        self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
+        self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal.general(), &submission)).await;
         let text =
             format!("{} The record was not taken, so that it does not become public.", frozen_text(refusal.text()));
         self.refuse(&bytes, author, refusal.slug(), text).await
@@ -356,7 +356,7 @@ impl Intake {
         };
         match outcome {
             ProofOutcome::Valid(slot) => Ok(slot),
-            ProofOutcome::Invalid => Err(self.turn_away(bytes.clone(), author, Refusal::ProofInvalid).await),
+            ProofOutcome::Invalid => Err(self.turn_away(bytes.clone(), author, RefusalKind::ProofInvalid).await),
             ProofOutcome::Deferred(answer) => Err(answer),
         }
     }
@@ -459,7 +459,7 @@ impl Intake {
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().review_without_proof(now_ms, &proof) {
             Some(Verdict::Refused(refusal)) => {
-                AdmissionResult::TurnedAway { author: proof.record().author_key(), refusal }
+                AdmissionResult::TurnedAway { author: proof.record().author_key(), refusal: refusal.into() }
             }
             Some(Verdict::Accepted(_)) => AdmissionResult::Proof(Box::new(proof)),
             // The record has just been applied.
@@ -475,7 +475,7 @@ impl Intake {
         }
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
-        match state.exposes_counts(now_ms, authentic).or_else(|| state.admission_refusal(now_ms, authentic)) {
+        match state.reason_to_turn_away(now_ms, authentic) {
             Some(refusal) => AdmissionResult::TurnedAway { author: authentic.record().author_key(), refusal },
             None if is_nationwide_total(authentic) => AdmissionResult::Total,
             None => AdmissionResult::Authentic,

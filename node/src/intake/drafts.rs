@@ -15,7 +15,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::reservation;
 use tamga_ledger::submission::Rejection;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::verdict::{Refusal, RefusalKind, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::Semaphore;
 
@@ -37,6 +37,14 @@ pub struct DraftReview {
     /// The Merkle root of the list of admitted voters. Only given if the draft is a Voting seal that is otherwise
     /// acceptable.
     pub admitted_root: Option<Digest>,
+}
+
+/// The cause of a draft's refusal, in more detail than a verdict can hold.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RefusalDetail {
+    pub(crate) exact: Option<RefusalKind>,
+    /// The invalid field of the record's body.
+    pub(crate) field: Option<&'static str>,
 }
 
 /// Why a request to review a draft record failed.
@@ -91,7 +99,7 @@ impl Drafts {
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<(DraftReview, Option<&'static str>), DraftFailed> {
+    ) -> Result<(DraftReview, RefusalDetail), DraftFailed> {
         let mut record: Record = codec::decode(&record, RECORD_BYTES_MAX)?;
         let author = record.author_key().ok_or(DraftFailed::Author)?;
         let unavailable = |what: String| DraftFailed::Unavailable(BarrierError(what));
@@ -133,11 +141,21 @@ impl Drafts {
             };
             let state = this.ledger.state.read();
             let verdict = if may_reveal { state.review_draft(now_ms, &record.to_bytes())? } else { None };
+            let exact = match verdict {
+                Some(Verdict::Accepted(_)) => state.outcome_refusal(now_ms, &record),
+                // Judging a Voting seal again would be slow, and would add nothing.
+                Some(Verdict::Refused(Refusal::SealRootMismatch)) | None => None,
+                Some(Verdict::Refused(_)) => state.exact_refusal(now_ms, &record.to_bytes()),
+            };
+            let verdict = exact.map(|exact| Verdict::Refused(exact.general())).or(verdict);
             // The root is checked last, so only an author who could seal voting now learns it.
             let due = matches!(verdict, Some(Verdict::Refused(Refusal::SealRootMismatch)));
             let is_invalid = matches!(verdict, Some(Verdict::Refused(Refusal::ContentInvalid)));
             let field = is_invalid.then(|| state.invalid_field(now_ms, &record.to_bytes())).flatten();
-            Ok((DraftReview { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) }, field))
+            Ok((
+                DraftReview { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) },
+                RefusalDetail { exact, field },
+            ))
         };
         let drafted = self.context.deps.blocking.run(review).await;
         let damaged = |_| unavailable("a file of this node is damaged; ask another node".to_owned());

@@ -101,7 +101,7 @@ impl Intake {
             return Err(state_not_current());
         }
         match self.reason_to_turn_away(record).await {
-            Some(refusal) => Err(self.turn_away(bytes.clone(), author, refusal).await),
+            Some(refusal) => Err(self.turn_away(bytes.clone(), author, refusal.into()).await),
             None => Ok(()),
         }
     }

@@ -23,7 +23,7 @@ struct Arguments {
     #[arg(long, default_value_t = 1, conflicts_with_all = ["findings", "guards"])]
     first: u64,
     /// The rules version
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(4..=5))]
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(4..=6))]
     rules: u32,
     /// Play parallel counts instead of official elections
     #[arg(long, conflicts_with_all = ["rules", "findings", "guards"])]

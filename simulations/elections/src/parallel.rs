@@ -202,7 +202,7 @@ impl Setting {
 
 fn play<'a>(rules: &Rules, setting: &'a Setting, moves: &[Move]) -> Count<'a> {
     planted::choose_for_thread(rules.without.iter().map(|guard| guard.name()).collect());
-    let mut count = Count::new(setting);
+    let mut count = Count::new(setting, rules.version.max(5));
     for step in moves {
         count.play(step);
         count.check();
@@ -247,7 +247,7 @@ pub fn shrink_parallel(rules: &Rules, seed: u64, symptom: Symptom) -> Option<Str
 #[must_use]
 pub fn export_parallel_seed(seed: u64) -> Value {
     let (setting, moves) = generate(seed);
-    let mut count = Count::new(&setting);
+    let mut count = Count::new(&setting, 5);
     let mut snapshots = Vec::new();
     for step in &moves {
         count.play(step);

@@ -12,7 +12,7 @@ use std::fmt;
 use tamga_ledger::hidden::NO_RANGE_PROOFS;
 use tamga_ledger::irregularities::{Guard, SMALL_LISTS};
 use tamga_ledger::kinds::Stage;
-use tamga_ledger::record::Kind;
+use tamga_ledger::record::RecordKind;
 use tamga_ledger::tally::certain_results;
 use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::planted;
@@ -51,7 +51,7 @@ impl Coverage {
         *self.0.entry(heading).or_default().entry(name.to_owned()).or_default() += 1;
     }
 
-    pub(crate) fn count_verdict(&mut self, kind: Kind, verdict: &Verdict) {
+    pub(crate) fn count_verdict(&mut self, kind: RecordKind, verdict: &Verdict) {
         self.count(if verdict.is_accepted() { "accepted records" } else { "rejected records" }, &format!("{kind:?}"));
         if let Verdict::Refused(refusal) = verdict {
             self.count("rejections", refusal.slug());

@@ -39,7 +39,7 @@ impl Day {
             return Ok(());
         }
         let phase = console.phase("paper audit: plan and dice", 1);
-        let (plan, roll_ms) = self.announce_audit(constituencies, default_method(state)).await?;
+        let (plan, roll_ms) = self.announce_audit(state, constituencies, default_method(state)).await?;
         self.advance_to(roll_ms + 1).await?;
         self.send("the dice roll", &self.world.audit_seed(plan)?).await?;
         phase.advance(1);
@@ -79,6 +79,7 @@ impl Day {
     /// Records the paper audit's plan, and returns its record id and the time of the dice roll.
     async fn announce_audit(
         &self,
+        state: &State,
         constituencies: Vec<u32>,
         method: Option<AuditMethod>,
     ) -> Result<(RecordId, u64), DayError> {
@@ -86,7 +87,7 @@ impl Day {
         let mut delay_ms = PLAN_DELAY_MS;
         loop {
             plan.roll_ms = self.world.now_ms() + self.world.trust.election().checkpoint_interval_ms + delay_ms;
-            let record = self.world.audit_plan(&plan, method)?;
+            let record = self.world.audit_plan(state, &plan, method)?;
             match self.send("the audit plan", &record).await {
                 Err(DayError::Nodes(NodesError::Refused { verdict, .. }))
                     if verdict == Verdict::Refused(Refusal::AuditOutOfOrder) && delay_ms < PLAN_DELAY_MS_MAX =>

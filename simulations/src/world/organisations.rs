@@ -129,6 +129,8 @@ impl World {
     /// [`WorldError`] if the record cannot be signed.
     pub fn seal_results_jointly(&self, state: &State, head: &TreeHead) -> Result<Submission, WorldError> {
         let seal = results_seal(head, results_digest(state, self.now_ms()));
-        Ok(self.scribe.write(Scope::Election, &[&self.commission, self.second_signer()?], &seal)?)
+        let signers = [&self.commission, self.second_signer()?];
+        let draft = self.scribe.draft(Scope::Election, &signers.map(tamga_ledger::sign::public_key), &seal)?;
+        Ok(draft.with_claim(state, self.now_ms())?.sign(&signers)?)
     }
 }

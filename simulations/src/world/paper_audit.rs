@@ -11,7 +11,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, DelegatedGrant};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::public_key;
-use tamga_ledger::state::PaperAudit;
+use tamga_ledger::state::{PaperAudit, State};
 use tamga_ledger::submission::Submission;
 use tamga_paper_audit::PendingCount;
 
@@ -78,10 +78,15 @@ impl World {
     }
 
     /// Builds the plan of the paper audit, signed by all organisations.
-    pub(crate) fn audit_plan(&self, plan: &AuditPlan, method: Option<AuditMethod>) -> Result<Submission, WorldError> {
+    pub(crate) fn audit_plan(
+        &self,
+        state: &State,
+        plan: &AuditPlan,
+        method: Option<AuditMethod>,
+    ) -> Result<Submission, WorldError> {
         let signers: Vec<&SigningKey> = self.organisations.iter().collect();
         let keys: Vec<_> = self.organisations.iter().map(public_key).collect();
-        Ok(self.scribe.audit_plan_with(&keys, plan, method)?.sign(&signers)?)
+        Ok(self.scribe.audit_plan_with(&keys, plan, method)?.with_claim(state, self.now_ms())?.sign(&signers)?)
     }
 
     /// Simulates the dice roll that seeds the paper audit, and builds the record for it.

@@ -276,7 +276,8 @@ impl World {
         self.sequence += 1;
         let mut nonce = [0; 16];
         nonce[..8].copy_from_slice(&self.sequence.to_be_bytes());
-        Record::draft(self.state.election_id(), scope, keys, self.sequence, Nonce(nonce), body)
+        let record = Record::draft(self.state.election_id(), scope, keys, self.sequence, Nonce(nonce), body);
+        self.state.with_claim(self.time_ms, record)
     }
 
     pub fn record<B: Body>(&mut self, scope: Scope, keys: &[&SigningKey], body: &B) -> Verdict {

@@ -5,7 +5,7 @@ use crate::{VOTERS_A_STATION, World, counted, unit};
 use tamga_ledger::definition::{StationLimits, VisitorCounts};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::LineValue;
-use tamga_ledger::parallel::{ParallelCount, commit_to_sample};
+use tamga_ledger::parallel::{OfficialCounts, ParallelCount, commit_to_sample};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
 
@@ -45,6 +45,9 @@ impl World {
     /// Has an organisation import a station's official figures, without the counts if they must be withheld.
     pub fn import_figures(&mut self, organisation: u32, station: u32, as_of_ms: u64, counts: &[u64; 5]) -> Verdict {
         let figures = self.state.build_official_figures(station, as_of_ms, "commission.example", counts.to_vec());
+        if self.state.takes_official_counts() {
+            return self.by_organisations(&[organisation], Scope::Unit(unit(station)), &OfficialCounts::from(figures));
+        }
         self.by_organisations(&[organisation], Scope::Unit(unit(station)), &figures)
     }
 }

@@ -8,6 +8,7 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId, Signature};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SIGNERS_MAX, SignedRecord};
 use tamga_ledger::sign::{self, Domain, Signer};
+use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, confidential_digest};
 
 /// One signer's signature over a draft.
@@ -94,6 +95,16 @@ impl Draft {
     /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
     pub fn with_sequence(self, sequence: u64) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { sequence, ..self.record })?;
+        Ok(Self { confidential: self.confidential, ..draft })
+    }
+
+    /// Adds the claim that a Results seal, a declaration, a succession or an audit plan needs since rules version 6.
+    /// Any other draft is returned unchanged. `state` must be the audited state from which the outcome was taken.
+    ///
+    /// # Errors
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
+    pub fn with_claim(self, state: &State, now_ms: u64) -> Result<Self, AuthorError> {
+        let draft = Self::new(state.with_claim(now_ms, self.record))?;
         Ok(Self { confidential: self.confidential, ..draft })
     }
 

@@ -149,9 +149,10 @@ impl Lack {
 /// Lists the unmet prerequisites for sealing `stage`, according to the audited `state`.
 #[must_use]
 pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
+    let has_roll = !state.definition().is_protocols_only();
     let before = match stage {
         Stage::Roll => None,
-        Stage::Voting => Some(Stage::Roll),
+        Stage::Voting => has_roll.then_some(Stage::Roll),
         Stage::Results => Some(Stage::Voting),
         Stage::Archive => Some(Stage::Results),
     };
@@ -159,7 +160,8 @@ pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
         return vec![Lack::Stage { due }];
     }
     match stage {
-        Stage::Roll => lacking_rolls(state),
+        Stage::Roll if has_roll => lacking_rolls(state),
+        Stage::Roll => Vec::new(),
         Stage::Voting => lacking_units(state, now_ms),
         Stage::Results => lacking_counts(state, now_ms),
         Stage::Archive => {

@@ -2,7 +2,8 @@
 
 use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::state::{FrozenResults, State};
-use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_ledger::tally::CertainResult;
+use tamga_ledger::verdict::RefusalKind;
 
 /// How far ahead the dice may be rolled. Audits are planned after the count, and end before the results are declared.
 pub const DICE_DAYS_MAX: u64 = 60;
@@ -18,7 +19,19 @@ pub const fn is_dice_roll_distant(roll_ms: u64, now_ms: u64) -> bool {
 /// Returns whether ballots have decided this result, so that a plan can cover it.
 #[must_use]
 pub fn can_be_audited(result: &CertainResult) -> bool {
-    result.is_decided() && !matches!(result.outcome, Outcome::Annulled | Outcome::NoVote)
+    result.can_be_audited()
+}
+
+/// Returns why these constituencies can never have a paper audit. If none is given, returns why no constituency can.
+#[must_use]
+pub fn find_audit_obstacle(state: &State, constituencies: &[u32]) -> Option<RefusalKind> {
+    let definition = state.definition();
+    let has_rule = |number: u32| definition.counting_rule(number).is_some();
+    let all_have_rules = state.is_defined() && definition.constituencies().iter().all(|one| has_rule(one.number));
+    if all_have_rules || constituencies.iter().copied().any(has_rule) {
+        return Some(RefusalKind::RuleNotAuditable);
+    }
+    definition.is_protocols_only().then_some(RefusalKind::KindNotTaken)
 }
 
 /// Returns the constituencies that a plan covers by default: those whose outcome can be audited and has no plan yet.

@@ -40,7 +40,7 @@ pub fn draft_stage_seal(
         Stage::Results => results_seal(&head, results_digest(state, now_ms)),
         Stage::Archive => archive_seal(&head),
     };
-    builder.draft(Scope::Election, signers, &seal)
+    builder.draft(Scope::Election, signers, &seal)?.with_claim(state, now_ms)
 }
 
 /// Checks that these `signers` may seal a stage at `now_ms`. Under rules versions 1 to 3, the check always passes. Use
@@ -60,7 +60,7 @@ pub fn check_seal_allowed(
         return Ok(());
     }
     if stage == Stage::Roll {
-        return check_holders_ready(state);
+        return if state.definition().is_protocols_only() { Ok(()) } else { check_holders_ready(state) };
     }
     let has_commission = commission.iter().all(|key| signers.contains(key));
     let deadline_ms = state.commission_deadline_ms(stage, now_ms);

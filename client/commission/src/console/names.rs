@@ -8,7 +8,7 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, Title};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{KeyEntry, RecordedAct, State};
-use tamga_ledger::verdict::{Flag, FlagCode};
+use tamga_ledger::verdict::{Flag, FlagKind};
 use tamga_verify::report::effect_word;
 use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
@@ -78,7 +78,7 @@ pub(super) fn key_place(definition: &Definition, class: HolderClass, scope: Scop
 }
 
 pub(super) fn flag(flag: &Flag, language: Language) -> &'static str {
-    FlagCode::from_number(flag.code).map_or("?", |code| language.localize(code.text()))
+    FlagKind::from_number(flag.code).map_or("?", |code| language.localize(code.text()))
 }
 
 /// Returns the commission or organisation that currently signs with this key, if any.

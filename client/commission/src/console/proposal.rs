@@ -9,10 +9,10 @@ use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet};
 use tamga_author::drafting::{PreviewRequest, check_act_is_new, preview_draft};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::kinds::{Kind, LegalAct};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
-use tamga_ledger::verdict::{Flag, Refusal, Verdict};
+use tamga_ledger::verdict::{Flag, Refusal, RefusalKind, Verdict};
 use tamga_station::enrolment::EnrolmentRequest;
 use tamga_verify::source::DraftAnswer;
 use tamga_verify::verify::VerifiedSource;
@@ -28,12 +28,15 @@ pub(super) enum Objection {
     RepeatedAct,
     /// The rules would accept the record, but the nodes would not let it in.
     TurnedAway(Refusal),
+    /// The outcome that the record states is false, outdated or cannot be checked.
+    Outcome(RefusalKind),
 }
 
 impl Objection {
     pub(super) fn describe(self, language: Language) -> &'static str {
         match self {
             Self::Refused(refusal) => language.localize(refusal.text()),
+            Self::Outcome(refusal) => language.localize(refusal.text()),
             Self::Invalid => language.say("The record is malformed, or one of its signers is not registered."),
             Self::RepeatedAct => language.say("This act is already in the ledger."),
             Self::TurnedAway(refusal) => describe_admission_refusal(refusal, language),
@@ -44,7 +47,11 @@ impl Objection {
 /// Returns the flags that a draft would get if it were signed and submitted now.
 pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Flag>, Objection> {
     let record = draft.record();
-    let flags = match state.review_draft(now_ms, draft.bytes()).map_err(|_| Objection::Invalid)? {
+    let verdict = state.review_draft(now_ms, draft.bytes()).map_err(|_| Objection::Invalid)?;
+    if let Some(refusal) = verdict.as_ref().and_then(|_| state.outcome_refusal(now_ms, record)) {
+        return Err(Objection::Outcome(refusal));
+    }
+    let flags = match verdict {
         Some(Verdict::Refused(refusal)) => return Err(Objection::Refused(refusal)),
         Some(Verdict::Accepted(flags)) => flags,
         None => return Ok(Vec::new()),
@@ -52,7 +59,7 @@ pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Fl
     if let Some(refusal) = state.draft_admission_refusal(now_ms, draft.bytes()) {
         return Err(Objection::TurnedAway(refusal));
     }
-    let act = (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_bytes(&record.body).ok()).flatten();
+    let act = (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_record(record).ok()).flatten();
     match act.map(|act| check_act_is_new(state.acts(), record.scope, &act)) {
         Some(Err(_)) => Err(Objection::RepeatedAct),
         _ => Ok(flags),
@@ -105,7 +112,9 @@ pub(super) fn enqueue_proposal(console: &Console, proposal: Proposal, language: 
     let view = console.view();
     let state = &view.state;
     let now_ms = console.plan.clock.now_ms();
-    let versions = address_drafts(state, &proposal.drafts, proposal.needs_any_one);
+    let claimed = proposal.drafts.into_iter().map(|draft| draft.with_claim(state, now_ms));
+    let claimed: Vec<Draft> = claimed.collect::<Result<_, _>>().map_err(|error| language.translate_error(&error))?;
+    let versions = address_drafts(state, &claimed, proposal.needs_any_one);
     let versions = versions.map_err(|error| language.translate_error(&error))?;
     let Some((drafts, first)) = versions.first().and_then(|drafts| Some((drafts, drafts.first()?))) else {
         return Err(language.say("There is nothing to sign.").to_owned());

@@ -90,6 +90,11 @@ impl LocalKeys<'_> {
     }
 }
 
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("console_outcome")]
+#[error("the console does not sign an outcome that its own audit of the ledger does not confirm")]
+struct UnverifiedOutcome;
+
 impl Console {
     pub(super) fn local_keys(&self) -> LocalKeys<'_> {
         LocalKeys { given: &self.plan.keys, delegated: self.signer.delegated.lock().clone() }
@@ -126,6 +131,11 @@ impl Console {
     pub(super) fn sign(&self, item: &QueueItem, key: &Key) -> Result<(), Message> {
         let is_author = item.author() == Some(key.signer().public_key().id());
         let versions = if is_author { self.queue.lock().versions(item) } else { vec![Arc::new(item.clone())] };
+        let view = self.view();
+        let now_ms = self.plan.clock.now_ms();
+        if item.unrecorded(&view.state).any(|draft| view.state.outcome_refusal(now_ms, draft.record()).is_some()) {
+            return Err(UnverifiedOutcome.to_message());
+        }
         for version in versions {
             let mut signed = QueueItem::clone(&version);
             let shares = signed.set.sign_with(key.signer()).map_err(|error| error.to_message())?;

@@ -7,7 +7,7 @@ use super::session::{LedgerSession, sign};
 use crate::Inbox;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tamga_ledger::parallel::{SOURCE_BYTES_MAX, official_differences};
+use tamga_ledger::parallel::{OfficialCounts, SOURCE_BYTES_MAX, official_differences};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
 use tamga_words::say;
@@ -93,7 +93,10 @@ impl LedgerSession {
                 report.unchanged += 1;
                 continue;
             }
-            let draft = builder.draft(Scope::Unit(unit), &[public], &body)?;
+            let draft = match state.takes_official_counts() {
+                true => builder.draft(Scope::Unit(unit), &[public], &OfficialCounts::from(body.clone()))?,
+                false => builder.draft(Scope::Unit(unit), &[public], &body)?,
+            };
             let verdict = state.review_draft(now_ms, draft.bytes()).map_err(|_| FilingError::KeyUnusable)?;
             if let Some(Verdict::Refused(refusal)) = verdict {
                 report.rejected += 1;

@@ -12,13 +12,14 @@ use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body as _, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
+    Body as _, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RecordKind,
+    RotationReason,
 };
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_ledger::verdict::{FlagKind, Verdict};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
@@ -228,15 +229,15 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, wording: TextOptions)
 
 /// Returns one record's row for the court page: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
-    let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
+    let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
     let what = words.map_or_else(
         || {
             let wording = TextOptions::for_election(&verified.definition, language);
             let place = item.record.as_ref().map(|record| wording.describe_place(record.scope));
             place.map_or_else(
-                || kind_name(kind, language).to_owned(),
-                |place| format!("{place}: {}", kind_name(kind, language)),
+                || record_kind_name(kind, language).to_owned(),
+                |place| format!("{place}: {}", record_kind_name(kind, language)),
             )
         },
         |words| without_ids(&words),
@@ -365,7 +366,7 @@ fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Langua
 /// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
 fn row(item: &VerifiedItem, wording: TextOptions) -> Vec<String> {
     let language = wording.language;
-    let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
+    let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let place = match item.record.as_ref().map(|record| record.scope) {
         Some(Scope::Unit(unit)) => format!("{} {}/{}", language.say("station"), unit.station, unit.unit),
         Some(Scope::Station(station)) => format!("{} {station}", language.say("station")),
@@ -379,7 +380,7 @@ fn row(item: &VerifiedItem, wording: TextOptions) -> Vec<String> {
     let mut cells = vec![
         format!("№ {}", item.leaf),
         iso_utc(item.entry.time_ms),
-        kind_name(kind, language).to_owned(),
+        record_kind_name(kind, language).to_owned(),
         place,
         verdict,
         format!("{} {}", language.say("checkpoint"), item.covered_by),
@@ -411,7 +412,7 @@ pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
         }
         verdict if verdict.flags().is_empty() => language.say("accepted").to_owned(),
         verdict => {
-            let flags = verdict.flags().iter().map(|flag| match FlagCode::from_number(flag.code) {
+            let flags = verdict.flags().iter().map(|flag| match FlagKind::from_number(flag.code) {
                 Some(known) => format!("{} ({})", tamga_labels::flag(*flag, language), known.slug()),
                 None => flag.code.to_string(),
             });
@@ -423,6 +424,15 @@ pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
 /// Returns the display name of a record kind.
 #[must_use]
 pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
+    match kind {
+        Some(kind) => record_kind_name(Some(RecordKind::from_frozen(kind)), language),
+        None => record_kind_name(None, language),
+    }
+}
+
+/// Like [`kind_name`], for a kind of any rules version.
+#[must_use]
+pub const fn record_kind_name(kind: Option<RecordKind>, language: Language) -> &'static str {
     match kind {
         Some(kind) => tamga_labels::kind(kind, language),
         None => language.say("a record without its content"),

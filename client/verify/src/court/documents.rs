@@ -1,6 +1,6 @@
 //! The documents of a court bundle: fetches them, matches them with the bundle's records, and shows them in the report.
 
-use super::kind_name;
+use super::record_kind_name;
 use crate::documents::{FetchedFile, NamingRecord, fetch_file};
 use crate::report::sheet::languages_from;
 use crate::source::{Source, SourceError};
@@ -123,7 +123,7 @@ pub fn describe_naming_record(record: &NamingRecord, language: Language) -> Stri
         language,
         "entry {leaf} ({kind}), {place}: filed with key {author} at {time}",
         leaf = record.leaf,
-        kind = kind_name(Some(record.kind), language),
+        kind = record_kind_name(Some(record.kind), language),
         place = TextOptions::new(language).describe_place(record.scope),
         author = record.author,
         time = iso_utc(record.time_ms)

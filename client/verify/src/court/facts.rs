@@ -243,7 +243,7 @@ fn read_bundle(verified: &VerifiedCourt) -> (Vec<RecordedAct>, Vec<CountEntry>) 
         let leaf = item.leaf.get();
         counts.extend(CountEntry::new(leaf, &item.entry, record));
         if record.kind == Kind::LegalAct as u16
-            && let Ok(act) = LegalAct::from_bytes(&record.body)
+            && let Ok(act) = LegalAct::from_record(record)
         {
             let id = item.entry.record_id();
             acts.push(RecordedAct { leaf, recorded_ms: item.entry.time_ms, id, scope: record.scope, act });

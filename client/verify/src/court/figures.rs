@@ -7,15 +7,17 @@ use crate::report::is_single_office;
 use crate::words::{TextOptions, is_figure, record_in_wording};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Body as _, Countersign, Kind, LegalAct, LineValue, Protocol, TotalOpening};
+use tamga_ledger::kinds::{
+    Body as _, Countersign, LegalAct, LineValue, Protocol, RecordKind, RemoteTotal, TotalOpening,
+};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
 
 /// Describes a record in text, putting each figure on its own line. Returns `None` for record kinds that have no
 /// description.
 pub(super) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
-    if record.kind == Kind::LegalAct as u16 {
-        return Some(describe_act(&LegalAct::from_bytes(&record.body).ok()?, record.scope, &[], definition, language));
+    if record.kind == RecordKind::LegalAct as u16 {
+        return Some(describe_act(&LegalAct::from_record(record).ok()?, record.scope, &[], definition, language));
     }
     let words = record_in_wording(record, TextOptions::for_election(definition, language)).ok().flatten()?;
     let Some(figures) = figures(record, definition, language) else {
@@ -29,8 +31,8 @@ pub(super) fn describe_record(record: &Record, definition: &Definition, language
 /// Formats a record's figures with labels. Each form line gets its title, and each vote count gets the candidate's
 /// name. Returns `None` if the definition has no matching labels.
 fn figures(record: &Record, definition: &Definition, language: Language) -> Option<Vec<String>> {
-    let (constituency, counts, mut figures) = match Kind::from_number(record.kind)? {
-        Kind::Protocol => {
+    let (constituency, counts, mut figures) = match RecordKind::from_number(record.kind)? {
+        RecordKind::Protocol => {
             let body = Protocol::from_bytes(&record.body).ok()?;
             let form = definition.form(&body.form, body.form_version)?;
             let title = |code: &str| form.lines.iter().find(|line| line.code == code).map(|line| &line.title);
@@ -43,11 +45,15 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
             definition.station(unit.station)?;
             (definition.shown_constituency(unit.station), body.counts, figures)
         }
-        Kind::TotalOpening => {
+        RecordKind::TotalOpening => {
             let body = TotalOpening::from_bytes(&record.body).ok()?;
             (body.constituency, body.counts, Vec::new())
         }
-        Kind::Countersign if definition.is_parallel() => {
+        RecordKind::RemoteTotal => {
+            let Scope::Constituency(constituency) = record.scope else { return None };
+            (constituency, RemoteTotal::from_bytes(&record.body).ok()?.counts, Vec::new())
+        }
+        RecordKind::Countersign | RecordKind::OfficialFigures if definition.is_parallel() => {
             let constituency = definition.shown_constituency(record.scope.station()?);
             match Countersign::from_bytes(&record.body) {
                 Ok(copy) => {

@@ -3,7 +3,7 @@
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::irregularities::{UnitNote, notes_of};
-use tamga_ledger::kinds::{Basis, Body as _, Case, CaseState, Kind};
+use tamga_ledger::kinds::{Basis, Body as _, Case, CaseState, RecordKind};
 use tamga_ledger::record::{Record, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -12,7 +12,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Irregularity {
     pub(super) leaf: u64,
-    pub(super) kind: Option<Kind>,
+    pub(super) kind: Option<RecordKind>,
     pub(super) finding: Finding,
 }
 
@@ -33,12 +33,12 @@ pub(super) enum Finding {
 
 /// Returns an entry's irregularities. Corrections are left out, because the summary has a section for them.
 pub(super) fn find_in_entry(leaf: u64, entry: &Entry, record: &Record) -> Vec<Irregularity> {
-    let kind = Kind::from_number(record.kind);
+    let kind = RecordKind::from_number(record.kind);
     let findings: Vec<Finding> = match &entry.verdict {
         Verdict::Refused(refusal) => vec![Finding::Rejected(*refusal)],
         Verdict::Accepted(flags) => {
             let flags = flags.iter().filter(|flag| flag.code != FlagCode::Correction as u16);
-            let case = (kind == Some(Kind::Case)).then(|| read_case(entry, record)).flatten();
+            let case = (kind == Some(RecordKind::Case)).then(|| read_case(entry, record)).flatten();
             flags.map(|flag| Finding::Flagged(flag.code)).chain(case).collect()
         }
     };
@@ -58,7 +58,11 @@ pub(super) fn find_notes(state: &State, units: &[UnitId]) -> Vec<Irregularity> {
     for unit in units {
         let Some(protocol) = state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)) else { continue };
         for note in notes_of(state, *unit).into_iter().filter(|note| !matches!(note, UnitNote::CountsHidden { .. })) {
-            found.push(Irregularity { leaf: protocol.leaf, kind: Some(Kind::Protocol), finding: Finding::Note(note) });
+            found.push(Irregularity {
+                leaf: protocol.leaf,
+                kind: Some(RecordKind::Protocol),
+                finding: Finding::Note(note),
+            });
         }
     }
     found
@@ -70,5 +74,5 @@ pub(super) fn find_admitted_elsewhere(state: &State, units: &[UnitId]) -> Vec<Ir
     let collisions = units.iter().flat_map(|unit| state.collisions_of(*unit));
     let finding = Finding::Flagged(FlagCode::OfflineCollision as u16);
     let elsewhere = collisions.filter(|one| !units.contains(&one.unit));
-    elsewhere.map(|one| Irregularity { leaf: one.leaf, kind: Some(Kind::Identification), finding }).collect()
+    elsewhere.map(|one| Irregularity { leaf: one.leaf, kind: Some(RecordKind::Identification), finding }).collect()
 }

@@ -26,7 +26,7 @@ mod make;
 mod report;
 mod summary;
 
-pub use describe::{describe_court_bundle, kind_name, verdict_in_words};
+pub use describe::{describe_court_bundle, kind_name, record_kind_name, verdict_in_words};
 pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};
 pub use report::{court_page, court_report, court_summary};

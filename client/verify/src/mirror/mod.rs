@@ -145,14 +145,14 @@ impl From<SourceError> for MirrorError {
     }
 }
 
-/// Audits the entries that are not yet in the audit cache. Any finding fails the update.
+/// Audits the entries that are not yet in the audit cache. Any finding about the ledger fails the update.
 fn audit_new_entries(
     ledger: &VerifiedSource<'_>,
     memory: &mut AuditCache,
     progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
 ) -> Result<AuditOutcome, MirrorError> {
     let audited = audit_with_cache(ledger, memory, |done, all| progress(UpdateStep::Auditing, done, all))?;
-    if audited.report.ok {
+    if audited.report.is_ledger_sound() {
         return Ok(audited);
     }
     let refutes = audited.report.refutes();

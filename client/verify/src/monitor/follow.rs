@@ -12,6 +12,8 @@ use tamga_ledger::trust::Trust;
 pub(super) struct Follower {
     auditor: Auditor,
     reported: usize,
+    /// The leaves of the stated outcomes that have been reported.
+    reported_outcomes: BTreeSet<Option<u64>>,
     /// The names of the sources that supplied entries not yet confirmed by any checkpoint.
     shown_by: BTreeSet<String>,
 }
@@ -26,7 +28,12 @@ pub(super) struct FollowOutcome {
 
 impl Follower {
     pub(super) fn new(trust: Trust) -> Self {
-        Self { auditor: Auditor::new(trust), reported: 0, shown_by: BTreeSet::new() }
+        Self {
+            auditor: Auditor::new(trust),
+            reported: 0,
+            reported_outcomes: BTreeSet::new(),
+            shown_by: BTreeSet::new(),
+        }
     }
 
     pub(super) fn renew_trust(&mut self, trust: Trust) {
@@ -72,6 +79,8 @@ impl Follower {
         let all = self.auditor.findings();
         followed.findings = all.get(self.reported..).unwrap_or_default().to_vec();
         self.reported = all.len();
+        let outcomes = self.auditor.outcome_findings().into_iter();
+        followed.findings.extend(outcomes.filter(|finding| self.reported_outcomes.insert(finding.leaf)));
         Ok(followed)
     }
 

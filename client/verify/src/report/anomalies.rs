@@ -9,13 +9,13 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
-    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, ProtocolBasis,
-    StationPhase,
+    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Phase, Protocol, ProtocolBasis,
+    RecordKind, StationPhase,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
 use unflagged::UnflaggedFinder;
 
 /// The time allowed for submitting a hand protocol before it is reported as late. It runs from the station's closing
@@ -99,70 +99,63 @@ pub enum AnomalyKind {
 }
 
 impl AnomalyKind {
-    const fn from_refusal(refusal: Refusal, kind: Kind) -> Self {
+    const fn from_refusal(refusal: Refusal, kind: RecordKind) -> Self {
         match (refusal, kind) {
             (Refusal::AlreadyAdmitted, _) => Self::SecondAttempt,
-            (_, Kind::Identification) => Self::IdentificationRefused,
+            (_, RecordKind::Identification) => Self::IdentificationRefused,
             _ => Self::OtherRefused,
         }
     }
 
-    const fn from_flag(code: FlagCode) -> Self {
+    const fn from_flag(code: FlagKind) -> Self {
         match code {
-            FlagCode::OutsideHours => Self::AfterHours,
-            FlagCode::OfflineCollision => Self::OfflineConflict,
-            FlagCode::OfflineNotDeclared | FlagCode::OfflineForeignVoter | FlagCode::LateIdentification => {
+            FlagKind::OutsideHours => Self::AfterHours,
+            FlagKind::OfflineCollision => Self::OfflineConflict,
+            FlagKind::OfflineNotDeclared | FlagKind::OfflineForeignVoter | FlagKind::LateIdentification => {
                 Self::OfflineUndeclared
             }
-            FlagCode::BalanceBroken
-            | FlagCode::CountersFell
-            | FlagCode::CountersDiffer
-            | FlagCode::CountersNotZero
-            | FlagCode::ListTotalDiffers => Self::BalanceBroken,
-            FlagCode::PapersAboveIdentified
-            | FlagCode::BallotsAboveAdmitted
-            | FlagCode::AboveCapacity
-            | FlagCode::ProtocolsAboveAdmitted
-            | FlagCode::ProtocolsAboveCapacity => Self::PapersAboveVoters,
-            FlagCode::CellDiffers | FlagCode::AuditCountDiffers => Self::CountsDiffer,
-            FlagCode::ScannerFailed | FlagCode::BallotsUnusable => Self::CustodyFlagged,
-            FlagCode::WithoutCommission | FlagCode::TimeSteppedBack => Self::OtherFlagged,
-            FlagCode::BatchNumberGap | FlagCode::CounterGap => Self::NumberGap,
-            FlagCode::HardRelationBroken => Self::RelationBroken,
-            FlagCode::Correction | FlagCode::CorrectionUnexplained => Self::Correction,
-            FlagCode::PapersDiffer | FlagCode::OpeningDiffers | FlagCode::ClosingDigestMismatch => Self::CountsDiffer,
-            FlagCode::Dissent => Self::Dissent,
-            FlagCode::CopyDiffers => Self::CopyDiffers,
-            FlagCode::SourceVoid | FlagCode::SummaryDiffers | FlagCode::SummaryIncomplete => Self::TableFlagged,
-            FlagCode::ActNumberUsed
-            | FlagCode::IssuerBelowTarget
-            | FlagCode::SeatsDiffer
-            | FlagCode::LotNotDue
-            | FlagCode::SuccessionDiffers
-            | FlagCode::DeadlinePassed
-            | FlagCode::ComplaintLate
-            | FlagCode::ResultLate
-            | FlagCode::CasesOpen => Self::ActFlagged,
-            FlagCode::BoxNotBack
-            | FlagCode::SealsDiffer
-            | FlagCode::EquipmentUnknown
-            | FlagCode::NotTheHolder
-            | FlagCode::CustodyOrder
-            | FlagCode::ReadinessIncomplete
-            | FlagCode::LostKeyValid
-            | FlagCode::EquipmentNotDeployed => Self::CustodyFlagged,
-            FlagCode::LateAddition | FlagCode::OnSeveralRolls => Self::RollFlagged,
-            FlagCode::ClosedByCommission | FlagCode::Reopened | FlagCode::UnitsNeverOpened => Self::UnitFlagged,
-            FlagCode::SoftRelationBroken
-            | FlagCode::UnitNotOpen
-            | FlagCode::RemoteTotalReopened
-            | FlagCode::ShareInvalid
-            | FlagCode::SecondRelease
-            | FlagCode::ReleaseRepaired
-            | FlagCode::LateMemberKeys
-            | FlagCode::CopyOfOtherVersion
-            | FlagCode::Transcribed
-            | FlagCode::RecountNotOrdered => Self::OtherFlagged,
+            FlagKind::BalanceBroken
+            | FlagKind::CountersFell
+            | FlagKind::CountersDiffer
+            | FlagKind::CountersNotZero
+            | FlagKind::ListTotalDiffers => Self::BalanceBroken,
+            FlagKind::PapersAboveIdentified
+            | FlagKind::SurplusBallots
+            | FlagKind::AboveCeiling
+            | FlagKind::BallotsAboveAdmitted
+            | FlagKind::AboveCapacity
+            | FlagKind::ProtocolsAboveAdmitted
+            | FlagKind::ProtocolsAboveCapacity => Self::PapersAboveVoters,
+            FlagKind::CellDiffers | FlagKind::AuditCountDiffers => Self::CountsDiffer,
+            FlagKind::ScannerFailed | FlagKind::BallotsUnusable => Self::CustodyFlagged,
+            FlagKind::WithoutCommission | FlagKind::TimeSteppedBack => Self::OtherFlagged,
+            FlagKind::BatchNumberGap | FlagKind::CounterGap => Self::NumberGap,
+            FlagKind::HardRelationBroken => Self::RelationBroken,
+            FlagKind::Correction | FlagKind::CorrectionUnexplained => Self::Correction,
+            FlagKind::PapersDiffer | FlagKind::OpeningDiffers | FlagKind::ClosingDigestMismatch => Self::CountsDiffer,
+            FlagKind::Dissent => Self::Dissent,
+            FlagKind::CopyDiffers => Self::CopyDiffers,
+            FlagKind::SourceVoid | FlagKind::SummaryDiffers | FlagKind::SummaryIncomplete => Self::TableFlagged,
+            FlagKind::ActNumberUsed
+            | FlagKind::IssuerBelowTarget
+            | FlagKind::SeatsDiffer
+            | FlagKind::LotNotDue
+            | FlagKind::SuccessionDiffers
+            | FlagKind::DeadlinePassed
+            | FlagKind::ComplaintLate
+            | FlagKind::ResultLate
+            | FlagKind::CasesOpen => Self::ActFlagged,
+            FlagKind::BoxNotBack
+            | FlagKind::SealsDiffer
+            | FlagKind::EquipmentUnknown
+            | FlagKind::NotTheHolder
+            | FlagKind::CustodyOrder
+            | FlagKind::ReadinessIncomplete
+            | FlagKind::LostKeyValid
+            | FlagKind::EquipmentNotDeployed => Self::CustodyFlagged,
+            FlagKind::LateAddition | FlagKind::OnSeveralRolls => Self::RollFlagged,
+            FlagKind::ClosedByCommission | FlagKind::Reopened | FlagKind::UnitsNeverOpened => Self::UnitFlagged,
+            _ => Self::OtherFlagged,
         }
     }
 }
@@ -291,7 +284,7 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
 /// Returns the leaf indexes of the duplicate identifications that explain a flag on a unit. A duplicate arises when two
 /// units identify the same voter.
 fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
-    let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
+    let possible = [FlagKind::CountersDiffer, FlagKind::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {
         (Some(Scope::Unit(unit)), Some(flag)) => state.flag_explained_by_collisions(unit, flag),
         _ => Vec::new(),
@@ -313,13 +306,13 @@ fn entry_anomalies(
         Payload::Full(_) => record.map_or(0, |record| record.kind),
         Payload::Stub(stub) => stub.kind,
     };
-    let Some(kind) = Kind::from_number(number) else { return Vec::new() };
+    let Some(kind) = RecordKind::from_number(number) else { return Vec::new() };
     let mut found = Vec::new();
     match &entry.verdict {
         Verdict::Refused(refusal) => found.push((AnomalyKind::from_refusal(*refusal, kind), refusal.slug(), 0)),
         Verdict::Accepted(flags) => {
             for flag in flags {
-                let Some(code) = FlagCode::from_number(flag.code) else { continue };
+                let Some(code) = FlagKind::from_number(flag.code) else { continue };
                 found.push((AnomalyKind::from_flag(code), code.slug(), flag.detail));
             }
             if let Some(record) = record {
@@ -334,24 +327,24 @@ fn entry_anomalies(
 fn record_anomaly(
     (state, legal): (&State, &Legal),
     time_ms: u64,
-    kind: Kind,
+    kind: RecordKind,
     record: &Record,
 ) -> Option<(AnomalyKind, &'static str, u64)> {
     match kind {
-        Kind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
-        Kind::Countersign => {
+        RecordKind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
+        RecordKind::Countersign => {
             match CountersignFinding::from_number(Countersign::from_bytes(&record.body).ok()?.finding)? {
                 CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
                 CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
                 CountersignFinding::Assent | CountersignFinding::Copy => None,
             }
         }
-        Kind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
-        Kind::Custody => {
+        RecordKind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
+        RecordKind::Custody => {
             let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose as u8;
             lost.then_some((AnomalyKind::CustodyFlagged, "equipment-lost", 0))
         }
-        Kind::StationPhase => {
+        RecordKind::StationPhase => {
             let phase = StationPhase::from_bytes(&record.body).ok()?.phase;
             match Phase::from_number(phase)? {
                 Phase::Suspend => Some((AnomalyKind::Suspension, "suspended", 0)),
@@ -359,7 +352,7 @@ fn record_anomaly(
                 _ => None,
             }
         }
-        Kind::Protocol => {
+        RecordKind::Protocol => {
             let Scope::Unit(unit) = record.scope else { return None };
             let basis = ProtocolBasis::from_number(Protocol::from_bytes(&record.body).ok()?.basis)?;
             let closes_ms = state.closing_hour_ms(unit, legal);

@@ -11,6 +11,7 @@ use tamga_ledger::irregularities::{
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
+use tamga_ledger::tally::statements::{CheckedStatement, StatementStatus};
 use tamga_words::{Language, results as words, say};
 
 /// The maximum number of lines for each of units, keys and corrections. The JSON output has all of them.
@@ -23,6 +24,9 @@ pub struct LedgerNotes {
     changed_since_results_seal: bool,
     units: Vec<NotedUnit>,
     keys: Vec<KeyNote>,
+    /// The seals, acts and plans that state an outcome, and how each compares with the calculation.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stated_outcomes: Vec<CheckedStatement>,
     /// The corrections that have no signer in common with the protocol that they replace, or `None` if the protocols
     /// were not read.
     corrections: Option<Vec<OtherSigners>>,
@@ -43,6 +47,7 @@ impl LedgerNotes {
             changed_since_results_seal: has_changed_since_results_seal(state),
             units: unit_notes(state).into_iter().map(|(unit, note)| NotedUnit { unit, note }).collect(),
             keys: key_notes(state),
+            stated_outcomes: state.stated_outcomes(),
             corrections: find_other_signers(state, ledger),
         }
     }
@@ -55,6 +60,8 @@ impl LedgerNotes {
             let text = language.say("The result has changed since the Results seal. A recount or an act can do that.");
             lines.push(text.to_owned());
         }
+        let outcomes = self.stated_outcomes.iter().filter_map(|one| describe_statement(one, language));
+        lines.extend(abbreviate(outcomes.collect(), language));
         let unit = language.say("Unit");
         let units = self.units.iter().map(|one| format!("{unit} {}. {}", one.unit, describe_note(one.note, language)));
         lines.extend(abbreviate(units.collect(), language));
@@ -75,6 +82,25 @@ impl LedgerNotes {
             lines.push(language.say("These notes accuse nobody: each can have an innocent cause.").to_owned());
         }
         lines
+    }
+}
+
+/// Describes a stated outcome that is neither confirmed nor a finding.
+fn describe_statement(statement: &CheckedStatement, language: Language) -> Option<String> {
+    let CheckedStatement { leaf, revision, .. } = *statement;
+    match statement.status {
+        StatementStatus::Revised => Some(say!(
+            language,
+            "Entry {leaf} is right by revision {revision} of the method, but the current revision gives another outcome.",
+            leaf,
+            revision
+        )),
+        StatementStatus::Unconfirmed => Some(say!(
+            language,
+            "The calculation does not confirm the declaration, succession or lot in entry {leaf}.",
+            leaf
+        )),
+        StatementStatus::True | StatementStatus::False | StatementStatus::UnknownRevision => None,
     }
 }
 

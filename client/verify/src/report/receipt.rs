@@ -1,12 +1,12 @@
 //! Renders a verified receipt as a human-readable page.
 
 use super::sheet::{clock, details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
-use crate::court::{kind_name, verdict_in_words};
+use crate::court::{record_kind_name, verdict_in_words};
 use crate::evidence::Language;
 use crate::words::{TextOptions, record_in_wording};
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
@@ -57,8 +57,8 @@ fn claim_rows(receipt: &VerifiedReceipt, wording: TextOptions) -> Vec<(&'static 
     let language = wording.language;
     let entry = receipt.entry();
     let record = record_of(entry);
-    let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
-    let mut claimed = vec![(language.say("Description"), kind_name(kind, language).to_owned())];
+    let kind = record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
+    let mut claimed = vec![(language.say("Description"), record_kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
         claimed.push((language.say("Where"), wording.describe_place(record.scope)));
         if let Ok(Some(said)) = record_in_wording(record, wording) {

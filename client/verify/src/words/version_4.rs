@@ -4,26 +4,27 @@ use super::{TextOptions, class_word, figures, rotation_word, table, time_in_word
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, Body as _, CellProof, Delegation, HolderClass,
-    Holders, KeyReplacement, Kind, ProtocolNotice, RotationReason, Setup, SummaryTable, TerritorialTable, UnitSetup,
+    AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, Basis, Body as _, CellProof, Delegation,
+    HolderClass, Holders, KeyReplacement, ProtocolNotice, ProtocolScan, RecordKind, RemoteTotal, RotationReason, Setup,
+    SummaryTable, Takedown, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::Record;
 use tamga_words::say;
 
-/// Describes a record whose body was introduced in rules version 4 or 5. Returns `None` for any other.
+/// Describes a record whose body was introduced in rules version 4 or later. Returns `None` for any other.
 pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let body = record.body.as_slice();
-    Ok(Some(match Kind::from_number(record.kind) {
-        Some(Kind::Holders) => describe_holders(&Holders::from_bytes(body)?, language),
-        Some(Kind::CellProof) => describe_proof(&CellProof::from_bytes(body)?, wording),
-        Some(Kind::UnitSetup) => describe_setup(UnitSetup::from_bytes(body)?, language).to_owned(),
-        Some(Kind::ProtocolNotice) => {
+    Ok(Some(match RecordKind::from_number(record.kind) {
+        Some(RecordKind::Holders) => describe_holders(&Holders::from_bytes(body)?, language),
+        Some(RecordKind::CellProof) => describe_proof(&CellProof::from_bytes(body)?, wording),
+        Some(RecordKind::UnitSetup) => describe_setup(UnitSetup::from_bytes(body)?, language).to_owned(),
+        Some(RecordKind::ProtocolNotice) => {
             let protocol = ProtocolNotice::from_bytes(body)?.protocol;
             say!(language, "notice that protocol {protocol} is signed and waits for the end of the embargo", protocol)
         }
-        Some(Kind::SummaryTable) if record.kind_version != SummaryTable::VERSION => {
+        Some(RecordKind::SummaryTable) if record.kind_version != SummaryTable::VERSION => {
             let TerritorialTable { territory, constituency, table: sums } = TerritorialTable::from_bytes(body)?;
             let place = if wording.omits(constituency) {
                 say!(language, "territory {territory}", territory)
@@ -32,30 +33,48 @@ pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<S
             };
             format!("{place}: {}", table(&sums, language))
         }
-        Some(Kind::Countersign) if record.kind_version == OfficialFigures::VERSION => {
+        Some(RecordKind::RemoteTotal) => {
+            let RemoteTotal { basis, ballots, counts, .. } = RemoteTotal::from_bytes(body)?;
+            let what = match Basis::from_number(basis) {
+                Some(Basis::Machine) => {
+                    say!(language, "unproven machine count of remote votes; ballots: {ballots}", ballots)
+                }
+                _ => say!(language, "unproven hand count of remote votes; ballots: {ballots}", ballots),
+            };
+            what + &figures(&[], &counts, language)
+        }
+        Some(RecordKind::ProtocolScan) => {
+            let ProtocolScan { protocol, scan, .. } = ProtocolScan::from_bytes(body)?;
+            say!(language, "scan {scan} of protocol {protocol}", scan, protocol)
+        }
+        Some(RecordKind::Takedown) => {
+            let Takedown { file: digest, reason, .. } = Takedown::from_bytes(body)?;
+            say!(language, "votes to take down the file {digest}, because: {reason}", digest, reason)
+        }
+        _ if OfficialFigures::are_in(record) => {
             let OfficialFigures { as_of_ms, source, counts, .. } = OfficialFigures::from_bytes(body)?;
             let date = tamga_labels::parallel::words::date(as_of_ms, language);
             let what = say!(language, "official figures of {date}, imported from: {source}", date, source);
             what + &figures(&[], &counts, language)
         }
-        Some(Kind::Key) if record.kind_version == Delegation::VERSION => {
+        Some(RecordKind::Key) if record.kind_version == Delegation::VERSION => {
             describe_delegation(&Delegation::from_bytes(body)?, language)
         }
-        Some(Kind::AuditPlan) => {
+        Some(RecordKind::AuditPlan) => {
             let (plan, method) = AuditPlan::from_any_version(body)?;
             let method = method.map(|method| describe_method(method, language)).unwrap_or_default();
             describe_plan(&plan, wording) + &method
         }
-        Some(Kind::AuditSeed) => {
+        Some(RecordKind::AuditSeed) => {
             let AuditSeed { plan, dice } = AuditSeed::from_bytes(body)?;
             let dice = dice.escape_default().to_string();
             say!(language, "the dice for audit plan {plan} show {dice}", plan, dice)
         }
-        Some(Kind::AuditCount) => {
+        Some(RecordKind::AuditCount) => {
             let (count, piles) = AuditCount::from_any_version(body)?;
             describe_audit_count(&count, piles.as_deref(), wording)
         }
-        Some(Kind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, wording),
+        Some(RecordKind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, wording),
         _ => return Ok(None),
     }))
 }
@@ -133,7 +152,7 @@ fn format_percent(ppm: u32) -> String {
 
 fn describe_delegation(body: &Delegation, language: Language) -> String {
     let organisation = body.organisation.escape_default().to_string();
-    let is_for_audit = body.grants.iter().all(|grant| grant.kinds == [Kind::AuditCount as u16]);
+    let is_for_audit = body.grants.iter().all(|grant| grant.kinds == [RecordKind::AuditCount as u16]);
     let mut text = match is_for_audit {
         true => say!(language, "{organisation} delegates keys for the paper audit's counts", organisation),
         false => say!(language, "{organisation} delegates keys that will sign in its name", organisation),
@@ -146,7 +165,8 @@ fn describe_delegation(body: &Delegation, language: Language) -> String {
             false => say!(language, "key {key} may sign for units {units}", key, units),
         };
         if !is_for_audit {
-            let kinds = grant.kinds.iter().map(|kind| crate::court::kind_name(Kind::from_number(*kind), language));
+            let kinds =
+                grant.kinds.iter().map(|kind| crate::court::record_kind_name(RecordKind::from_number(*kind), language));
             line += &format!(": {}", kinds.collect::<Vec<_>>().join(", "));
         }
         text += &format!("\n  {line}");

@@ -126,6 +126,13 @@ impl State {
         self.parallel.as_ref().map_or(&[], |parallel| &parallel.official)
     }
 
+    /// Returns whether official figures are filed as [`OfficialCounts`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn takes_official_counts(&self) -> bool {
+        self.has_rules_6()
+    }
+
     /// Returns the body for one station's official figures. The counts are left out if the rules would not show them
     /// now. The embargo is left to the caller.
     #[doc(hidden)]

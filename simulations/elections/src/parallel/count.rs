@@ -9,8 +9,8 @@ use crate::world::define;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{ActEffect, Body, Countersign, Election, Issuer, Kind, Statement};
-use tamga_ledger::parallel::{ParallelCount, commit_to_sample, reveal_sample, withdrawn_copy};
+use tamga_ledger::kinds::{ActEffect, Body, Countersign, Election, Issuer, RecordKind, Statement};
+use tamga_ledger::parallel::{OfficialCounts, ParallelCount, commit_to_sample, reveal_sample, withdrawn_copy};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
@@ -55,8 +55,8 @@ fn inbox_key(organisation: u32) -> SigningKey {
 
 impl<'a> Count<'a> {
     /// Founds the count, and registers each organisation's inbox.
-    pub(super) fn new(setting: &'a Setting) -> Self {
-        let mut plan = define(&setting.scenario, 5);
+    pub(super) fn new(setting: &'a Setting, rules: u32) -> Self {
+        let mut plan = define(&setting.scenario, rules);
         let remote_max = setting.remote.iter().map(size).max().unwrap() as u32;
         plan.extra.parallel = Some(ParallelCount::new(remote_max, Some((3, commit_to_sample(&SEED)))));
         let time_ms = if setting.is_late { plan.founding.closes_ms } else { kit::NOON_MS };
@@ -67,7 +67,7 @@ impl<'a> Count<'a> {
         }
         for organisation in 1..=ORGANISATIONS {
             let mut delegation = ledger.daily_delegation(organisation, &inbox_key(organisation));
-            delegation.grants[0].kinds = vec![Kind::Countersign as u16];
+            delegation.grants[0].kinds = vec![RecordKind::Countersign as u16];
             assert!(ledger.by_organisations(&[organisation], Scope::Election, &delegation).is_accepted());
         }
         Self {
@@ -94,12 +94,12 @@ impl<'a> Count<'a> {
             Move::Overtake { organisation, station, typo } => {
                 let earlier = self.sign(organisation, station, &self.build_copy(station, typo, false));
                 if self.file_copy(organisation, station, self.setting.true_figures(station), false) {
-                    self.submit(&earlier, Kind::Countersign);
+                    self.submit(&earlier, RecordKind::Countersign);
                 }
             }
             Move::Withdraw { organisation, station } => {
                 let record = self.sign(organisation, station, &withdrawn_copy());
-                if self.submit(&record, Kind::Countersign).is_some() {
+                if self.submit(&record, RecordKind::Countersign).is_some() {
                     self.copies.get_mut(&station).unwrap().remove(&organisation);
                 }
             }
@@ -115,7 +115,7 @@ impl<'a> Count<'a> {
                 let act = legal_act("1", Issuer::Supreme, ActEffect::Annul);
                 let signers: Vec<u32> = self.setting.dishonest.into_iter().collect();
                 let verdict = self.ledger.by_organisations(&signers, Scope::Station(station), &act);
-                self.coverage.count_verdict(Kind::LegalAct, &verdict);
+                self.coverage.count_verdict(RecordKind::LegalAct, &verdict);
             }
         }
     }
@@ -143,7 +143,7 @@ impl<'a> Count<'a> {
         }
         let body = self.build_copy(station, figures, is_raw);
         let record = self.sign(organisation, station, &body);
-        let Some(leaf) = self.submit(&record, Kind::Countersign) else {
+        let Some(leaf) = self.submit(&record, RecordKind::Countersign) else {
             if !is_raw && self.ledger.time_ms >= kit::EMBARGO_MS {
                 self.violate(Symptom::CopyRejected, format!("a copy of station {station} is rejected"));
             }
@@ -164,8 +164,14 @@ impl<'a> Count<'a> {
         if is_raw {
             body.counts = counts;
         }
-        let record = self.sign(figures.organisation, station, &body);
-        let Some(leaf) = self.submit(&record, Kind::Countersign) else { return };
+        let (record, kind) = match self.ledger.state.takes_official_counts() {
+            true => (
+                self.sign(figures.organisation, station, &OfficialCounts::from(body.clone())),
+                RecordKind::OfficialFigures,
+            ),
+            false => (self.sign(figures.organisation, station, &body), RecordKind::Countersign),
+        };
+        let Some(leaf) = self.submit(&record, kind) else { return };
         let figures = ImportedFigures { leaf, is_shown: !body.counts.is_empty(), ..figures };
         self.coverage.count("official figures", if figures.is_shown { "shown" } else { "withheld" });
         self.check_shown(station, &body.counts);
@@ -175,7 +181,7 @@ impl<'a> Count<'a> {
 
     fn publish(&mut self, organisation: u32, statement: &Statement) {
         let verdict = self.ledger.by_organisations(&[organisation], Scope::Election, statement);
-        self.coverage.count_verdict(Kind::Statement, &verdict);
+        self.coverage.count_verdict(RecordKind::Statement, &verdict);
     }
 
     fn sign<B: Body>(&mut self, organisation: u32, station: u32, body: &B) -> Submission {
@@ -184,7 +190,7 @@ impl<'a> Count<'a> {
     }
 
     /// Submits a record, and returns its leaf if it is accepted.
-    fn submit(&mut self, record: &Submission, kind: Kind) -> Option<u64> {
+    fn submit(&mut self, record: &Submission, kind: RecordKind) -> Option<u64> {
         let verdict = self.ledger.submit(record);
         self.coverage.count_verdict(kind, &verdict);
         verdict.is_accepted().then(|| self.ledger.state.size().get() - 1)

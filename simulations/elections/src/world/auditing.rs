@@ -58,7 +58,11 @@ enum Board {
 
 impl World<'_> {
     pub(super) fn plan_audit(&mut self, constituency: u32, method: Option<AuditMethod>, covers_all: bool) {
-        let method = method.filter(|_| self.state().rules() >= 5);
+        let method = match self.state().rules() {
+            ..5 => None,
+            5 => method,
+            _ => method.or(Some(AuditMethod::new(1_000_000, 0, 0))),
+        };
         // The plan must be judged under the same acts as `results`.
         if self.state().legal_at(self.ledger.time_ms) != self.state().legal() {
             return;

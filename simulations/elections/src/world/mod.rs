@@ -234,10 +234,9 @@ impl World<'_> {
         let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), &TrustingKeys(state)) else {
             return Verdict::Refused(Refusal::ContentInvalid);
         };
-        let kind = authentic.content().kind();
-        let turned_away = state.exposes_counts(*time_ms, &authentic);
-        let verdict = match turned_away.or_else(|| state.admission_refusal(*time_ms, &authentic)) {
-            Some(refusal) => Verdict::Refused(refusal),
+        let kind = authentic.content().record_kind();
+        let verdict = match state.reason_to_turn_away(*time_ms, &authentic) {
+            Some(refusal) => Verdict::Refused(refusal.general()),
             None => {
                 state.advance_time(*time_ms);
                 let IntegrationOutcome::Leaf(leaf) = state.integrate(*time_ms, authentic) else {

@@ -1,7 +1,7 @@
 //! Acts that cover many places. The ledger has one record for each place, and people see them as one act.
 
 use super::super::names;
-use super::describe::{body, render_act};
+use super::describe::{read_act, render_act};
 use super::fields::{Options, read_choice, with_blank};
 use super::page::Page;
 use maud::{Markup, html};
@@ -99,7 +99,7 @@ pub(super) fn read_territory(page: &Page, form: &mut FormData) -> Option<Vec<u32
 
 /// Describes drafts to their signers if they are several legal acts. Returns `None` for all other drafts.
 pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Markup> {
-    let acts: Vec<LegalAct> = drafts.iter().map(|draft| body(draft.record())).collect::<Option<_>>()?;
+    let acts: Vec<LegalAct> = drafts.iter().map(|draft| read_act(draft.record())).collect::<Option<_>>()?;
     let parts: Vec<_> = drafts.iter().map(|draft| draft.record().scope).zip(&acts).collect();
     (parts.len() > 1).then(|| render_parts(page, &parts))
 }

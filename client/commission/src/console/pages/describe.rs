@@ -23,7 +23,12 @@ use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
 pub(super) fn body<B: Body>(record: &Record) -> Option<B> {
-    (record.kind == B::KIND as u16 && record.kind_version == B::VERSION).then(|| B::from_bytes(&record.body).ok())?
+    (record.kind == B::RECORD_KIND as u16 && record.kind_version == B::VERSION)
+        .then(|| B::from_bytes(&record.body).ok())?
+}
+
+pub(super) fn read_act(record: &Record) -> Option<LegalAct> {
+    (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_record(record).ok())?
 }
 
 pub(super) fn seal_stage(record: &Record) -> Option<Stage> {
@@ -44,7 +49,7 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
         seal_title(stage, language).to_owned()
     } else if let Some(title) = paper_audit::describe::title(record, language) {
         title.to_owned()
-    } else if let Some(act) = body::<LegalAct>(record) {
+    } else if let Some(act) = read_act(record) {
         format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
     } else if let Some(case) = body::<Case>(record) {
         format!("{place}: {}, {}", case_category_word(case.category, language), case_state_word(case.state, language))
@@ -102,7 +107,7 @@ pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<P
 
 /// Describes one record. `is_alone` is true if it is the only record in its queue item.
 fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup> {
-    if let Some(act) = body::<LegalAct>(record) {
+    if let Some(act) = read_act(record) {
         return Some(render_act(page, record.scope, &act));
     }
     if let Some(case) = body::<Case>(record) {

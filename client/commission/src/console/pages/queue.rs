@@ -382,7 +382,8 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
     let is_open = item.is_open(page.state());
     let pending: Vec<&Draft> = item.unrecorded(page.state()).filter(|_| is_open).collect();
     let prediction = predict(page, &pending);
-    let is_hopeless = matches!(prediction, Some(Err(Objection::Refused(refusal))) if is_permanent_refusal(refusal));
+    let is_hopeless = matches!(prediction, Some(Err(Objection::Refused(refusal))) if is_permanent_refusal(refusal))
+        || matches!(prediction, Some(Err(Objection::Outcome(_))));
     let evidence = Evidence::new(&page.console, item);
     let description = describe_item(page, item, &evidence);
     let keys = page.console.local_keys();

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
-use tamga_ledger::kinds::{ActEffect, Body as _, Constituency, Kind, LegalAct, Stage};
+use tamga_ledger::kinds::{ActEffect, Constituency, Kind, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares, certain_results_under};
@@ -64,7 +64,7 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     let proposed: Vec<RecordedAct> = (state.size().get()..)
         .zip(acts)
         .filter_map(|(leaf, draft)| {
-            let act = LegalAct::from_bytes(&draft.record().body).ok()?;
+            let act = LegalAct::from_record(draft.record()).ok()?;
             Some(RecordedAct { leaf, recorded_ms: page.now_ms, id: draft.id(), scope: draft.record().scope, act })
         })
         .collect();

@@ -44,7 +44,9 @@ fn format_failed_audit(report: &Report, language: Language) -> String {
 pub(crate) fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
     // A finding about a checkpoint or a hash file does not point to a bad entry.
-    let of_entry = |finding: &&Finding| finding.number < 200 || finding.check == Check::LeafDiffers;
+    let of_entry = |finding: &&Finding| {
+        (finding.number < 200 && !finding.check.is_of_outcome()) || finding.check == Check::LeafDiffers
+    };
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
         lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
     }
@@ -85,10 +87,18 @@ pub(crate) fn require_audit_with(
     output: &Output,
 ) -> Result<(CheckpointView, State), Failure> {
     let (audited, checkpoint) = resume_audit(opened, cache, output)?;
-    if audited.report.ok {
+    if audited.report.is_ledger_sound() {
+        warn_of_stated_outcomes(&audited.report, output);
         return Ok((checkpoint, audited.state));
     }
     Err(report_failed_audit(command, checkpoint, audited.report, language, output))
+}
+
+/// Prints the findings about stated outcomes, for a command that continues despite them.
+pub(crate) fn warn_of_stated_outcomes(report: &Report, output: &Output) {
+    for finding in report.findings.iter().filter(|finding| finding.check.is_of_outcome()) {
+        eprintln!("tamga: {}", sentence(finding, output.language()));
+    }
 }
 
 /// Reports that the ledger failed its audit. This is printed instead of the command's normal output.

@@ -111,7 +111,7 @@ fn read_waiting(folder: &Path, digest: &Digest, disk: &dyn Disk) -> Option<Docum
 /// Returns the ledger's state, or `None` if it cannot be audited.
 fn audit_state(opened: &VerifiedSource<'_>, output: &Output) -> Option<State> {
     let (audited, _) = audit_quietly(opened, &AuditCacheArgs::default(), output).ok()?;
-    audited.report.ok.then_some(audited.state)
+    audited.report.is_ledger_sound().then_some(audited.state)
 }
 
 /// Returns the keys to which a record's `signers` encrypt a document about `scope`. `case` is the record that opened

@@ -11,7 +11,7 @@ use tamga_client::verify::{VerifiedSource, definition, find_record, over_entries
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Form, Kind, LegalAct};
+use tamga_ledger::kinds::{Form, Kind, LegalAct};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::submission::record_of;
@@ -94,7 +94,7 @@ pub(crate) fn read_accepted_records(
 /// Reads the published acts, in the order of recording.
 pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {
-        let act = LegalAct::from_bytes(&record.body).ok()?;
+        let act = LegalAct::from_record(&record).ok()?;
         Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
     };
     Ok(read_accepted_records(opened, Kind::LegalAct, output)?.into_iter().filter_map(act).collect())

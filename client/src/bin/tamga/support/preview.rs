@@ -22,7 +22,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::verdict::{Refusal, RefusalKind};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
@@ -195,7 +195,7 @@ pub(super) fn builder_for_list(
                 Some(signer),
                 output.language(),
             )? {
-                Some(answer) => match answer.refusal.and_then(|refusal| Refusal::from_number(refusal.code)) {
+                Some(answer) => match answer.refusal.and_then(|refusal| general_refusal(&refusal)) {
                     Some(refusal) => {
                         if refusal == Refusal::ContentInvalid {
                             print_invalid_field(opened, first, output.language());
@@ -288,7 +288,7 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
 /// Returns the message for a rejection or flag that a node predicts, falling back to the node's text if the code is
 /// unknown. For an invalid body, the node's text is preferred, because it names the field.
 pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &str {
-    let known = Refusal::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
+    let known = RefusalKind::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
     let of_node = objection.text.as_deref();
     let names_field = objection.code == Refusal::ContentInvalid.number();
     if names_field { of_node.or(known) } else { known.or(of_node) }.unwrap_or_default()
@@ -299,14 +299,19 @@ pub(crate) fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, 
     // The record may have used up its sequence number, so ask about it under a new one.
     let answer = request_preview(opened, record, 1, None, language).ok().flatten();
     let refusal = answer.and_then(|answer| answer.refusal);
-    if let Some(refusal) = refusal.filter(|refusal| refusal.code == Refusal::ContentInvalid.number()) {
+    if let Some(refusal) = refusal.filter(|refusal| general_refusal(refusal) == Some(Refusal::ContentInvalid)) {
         eprintln!("tamga: {}", describe_objection(&refusal, language));
     }
 }
 
+/// Returns the reason that the entry would hold for a predicted rejection.
+fn general_refusal(objection: &Objection) -> Option<Refusal> {
+    RefusalKind::from_number(objection.code).map(RefusalKind::general)
+}
+
 /// Fails if the predicted rejection is permanent, which means that the ledger could never accept the record.
 fn ensure_not_permanent(refusal: &Objection) -> CliResult {
-    if Refusal::from_number(refusal.code).is_some_and(is_permanent_refusal) {
+    if general_refusal(refusal).is_some_and(is_permanent_refusal) {
         return Err(localized_error("cli.draft_would_be_rejected", |language| {
             let code = objection_name(refusal);
             let text = describe_objection(refusal, language);

@@ -3,7 +3,7 @@
 use serde::{Serialize, Serializer};
 use std::fmt;
 use tamga_client::source::{DraftAnswer, Objection};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind, Verdict};
 use tamga_words::{Language, say};
 
 /// A node's verdict on a record. It holds flags and refusals as slugs, because a newer node may send unknown ones.
@@ -24,7 +24,9 @@ pub(crate) enum ReportedVerdict {
 impl ReportedVerdict {
     /// Returns the rejection with this numeric code.
     pub(crate) fn from_refusal_code(code: u16) -> Self {
-        Self::Refused(Refusal::from_number(code).map_or_else(|| code.to_string(), |refusal| refusal.slug().to_owned()))
+        Self::Refused(
+            RefusalKind::from_number(code).map_or_else(|| code.to_string(), |refusal| refusal.slug().to_owned()),
+        )
     }
 
     pub(crate) const fn is_refused(&self) -> bool {
@@ -48,7 +50,7 @@ impl ReportedVerdict {
                 let flags: Vec<String> = flags.iter().map(|code| describe_flag(code, language)).collect();
                 say!(language, "accepted with flags: {flags}", flags = flags.join(" "))
             }
-            Self::Refused(code) => match Refusal::ALL.iter().find(|refusal| refusal.slug() == code) {
+            Self::Refused(code) => match RefusalKind::ALL.iter().find(|refusal| refusal.slug() == code) {
                 Some(known) => say!(language, "rejected: {why} ({code})", why = language.localize(known.text()), code),
                 None => self.to_string(),
             },
@@ -58,7 +60,7 @@ impl ReportedVerdict {
 }
 
 fn describe_flag(code: &str, language: Language) -> String {
-    match FlagCode::ALL.iter().find(|flag| flag.slug() == code) {
+    match FlagKind::ALL.iter().find(|flag| flag.slug() == code) {
         Some(flag) => format!("{} ({code})", tamga_labels::flag_code(*flag, language)),
         None => code.to_owned(),
     }
@@ -71,7 +73,7 @@ pub(super) fn objection_name(objection: &Objection) -> String {
 
 impl From<&Verdict> for ReportedVerdict {
     fn from(verdict: &Verdict) -> Self {
-        let slug = |code| FlagCode::from_number(code).map_or("unknown", FlagCode::slug).to_owned();
+        let slug = |code| FlagKind::from_number(code).map_or("unknown", FlagKind::slug).to_owned();
         match verdict {
             Verdict::Accepted(flags) => Self::Accepted(flags.iter().map(|flag| slug(flag.code)).collect()),
             Verdict::Refused(refusal) => Self::Refused(refusal.slug().to_owned()),
@@ -113,8 +115,8 @@ mod tests {
 
     #[test]
     fn reported_verdict_serialises_as_the_ledgers_verdict_displays() {
-        let flag = |code: FlagCode| Flag { code: code.number(), detail: 0 };
-        let flagged = Verdict::Accepted(vec![flag(FlagCode::Correction), flag(FlagCode::BalanceBroken)]);
+        let flag = |code: FlagKind| Flag { code: code.number(), detail: 0 };
+        let flagged = Verdict::Accepted(vec![flag(FlagKind::Correction), flag(FlagKind::BalanceBroken)]);
         for verdict in [Verdict::Accepted(Vec::new()), flagged, Verdict::Refused(Refusal::Expired)] {
             assert_eq!(serde_json::to_value(ReportedVerdict::from(&verdict)).unwrap(), verdict.to_string());
         }

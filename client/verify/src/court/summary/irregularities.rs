@@ -3,13 +3,13 @@
 use super::{Section, abbreviate, absence, from_entries, from_ledger};
 use crate::court::facts::{Facts, UnitCounts};
 use crate::court::irregularities::{Finding, Irregularity};
-use crate::court::kind_name;
+use crate::court::record_kind_name;
 use crate::evidence::Language;
 use crate::report::notes::describe_note;
 use crate::words::case_category_word;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::tally::ballots_counted_differently;
-use tamga_ledger::verdict::{Flag, FlagCode};
+use tamga_ledger::verdict::{Flag, FlagKind};
 use tamga_words::say;
 
 const ENTRIES_LISTED_MAX: usize = 5;
@@ -59,7 +59,7 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
 }
 
 fn describe(one: &Irregularity, language: Language) -> (Rank, String) {
-    let kind = kind_name(one.kind, language);
+    let kind = record_kind_name(one.kind, language);
     match one.finding {
         Finding::Case { category, state, .. } => {
             let category = case_category_word(category, language);
@@ -70,11 +70,11 @@ fn describe(one: &Irregularity, language: Language) -> (Rank, String) {
             }
         }
         Finding::Flagged(code) => {
-            let what = match FlagCode::from_number(code) {
+            let what = match FlagKind::from_number(code) {
                 Some(known) => tamga_labels::flag_code(known, language).to_owned(),
                 None => tamga_labels::flag(Flag { code, detail: 0 }, language),
             };
-            let rank = if code == FlagCode::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
+            let rank = if code == FlagKind::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
             (rank, format!("{} ({kind})", what.trim_end_matches('.')))
         }
         Finding::Note(note) => (Rank::Flagged, from_ledger(&describe_note(note, language))),

@@ -69,7 +69,11 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
     let signers = Signers::new(verified);
     let mut stations: BTreeMap<u32, StationRecords> = BTreeMap::new();
     for item in verified.items.iter().filter(|item| item.asked && item.entry.verdict.is_accepted()) {
-        let Some(record) = item.record.as_ref().filter(|record| record.kind == Kind::Countersign as u16) else {
+        let Some(record) = item
+            .record
+            .as_ref()
+            .filter(|record| record.kind == Kind::Countersign as u16 || OfficialFigures::are_in(record))
+        else {
             continue;
         };
         let Some((station, key)) = record.scope.station().zip(record.author_key()) else { continue };

@@ -29,6 +29,8 @@ pub const fn check_name(check: Check, language: Language) -> &'static str {
         Check::Duplicate => language.say("no record appears twice"),
         Check::VerdictDiffers => language.say("each verdict follows from the rules"),
         Check::Backdated => language.say("no entry is dated before an earlier checkpoint"),
+        Check::OutcomeFalse => language.say("each stated outcome follows from the protocols and acts"),
+        Check::OutcomeUnchecked => language.say("each stated outcome names a known revision of the method"),
         Check::CheckpointInvalid => language.say("each checkpoint is signed by the required organisations"),
         Check::RootDiffers => language.say("the entries match the published checkpoints"),
         Check::SplitView => language.say("published checkpoints do not contradict each other"),
@@ -77,6 +79,12 @@ const fn describe_failure(check: Check, language: Language) -> &'static str {
         Check::Backdated => language.say("it is dated well before a checkpoint that was signed without it."),
         Check::CheckpointInvalid => language
             .say("the checkpoint lacks signatures from organisations required at the time, or a signature is invalid."),
+        Check::OutcomeFalse => {
+            language.say("its signers stated an outcome that does not follow from the protocols and acts.")
+        }
+        Check::OutcomeUnchecked => {
+            language.say("this program does not know the method that it names, so its outcome was not checked.")
+        }
         Check::RootDiffers => language.say("the entries up to here are not those that the organisations signed."),
         Check::SplitView => language.say("two signed checkpoints contradict each other: they cannot both be true."),
         Check::NoCheckpoint => {

@@ -124,6 +124,8 @@ fn section(
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
         @if report.ok {
             p.yes { (language.say("All checks passed: no discrepancies were found.")) }
+        } @else if !report.refutes() && report.is_ledger_sound() {
+            p.no { (language.say("Not everything could be checked: a stated outcome names an unknown method.")) }
         } @else if !report.refutes() {
             p.no { (language.say("Not everything could be checked: some files of the copy are missing or contain extra data. Nothing \
                  contradicts what was signed.")) }

@@ -37,7 +37,7 @@ pub fn audit_as_of(
     } else {
         audit_keeping(ledger, Some(size), progress)?
     };
-    if audited.report.ok
+    if audited.report.is_ledger_sound()
         && let Some(state) = audited.earlier.take()
     {
         let auditor = Auditor::resumed(ledger.trust.clone(), state, Progress::default());

@@ -8,7 +8,7 @@ use crate::service::fingerprint;
 use maud::{Markup, html};
 use tamga_author::author::time_in_words;
 use tamga_author::drafting::paper_audit::{DICE_DAYS_MAX, freeze_for_plan, is_dice_roll_distant};
-use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, BettingPlan, DelegatedGrant, Delegation, Kind};
+use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, DelegatedGrant, Delegation, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_paper_audit::{estimate_plan, words};
 use tamga_words::{Language, say};
@@ -24,11 +24,9 @@ pub(in super::super) fn title(record: &Record, language: Language) -> Option<&'s
 
 /// Describes one of the paper audit's records, or returns `None` for any other record.
 pub(in super::super) fn render(page: &Page, record: &Record) -> Option<Markup> {
-    if let Some(BettingPlan { plan, method, .. }) = body(record) {
-        return Some(render_plan(page, &plan, Some(method)));
-    }
-    if let Some(plan) = body::<AuditPlan>(record) {
-        return Some(render_plan(page, &plan, None));
+    if record.kind == Kind::AuditPlan as u16 {
+        let (plan, method) = AuditPlan::from_any_version(&record.body).ok()?;
+        return Some(render_plan(page, &plan, method));
     }
     if let Some(seed) = body::<AuditSeed>(record) {
         return Some(render_dice(page, &seed));

@@ -60,7 +60,7 @@ impl HolderAudit {
         if let Some(why) = &audited.memory_unused {
             output.print_notice(&output.language().translate_error(why));
         }
-        if audited.report.ok {
+        if audited.report.is_ledger_sound() {
             return Ok(audited.state);
         }
         let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);

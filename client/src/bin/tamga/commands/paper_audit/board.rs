@@ -46,7 +46,7 @@ impl NodeLedger {
 
     fn audit(&self) -> Result<State, Failure> {
         let (audited, _) = audit_quietly(&self.open()?, &self.cache, &self.output)?;
-        if audited.report.ok {
+        if audited.report.is_ledger_sound() {
             return Ok(audited.state);
         }
         Err(usage_error!("cli.board_ledger_invalid", "the ledger does not pass its audit: run tamga audit to see why"))

@@ -4,6 +4,7 @@ use super::args::{DiceArgs, PlanArgs, QuorumDraftArgs};
 use super::size::{estimate_selected, format_workload};
 use super::with_audited_ledger;
 use crate::commands::record::family::CommandFamily;
+use crate::commands::record::outcomes::claim_outcome;
 use crate::commands::record::propose::write_draft;
 use crate::support::dates::check_dice_roll;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
@@ -39,6 +40,7 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
         let constituencies = workload.constituencies.iter().map(|estimate| estimate.constituency).collect();
         let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };
         let draft = record_builder(opened).audit_plan_with(&signers, &plan, method).map_err(library_error)?;
+        let draft = claim_outcome(draft, state, output)?;
         write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
     })
 }

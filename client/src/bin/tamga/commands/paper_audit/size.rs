@@ -2,11 +2,14 @@
 
 use super::args::SizeArgs;
 use super::{NAME, with_audited_ledger};
+use crate::commands::record::outcomes::outcome_error;
 use crate::support::error::{CliResult, Failure, unknown_constituency, usage_error};
 use crate::support::output::Output;
 use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::drafting::paper_audit::{can_be_audited, freeze_for_plan, unaudited_constituencies};
+use tamga_client::drafting::paper_audit::{
+    can_be_audited, find_audit_obstacle, freeze_for_plan, unaudited_constituencies,
+};
 use tamga_client::report::is_single_office;
 use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::state::State;
@@ -42,6 +45,9 @@ pub(super) fn estimate_selected(
 ) -> Result<(Workload, Option<AuditMethod>), Failure> {
     let results = certain_results(state);
     let mut numbers = arguments.constituencies.clone();
+    if let Some(refusal) = find_audit_obstacle(state, &numbers) {
+        return Err(outcome_error(refusal));
+    }
     for number in numbers.iter().copied() {
         let result = results.iter().find(|result| result.constituency == number);
         if !can_be_audited(result.ok_or_else(|| unknown_constituency(number))?) {

@@ -10,8 +10,8 @@ use tamga_client::verify::{VerifiedSource, definition};
 use tamga_commission::warnings::confirmation_notice;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::kinds::{
-    ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys, RemovalReason,
-    RotationReason, Stage, VotingSeal,
+    ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, LegalAct, NodeKeys, OutcomeClaim,
+    RecordKind, RemovalReason, RotationReason, Stage, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
@@ -283,11 +283,11 @@ pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], langua
 pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<String, Failure> {
     let language = wording.language;
     let unknown = |_| usage_error!("cli.unknown_record", "this program cannot interpret the record: do not sign it");
-    let description = if record.kind == Kind::KeyRevocation as u16 {
+    let description = if record.kind == RecordKind::KeyRevocation as u16 {
         describe_revocation(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
-    } else if record.kind == Kind::LegalAct as u16 {
-        describe_act(record.scope, &LegalAct::from_bytes(&record.body).map_err(unknown)?, wording)
-    } else if record.kind == Kind::Case as u16 {
+    } else if record.kind == RecordKind::LegalAct as u16 {
+        describe_act(record.scope, &LegalAct::from_record(record).map_err(unknown)?, wording)
+    } else if record.kind == RecordKind::Case as u16 {
         describe_case(record.scope, &Case::from_bytes(&record.body).map_err(unknown)?, wording)
     } else if let Some((digest, reason)) = read_takedown(record) {
         say!(language, "votes to take down the file {digest}, because: {reason}", digest, reason)
@@ -296,23 +296,30 @@ pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<S
     } else {
         describe_decision(&Decision::from_bytes(&record.body).map_err(unknown)?, language)
     };
-    Ok(description)
+    Ok(match OutcomeClaim::from_record(record) {
+        Some(OutcomeClaim { revision, .. }) => {
+            format!("{description}\n  {}", say!(language, "computed by revision {revision} of the method", revision))
+        }
+        None => description,
+    })
 }
 
 /// Describes a record's irreversible effect, if it has one.
 pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option<&'static str> {
-    match Kind::from_number(record.kind)? {
-        Kind::Seal => {
+    match RecordKind::from_number(record.kind)? {
+        RecordKind::Seal => {
             let seal = VotingSeal::of_record(record).ok()?.seal;
             Some(language.localize(sealed_in_words(Stage::from_number(seal.stage)?, Language::En)))
         }
-        Kind::TotalOpening => Some(language.localize("everyone will see these counts")),
-        Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
-        Kind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
-        Kind::Statement => read_takedown(record).map(|_| language.say("a vote for a takedown cannot be withdrawn")),
-        Kind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
-        Kind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
-        Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
+        RecordKind::TotalOpening => Some(language.localize("everyone will see these counts")),
+        RecordKind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
+        RecordKind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
+        RecordKind::Statement | RecordKind::Takedown => {
+            read_takedown(record).map(|_| language.say("a vote for a takedown cannot be withdrawn"))
+        }
+        RecordKind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
+        RecordKind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
+        RecordKind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
                 Some(language.localize("the node is removed permanently, and its id and keys will never be used again"))
             }

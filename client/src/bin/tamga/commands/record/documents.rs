@@ -21,7 +21,7 @@ use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_keys::Key;
 use tamga_ledger::documents::{AccessToken, Document, MediaType, read_pages, takedown_statement};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::STATEMENT_TEXT_BYTES_MAX;
+use tamga_ledger::kinds::{RecordKind, STATEMENT_TEXT_BYTES_MAX, Takedown};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
@@ -135,6 +135,11 @@ fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Outpu
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = organisation_record_keys(&opened, std::slice::from_ref(&arguments.by))?;
-    let draft = record_builder(&opened).draft(Scope::Election, &signers, &statement).map_err(library_error)?;
+    let builder = record_builder(&opened);
+    let draft = match opened.trust.election().has_kind(RecordKind::Takedown) {
+        true => builder.draft(Scope::Election, &signers, &Takedown::new(arguments.digest, &arguments.reason)),
+        false => builder.draft(Scope::Election, &signers, &statement),
+    };
+    let draft = draft.map_err(library_error)?;
     write_draft(CommandFamily::Record, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }

@@ -21,7 +21,7 @@ pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, output: &
     let id = RecordId::from_record_bytes(&record.to_bytes());
     match Kind::from_number(record.kind) {
         Some(Kind::LegalAct) => {
-            let act = LegalAct::from_bytes(&record.body).map_err(library_error)?;
+            let act = LegalAct::from_record(record).map_err(library_error)?;
             let acts = read_recorded_acts(opened, output)?;
             if acts.iter().all(|recorded| recorded.id != id) {
                 check_act_is_new(&acts, record.scope, &act).map_err(draft_error)?;

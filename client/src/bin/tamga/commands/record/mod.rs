@@ -18,6 +18,7 @@ mod duplicates;
 pub(super) mod family;
 pub(super) mod governance_args;
 pub(super) mod legal_args;
+pub(crate) mod outcomes;
 mod proposal;
 pub(super) mod propose;
 mod send_set;

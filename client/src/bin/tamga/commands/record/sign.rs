@@ -2,6 +2,7 @@
 
 use super::describe::RecordSummary;
 use super::family::CommandFamily;
+use super::outcomes::check_before_signing;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
 use super::signing_args::{MergeArgs, SignArgs};
@@ -65,10 +66,12 @@ pub(super) fn sign_record(
 ) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
         warn_of_unchecked_keys(set.drafts(), output);
+        check_before_signing(set.drafts(), arguments.ledger.as_deref(), disk, output)?;
         return sign_set(family, &set, arguments, disk, output);
     }
     let draft = read_draft(disk, &arguments.draft)?;
     warn_of_unchecked_keys(std::slice::from_ref(&draft), output);
+    check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
     let content =

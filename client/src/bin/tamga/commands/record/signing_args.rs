@@ -42,6 +42,9 @@ pub(crate) struct SignArgs {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
+    /// A node, a copy or a pinned election. If the record states an outcome, audit this ledger and refuse a false one.
+    #[arg(long, value_name = "URL|DIR")]
+    pub(crate) ledger: Option<String>,
     /// Output file for the signature. Default: next to the draft, where `merge` finds it.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,

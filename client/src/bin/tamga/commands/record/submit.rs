@@ -29,7 +29,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::verdict::{Refusal, RefusalKind};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
@@ -120,6 +120,10 @@ fn submit_to_nodes(
     output.print_early(&format_verdict(&content, language));
     if content.verdict.is_refused_as(Refusal::ContentInvalid) {
         print_invalid_field(opened, &parsed, language);
+    }
+    // The entry only says that the record expired, although it has no deadline.
+    if content.verdict.is_refused_as(Refusal::Expired) && parsed.not_after_ms == 0 {
+        eprintln!("tamga: {}", language.localize(RefusalKind::OutcomeOutdated.text()));
     }
     let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
     content.published = size;

@@ -23,7 +23,7 @@ use tamga_ledger::kinds::CountersignFinding;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Collision;
 use tamga_ledger::summary::paper_address;
-use tamga_ledger::verdict::FlagCode;
+use tamga_ledger::verdict::FlagKind;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
@@ -79,7 +79,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
 }
 
 fn format_flags(flags: &[u16], language: Language) -> String {
-    let names = flags.iter().filter_map(|code| FlagCode::from_number(*code)).map(FlagCode::slug).collect::<Vec<_>>();
+    let names = flags.iter().filter_map(|code| FlagKind::from_number(*code)).map(FlagKind::slug).collect::<Vec<_>>();
     let flagged = language.say("FLAGGED");
     if names.is_empty() { String::new() } else { format!("  {flagged} {}", names.join(", ")) }
 }

@@ -16,7 +16,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::court::{kind_name, verdict_in_words};
+use tamga_client::court::{record_kind_name, verdict_in_words};
 use tamga_client::report::{render_receipt, text_page};
 use tamga_client::source::{LedgerFiles, Source, SourceError};
 use tamga_client::verify::{FailureKind, NoReceipt, ProofFile, TransitChange, VerifyError, read_proof, trust_of};
@@ -24,7 +24,7 @@ use tamga_ledger::court::COURT_BYTES_MAX;
 use tamga_ledger::entry::ENTRY_BYTES_MAX;
 use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
 use tamga_ledger::ids::{ElectionId, RecordId};
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::{Trust, TrustError};
@@ -38,7 +38,7 @@ use tamga_words::Language;
 struct ReceiptOutput {
     record: RecordId,
     leaf: u64,
-    kind: Option<Kind>,
+    kind: Option<RecordKind>,
     scope: Option<String>,
     verdict: String,
     time_ms: u64,
@@ -259,7 +259,7 @@ fn build_output(verified: &VerifiedReceipt, trust: &Trust) -> ReceiptOutput {
     ReceiptOutput {
         record: verified.record_id(),
         leaf: verified.leaf().get(),
-        kind: record.as_ref().and_then(|record| Kind::from_number(record.kind)),
+        kind: record.as_ref().and_then(|record| RecordKind::from_number(record.kind)),
         scope: record.as_ref().map(|record| format!("{:?}", record.scope)),
         verdict: entry.verdict.to_string(),
         time_ms: entry.time_ms,
@@ -273,7 +273,7 @@ fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &T
     let title = &trust.election().title;
     let mut lines = vec![
         format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
-        format!("{} {} ({})", language.say("record"), content.record, kind_name(content.kind, language)),
+        format!("{} {} ({})", language.say("record"), content.record, record_kind_name(content.kind, language)),
     ];
     if let Some(record) = record_of(entry) {
         lines.push(wording.describe_place(record.scope));

@@ -5,9 +5,11 @@ use crate::commands::record::confirmation::prepare_confirmation;
 use crate::commands::record::duplicates::ensure_new;
 use crate::commands::record::family::CommandFamily;
 use crate::commands::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
+use crate::commands::record::outcomes::claim_outcome;
 use crate::commands::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use crate::commands::record::propose::{propose, write_draft};
 use crate::commands::record::warning::print_warning;
+use crate::support::audit::require_audit;
 use crate::support::dates::warn_of_distant_date;
 use crate::support::documents::{DocumentFile, find_parties};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
@@ -127,13 +129,24 @@ pub(crate) fn draft_act(
     if act.effect == ActEffect::Recount {
         warn_of_late_recount(&opened, output)?;
     }
+    let needs_results = act.effect.states_outcome() || matches!(act.effect, ActEffect::Lot { .. });
+    let audited = match needs_results && opened.trust.election().has_stated_outcomes() {
+        true => Some(require_audit("act", &opened, output.language(), output)?.1),
+        false => None,
+    };
     let acts = match arguments.duplicates.allow_duplicate {
         true => vec![act],
         false => acts_to_record(&read_recorded_acts(&opened, output)?, scope, act).map_err(draft_error)?,
     };
     document.keep(&arguments.out, disk, output)?;
     let builder = record_builder(&opened);
-    let draft = |act: &LegalAct| builder.legal_act(&signers, scope, act).map_err(library_error);
+    let draft = |act: &LegalAct| {
+        let draft = builder.legal_act(&signers, scope, act).map_err(library_error)?;
+        match &audited {
+            Some(state) => claim_outcome(draft, state, output),
+            None => Ok(draft),
+        }
+    };
     if let [act] = acts.as_slice() {
         return write_draft(family, &opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
     }

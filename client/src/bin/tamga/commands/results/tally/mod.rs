@@ -6,7 +6,7 @@ mod territories;
 
 use super::args::ResultsArgs;
 use super::parallel;
-use crate::support::audit::report_failed_audit;
+use crate::support::audit::{report_failed_audit, warn_of_stated_outcomes};
 use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, unknown_constituency, usage_error};
@@ -81,9 +81,10 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     }
     let earlier = arguments.size.or(arguments.before).map(TreeSize::new).transpose().map_err(library_error)?;
     let (audited, checkpoint) = resume_audit_with_earlier(&opened, &arguments.cache, earlier, output)?;
-    if !audited.report.ok {
+    if !audited.report.is_ledger_sound() {
         return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
     }
+    warn_of_stated_outcomes(&audited.report, output);
     let checkpoint = match earlier {
         None => {
             let from_audit = checkpoint.from_audit;

@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
     bar.finish_and_clear();
     let audited = audited?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    if !audited.report.ok {
+    if !audited.report.is_ledger_sound() {
         return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
     }
     let definition = audited.state.definition();
