@@ -27,17 +27,15 @@ pub(super) struct Calculation<'a> {
 impl<'a> Calculation<'a> {
     pub(super) fn new(units: &'a TallyUnits<'a>, constituency: &'a Constituency) -> Self {
         let number = constituency.number;
-        let participation = Participation::of_constituency(units, number);
-        let applies =
-            |rule: &Rule| !units.revision.is_frozen() && (participation.roll_max() > 0 || !rule.reads_electorate());
+        let rule = Rule::from_definition(units.state.definition(), number).and_then(Result::ok);
         Self {
             units,
             constituency,
             struck: units.legal.struck(number).collect(),
             without_seat: LegalStatus::without_seat(units.legal, number),
             count: Count::new(units, constituency),
-            rule: Rule::from_definition(units.state.definition(), number).and_then(Result::ok).filter(applies),
-            participation,
+            rule: rule.filter(|_| !units.revision.is_frozen()),
+            participation: Participation::of_constituency(units, number),
         }
     }
 

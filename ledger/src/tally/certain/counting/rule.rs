@@ -5,7 +5,7 @@
 use super::threshold::{Fraction, Threshold, parse_number};
 use super::{Area, BaseKind, ClosedLists, Method, Referendum, list_key};
 use crate::definition::{CANDIDATES_MAX, Definition};
-use crate::kinds::Constituency;
+use crate::kinds::{Constituency, Station};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -154,8 +154,7 @@ impl Rule {
     }
 
     /// Returns whether the outcome depends on the size of the electorate.
-    #[must_use]
-    pub fn reads_electorate(&self) -> bool {
+    fn reads_electorate(&self) -> bool {
         match self {
             Self::Majority { base, .. } => *base == BaseKind::Roll,
             Self::Referendum(rule) => rule.turnout.is_some() || rule.majority.base == BaseKind::Roll,
@@ -166,6 +165,12 @@ impl Rule {
 
     fn check_fit(&self, definition: &Definition, ballot: &Constituency) -> Result<(), RuleError> {
         let &Constituency { number: constituency, seats, .. } = ballot;
+        let has_voters = |station: &Station| {
+            definition.constituency_shown_by(station) == constituency && definition.electorate(station.number) > 0
+        };
+        if self.reads_electorate() && !definition.has_roll() && !definition.stations().values().any(has_voters) {
+            return Err(RuleError::NoElectorate { constituency });
+        }
         match *self {
             Self::TotalsOnly => Ok(()),
             _ if seats == 0 && !matches!(self, Self::Referendum(_)) => Err(RuleError::NoSeats { constituency }),
@@ -207,17 +212,8 @@ fn check_nation(rule: &ClosedLists, definition: &Definition, ballot: &Constituen
 /// # Errors
 /// Returns the first error, in order of constituency.
 pub fn check_rules(definition: &Definition) -> Result<(), RuleError> {
-    for constituency in definition.constituencies().iter().map(|one| one.number) {
-        let Some(rule) = Rule::from_definition(definition, constituency).transpose()? else { continue };
-        let mut stations = definition.stations().values().filter(|station| station.constituency == constituency);
-        if rule.reads_electorate()
-            && !definition.has_roll()
-            && stations.all(|station| definition.electorate(station.number) == 0)
-        {
-            return Err(RuleError::NoElectorate { constituency });
-        }
-    }
-    Ok(())
+    let mut rules = definition.constituencies().iter().filter_map(|one| Rule::from_definition(definition, one.number));
+    rules.try_for_each(|rule| rule.map(drop))
 }
 
 /// The parameters of one rule. Reading a parameter removes it, so that any left over are unknown.
