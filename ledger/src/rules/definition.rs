@@ -40,7 +40,7 @@ pub use parallel::ParallelCount;
 pub use protocols_only::ProtocolsOnly;
 pub use territories::{TERRITORIES_MAX, Territory};
 
-use super::denial::{Denial, require};
+use super::denial::require;
 use super::parallel::ParallelState;
 use super::{Context, Decision, accept};
 use crate::codec;

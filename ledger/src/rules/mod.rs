@@ -358,7 +358,7 @@ kinds! {
     35 KeyReplacement 1: KeyReplacement(body: KeyReplacement) => keys::decide_replacement;
         STATION_OR_UNIT, [ORGANISATION, TERRITORIAL, MEMBER], ARCHIVE, [Background];
     36 RemoteTotal 1: RemoteTotal(body: RemoteTotal) => publication::remote_totals::decide;
-        CONSTITUENCY, [COMMISSION], RESULTS, [Corrects];
+        CONSTITUENCY, [COMMISSION], RESULTS, [Corrects, Recounts];
     37 ProtocolScan 1: ProtocolScan(body: ProtocolScan) => publication::scans::decide;
         UNIT, [COMMISSION], ARCHIVE, [];
     38 OfficialFigures 1: OfficialCounts(body: OfficialCounts) => parallel::decide_official_counts;

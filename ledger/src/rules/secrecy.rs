@@ -89,7 +89,11 @@ impl State {
             }
             Ok(()) => match stated {
                 // Whether a recount was awaited depends on the scope.
-                Refusal::StageClosed if kind == RecordKind::Protocol && self.seal(Stage::Results).is_some() => None,
+                Refusal::StageClosed
+                    if super::row(kind).has(super::Recounts) && self.seal(Stage::Results).is_some() =>
+                {
+                    None
+                }
                 Refusal::KeyNotValidNow
                 | Refusal::KeyRevoked
                 | Refusal::SequenceUsed

@@ -30,6 +30,8 @@ pub mod disk_index;
 pub mod doubts;
 pub mod founding;
 pub mod parallel;
+#[doc(hidden)]
+pub mod protocols;
 pub mod remote;
 #[doc(hidden)]
 pub mod tools;

@@ -2,7 +2,7 @@
 //! proves it.
 
 use crate::ids::RecordId;
-use crate::kinds::{Basis, EXPLANATION_MAX};
+use crate::kinds::{Basis, EXPLANATION_MAX, Stage};
 use crate::record::Scope;
 use crate::rules::denial::{Denial, require};
 use crate::rules::protocols::{correction_flags, count_ballots};
@@ -82,6 +82,15 @@ pub(in crate::rules) fn decide(
         return Err(Refusal::ScopeInvalid.into());
     }
     let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
+    let replaced = state.remote_total(basis, number);
+    // A recount at any station may include this constituency's remote ballots.
+    let follows_order = || {
+        let latest = state.legal_at(time_ms).recounts.into_values().max();
+        basis == Basis::Hand && latest > replaced.map(|total| total.leaf)
+    };
+    if state.seal(Stage::Results).is_some() && !follows_order() {
+        return Err(Refusal::StageClosed.into());
+    }
     require(body.explanation <= EXPLANATION_MAX, "explanation")?;
     if state.is_embargoed(Scope::Election, time_ms) {
         return Err(Refusal::Embargo.into());
@@ -93,7 +102,6 @@ pub(in crate::rules) fn decide(
         state.check_against_all(&body.counts)?;
         require(body.ballots == count_ballots(&body.counts), "ballots")?;
     }
-    let replaced = state.remote_total(basis, number);
     if record.supersedes.0 != replaced.map(|total| total.id) {
         return Err(Refusal::SupersedesInvalid.into());
     }

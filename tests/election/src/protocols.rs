@@ -1,0 +1,151 @@
+//! Ledgers of protocols: the commission publishes its results, and identifies voters elsewhere.
+//!
+//! ```
+//! use tamga_test_election::protocols::ProtocolsPlan;
+//!
+//! let mut world = ProtocolsPlan::new().found();
+//! assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
+//! ```
+
+use crate::{EMBARGO_MS, NOON_MS, World, founding, record_key, sign_genesis, title, unit};
+use tamga_ledger::codec;
+use tamga_ledger::definition::{
+    Base, ExtraParts, LegalChoices, MAJORITY_PART_KIND, Presentation, ProtocolsOnly, StationLabel, part_digest,
+};
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::*;
+use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::verdict::Verdict;
+
+/// Describes a ledger of protocols with four organisations. Line 1 of its form is the electorate, line 2 the voters who
+/// took part, and lines 9 and 10 the invalid and valid ballots.
+#[derive(Debug, Clone)]
+pub struct ProtocolsPlan {
+    /// The stations, hours and control relations.
+    pub founding: crate::ElectionSettings,
+    pub constituencies: Vec<Constituency>,
+    /// Whether a winner needs more than half of the valid votes.
+    pub majority: bool,
+    pub extra: ExtraParts,
+}
+
+impl ProtocolsPlan {
+    /// Describes one seat, three candidates, and four stations of 100 voters each.
+    pub fn new() -> Self {
+        Self::with_stations(&[3], &[(1, 100); 4])
+    }
+
+    /// Describes single seats with these numbers of candidates. Each station is a constituency and an electorate. The
+    /// stations' codes are `D1/01`, `D1/02`, `D2/01` and so on.
+    pub fn with_stations(candidates: &[u32], stations: &[(u32, u32)]) -> Self {
+        let candidate = |position| {
+            let name = format!("Candidate {position}");
+            Candidate { position, name_ky: name.clone(), name_ru: name, sex: 0 }
+        };
+        let constituency = |(number, count): (u32, &u32)| Constituency {
+            number,
+            title: title(&format!("Constituency {number}")),
+            seats: 1,
+            candidates: (1..=*count).map(candidate).collect(),
+        };
+        let label = |(number, (_, electorate)): (u32, &(u32, u32))| {
+            StationLabel::new(number, format!("D{}", number.div_ceil(2)), format!("0{}", 2 - number % 2), *electorate)
+        };
+        let mut plan = Self {
+            founding: founding(4),
+            constituencies: (1..).zip(candidates).map(constituency).collect(),
+            majority: false,
+            extra: ExtraParts::default(),
+        };
+        plan.founding.rules = 6;
+        plan.founding.stations = (1..).zip(stations).map(|(number, (home, _))| (number, 0, *home)).collect();
+        plan.founding.relations = vec![crate::relation(&["10"], 0, &["@valid"], 1)];
+        plan.extra.station_labels = (1..).zip(stations).map(label).collect();
+        plan.extra.presentation = Some(Presentation::new(240));
+        plan.choices().majority_base = Base::ValidBallots;
+        plan.settings().electorate_lines = vec!["1".to_owned()];
+        plan.settings().took_part_lines = vec!["2".to_owned()];
+        plan
+    }
+
+    pub fn settings(&mut self) -> &mut ProtocolsOnly {
+        self.extra.protocols_only.get_or_insert_default()
+    }
+
+    pub fn choices(&mut self) -> &mut LegalChoices {
+        self.extra.choices.get_or_insert_default()
+    }
+
+    pub fn parts(&self) -> Vec<DefinitionPart> {
+        let mut parts = self.founding.parts();
+        for part in &mut parts {
+            match part.part_kind {
+                1 => part.content = codec::encode(&self.constituencies),
+                4 => part.content = codec::encode(&SeatRule { same_sex_max: 0, ballot_design: Digest([0; 32]) }),
+                _ => {}
+            }
+        }
+        let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
+        let majority = DefinitionPart { part_kind: MAJORITY_PART_KIND, number: parts.len() as u32, content };
+        parts.extend(self.majority.then_some(majority));
+        parts.extend(self.extra.to_parts(parts.len() as u32));
+        parts
+    }
+
+    pub fn election(&self) -> Election {
+        let parts = self.parts().iter().map(|part| part_digest(&part.to_bytes())).collect();
+        Election { title: title("protocols"), parts, ..self.founding.election() }
+    }
+
+    /// Records the genesis record and the definition, and moves the clock to the end of the embargo.
+    pub fn found(&self) -> World {
+        self.try_found().expect("the definition is valid")
+    }
+
+    /// Like [`found`](Self::found), but returns the kind of the first part that is refused.
+    pub fn try_found(&self) -> Result<World, u8> {
+        let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+        assert!(world.submit(&sign_genesis(&self.election())).is_accepted());
+        for part in self.parts() {
+            if !world.by_organisations(&[1], Scope::Election, &part).is_accepted() {
+                return Err(part.part_kind);
+            }
+        }
+        world.time_ms = EMBARGO_MS;
+        Ok(world)
+    }
+}
+
+impl World {
+    /// Returns the commission's protocol of a station at which `voters` took part.
+    pub fn published_protocol(&self, station: u32, basis: Basis, voters: u64, counts: &[u64]) -> Protocol {
+        let definition = self.state.definition();
+        let form = definition.form("test", 1).unwrap();
+        let (invalid, valid) = counts.split_last().unwrap();
+        let values = [definition.electorate(station), voters, *invalid, valid.iter().sum()];
+        let lines = form.lines.iter().zip(values).map(|(line, value)| LineValue { code: line.code.clone(), value });
+        self.state.build_protocol(station, basis, form, lines.collect(), counts.to_vec(), &self.state.legal())
+    }
+
+    /// Has the commission file or correct a station's hand count, with as many voters as ballots.
+    pub fn publish(&mut self, station: u32, counts: &[u64]) -> Verdict {
+        let body = self.published_protocol(station, Basis::Hand, counts.iter().sum(), counts);
+        self.publish_protocol(station, &body)
+    }
+
+    /// Has the commission file a protocol, which replaces the one in force.
+    pub fn publish_protocol(&mut self, station: u32, body: &Protocol) -> Verdict {
+        self.file_protocol_by(unit(station), &[record_key(1)], body)
+    }
+
+    /// Has the commission file or correct a constituency's remote total.
+    pub fn publish_remote_total(&mut self, constituency: u32, basis: Basis, counts: &[u64]) -> Verdict {
+        let key = record_key(1);
+        let body = self.state.build_remote_total(basis, counts.to_vec());
+        let supersedes = Maybe(self.state.remote_total(basis, constituency).map(|total| total.id));
+        let record = Record { supersedes, ..self.draft(Scope::Constituency(constituency), &[&key], &body) };
+        self.submit(&Submission::public(record.sign(&[&key]).unwrap()))
+    }
+}
