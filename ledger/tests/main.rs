@@ -16,6 +16,7 @@ mod hidden;
 mod inquiry;
 mod legal;
 mod papers;
+mod publication;
 mod refusals;
 mod rules;
 mod rules_v2;

@@ -15,7 +15,7 @@ mod pile_counts;
 mod recovery;
 mod seals;
 mod secrecy;
-mod sizes;
+pub(crate) mod sizes;
 
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential, result};
 use crate::rules_v4::{check_story, clean, last_id, refused};
@@ -28,23 +28,23 @@ use tamga_test_election::{self as kit, World};
 
 const QUORUM: [u32; 3] = [2, 3, 4];
 
-fn under(rules: u32, mut plan: Plan4) -> Plan4 {
+pub(crate) fn under(rules: u32, mut plan: Plan4) -> Plan4 {
     plan.founding.rules = rules;
     plan
 }
 
-fn reasons(causes: &[Cause]) -> Vec<Reason> {
+pub(crate) fn reasons(causes: &[Cause]) -> Vec<Reason> {
     causes.iter().map(|cause| cause.reason).collect()
 }
 
 /// Records an act that these organisations sign.
-fn enact(world: &mut World, organisations: &[u32], scope: Scope, effect: ActEffect) -> Verdict {
+pub(crate) fn enact(world: &mut World, organisations: &[u32], scope: Scope, effect: ActEffect) -> Verdict {
     let act = legal_act(&world.leaves.len().to_string(), Issuer::Supreme, effect);
     world.by_organisations(organisations, scope, &act)
 }
 
 /// Confirms a unit's hand protocol in force.
-fn confirm(world: &mut World, organisations: &[u32], unit: UnitId) -> Verdict {
+pub(crate) fn confirm(world: &mut World, organisations: &[u32], unit: UnitId) -> Verdict {
     let protocol = world.state.unit(unit).unwrap().protocol(Basis::Hand).unwrap().id;
     enact(world, organisations, Scope::Unit(unit), ActEffect::Confirm { protocol })
 }

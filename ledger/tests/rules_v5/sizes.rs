@@ -60,7 +60,7 @@ fn line_above_the_admitted_voters_is_reported_and_forces_no_second_round_unless_
 }
 
 /// Station 2 admits two voters, loses its equipment, and serves 28 more from the printed list. They elect candidate 3.
-fn continue_on_paper(rules: u32) -> World {
+pub(crate) fn continue_on_paper(rules: u32) -> World {
     let mut world = World::open_4(&under(rules, presidential()), &[1, 2, 3, 4]);
     world.admit(1, 1, 0..30);
     world.admit(2, 2, 0..2);

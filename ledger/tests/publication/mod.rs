@@ -1,0 +1,44 @@
+//! Ledgers of protocols, and what rules version 6 keeps in the totals of a full election.
+#![allow(clippy::unwrap_used, reason = "test code")]
+
+mod arrival;
+mod counts;
+mod definitions;
+mod full_elections;
+mod powers;
+mod secrecy;
+
+use crate::rules_v4::certain::result;
+use crate::rules_v4::{check_story, clean, flagged, last_id, refused};
+use crate::rules_v5::{confirm, enact, reasons};
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::*;
+use tamga_ledger::record::Scope;
+use tamga_ledger::tally::{Outcome, Reason};
+use tamga_ledger::verdict::{FlagCode, FlagKind, Refusal, Verdict};
+use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_test_election::{self as kit, World, unit};
+
+/// A station's counts, in which candidate 1 leads by 20.
+const COUNTS: [u64; 5] = [50, 30, 10, 0, 2];
+
+/// Returns a ledger on which all four stations have [`COUNTS`].
+fn publish_all(plan: &ProtocolsPlan) -> World {
+    let mut world = plan.found();
+    for station in 1..=4 {
+        assert_eq!(world.publish(station, &COUNTS), clean());
+    }
+    world
+}
+
+fn plan_with_remote_votes() -> ProtocolsPlan {
+    let mut plan = ProtocolsPlan::new();
+    plan.settings().remote_ballots_max = vec![100];
+    plan
+}
+
+/// Returns the first constituency's outcome, with its missing and excess ballots.
+fn standing(world: &World) -> (Outcome, u64, u64) {
+    let result = result(world, 1);
+    (result.outcome, result.bound.missing, result.bound.excess)
+}
