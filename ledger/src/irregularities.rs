@@ -8,7 +8,7 @@ use crate::record::UnitId;
 use crate::rules::countersigns::digest_counts;
 use crate::state::{KeyEntry, State};
 use crate::tally::{majority_line, results_digest};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 pub use crate::rules::room::SMALL_LISTS;
@@ -94,7 +94,7 @@ pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
 }
 
 /// A hand protocol's ballots, and the number of voters from which they differ.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BallotBalance {
     /// The protocol's unit.
     pub unit: UnitId,
@@ -105,7 +105,7 @@ pub struct BallotBalance {
 }
 
 /// The stations of a ledger of protocols whose ballots and voters differ, in ascending order.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BallotBalances {
     /// The stations with more ballots than voters who took part. Each is an irregularity.
     pub surplus: Vec<BallotBalance>,
