@@ -134,3 +134,31 @@ fn drafting_a_scanner_protocol_that_lacks_a_few_ballots_warns_that_nodes_refuse_
         assert_eq!((ran.code, ran.err.contains("turn a scanner's counts away")), (0, warns), "{ran:?}");
     }
 }
+
+#[test]
+fn a_false_declaration_is_neither_drafted_nor_signed_and_fails_the_audit() {
+    let desk = Desk::new();
+    let mut world = counted(6, &[9, 3, 0, 0, 0]);
+    let elect = |position: u32| format!("act elect --constituency 1 {ACT} {position}");
+    assert_prints(&draft(&desk, &world, &elect(2)), 2, &["outcome-false"]);
+    assert_prints(&draft(&desk, &world, &format!("seal results --yes {BY_TWO}")), 0, &["revision 2"]);
+    assert_prints(&draft(&desk, &world, &elect(1)), 0, &["revision 2"]);
+
+    std::fs::create_dir(desk.path("keys")).unwrap();
+    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &record_key(1), None).unwrap();
+    let ledger = format!("ledger-{}", world.leaves.len());
+    let sign = ["record", "sign", "draft.cbor", "--key", "keys/record.key", "--ledger", &ledger];
+    assert_prints(&desk.tamga(&sign), 0, &[]);
+    assert_prints(&desk.tamga(&sign[..5]), 0, &["has not been checked"]);
+    let lie = legal_act("2", Issuer::Central, ActEffect::Elect { positions: vec![2] });
+    let forged = world.draft(Scope::Constituency(1), &[&record_key(1)], &lie);
+    std::fs::write(desk.path("draft.cbor"), forged.to_bytes()).unwrap();
+    assert_prints(&desk.tamga(&sign), 2, &["outcome-false"]);
+
+    record_act(&mut world, Scope::Constituency(1), &lie);
+    save_ledger(&desk, &world, "false");
+    let election = world.state.election_id().to_string();
+    for (command, code) in [("audit", 1), ("results", 0)] {
+        assert_prints(&desk.tamga(&[command, "false", "--genesis", &election]), code, &["does not follow"]);
+    }
+}

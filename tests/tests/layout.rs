@@ -1,4 +1,4 @@
-//! Checks the direction of imports in the node, the station and the `tamga` program, by reading their sources.
+//! Checks the direction of imports in the sources of the ledger, the node, the station and the `tamga` program.
 //!
 //! Paths are followed through `crate`, `super`, `self`, grouped `use` trees and re-exports, both in `use` items and in
 //! code. A glob counts as an import of the module that it names. Comments, strings and test modules are ignored.
@@ -117,6 +117,8 @@ struct SourceTree {
     functions: BTreeMap<String, BTreeSet<Segments>>,
     /// The name of every method that is called on `self`, with the module that calls it.
     calls: Vec<(Segments, String)>,
+    /// Every `receiver.member`, with the module that mentions it.
+    members: Vec<(Segments, String, String)>,
 }
 
 impl SourceTree {
@@ -159,6 +161,9 @@ impl SourceTree {
         self.files.insert(module.clone(), file.clone());
         loop {
             let mut paths = Vec::new();
+            if let [receiver, ".", member, ..] = tokens {
+                self.members.push((module.clone(), (*receiver).to_owned(), (*member).to_owned()));
+            }
             tokens = match tokens {
                 [] => return,
                 ["#", "[", "cfg", "(", "test", ")", "]", "mod", _, "{", rest @ ..] => split_block(rest).1,
@@ -304,6 +309,50 @@ fn station_modules_only_import_and_call_lower_layers() {
     let mut forbidden = forbidden_imports(&tree.imports(), breaks_station_layers);
     forbidden.extend(forbidden_calls(&tree, breaks_station_layers));
     assert!(forbidden.is_empty(), "move what both sides need to a lower layer: {forbidden:#?}");
+}
+
+/// Lists the ways in which the ledger's rules reach an outcome or an assessment, except through the one file for the
+/// frozen versions, and in which the outcome reaches an assessment.
+fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
+    /// The fields in which the state keeps computed outcomes.
+    const OUTCOME_FIELDS: [&str; 2] = ["frozen", "checked_statements"];
+    let is_forbidden = |from: &str, to: &str| {
+        matches!((from, to), ("rules", "tally") | ("rules" | "tally", "irregularities" | "audit"))
+    };
+    let mut found = forbidden_imports(&tree.imports(), is_forbidden);
+    for (module, receiver, member) in &tree.members {
+        let Some(from) = module.first() else { continue };
+        let is_above = |to: &Segments| to.first().is_some_and(|to| is_forbidden(from, to));
+        let is_call =
+            receiver == "state" && tree.functions.get(member).is_some_and(|modules| modules.iter().all(is_above));
+        if is_call || (from == "rules" && OUTCOME_FIELDS.contains(&member.as_str())) {
+            found.push(format!("{} uses {member}", module.join("::")));
+        }
+    }
+    found.extend(forbidden_calls(tree, is_forbidden));
+    found.retain(|line| !line.starts_with("rules::frozen_tally "));
+    found
+}
+
+#[test]
+fn only_the_frozen_verdicts_read_the_tally() {
+    let tree = SourceTree::read("ledger/src");
+    assert_has_modules(&tree, &["rules", "tally", "irregularities", "audit"]);
+    let forbidden = check_ledger_layers(&tree);
+    assert!(forbidden.is_empty(), "each layer must know nothing about those after it: {forbidden:#?}");
+}
+
+#[test]
+fn a_verdict_that_reads_an_outcome_is_found() {
+    for source in ["use crate::state::Seats;", "state.winners()", "self.winners()", "audit.frozen.units"] {
+        let tree = SourceTree::from_sources(&[
+            ("tally.rs", "pub struct Seats; impl State { fn winners(&self) {} }"),
+            ("state.rs", "pub use crate::tally::Seats;"),
+            ("rules/seals.rs", source),
+            ("rules/frozen_tally.rs", source),
+        ]);
+        assert_eq!(check_ledger_layers(&tree).len(), 1, "{source}");
+    }
 }
 
 #[test]

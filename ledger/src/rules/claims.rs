@@ -159,7 +159,9 @@ impl State {
     ///
     /// Declarations are left out, so that many can be signed at once. They only affect an outcome by deciding which
     /// withdrawals came too late.
-    pub(crate) fn outcome_inputs(&self, time_ms: u64) -> Digest {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn outcome_inputs(&self, time_ms: u64) -> Digest {
         let declared = self.legal_at(time_ms).declared;
         let row = |act: &RecordedAct| match (&act.act.effect, act.scope) {
             (ActEffect::Elect { .. } | ActEffect::Cancel { .. } | ActEffect::Suspend { .. }, _) => None,

@@ -11,6 +11,9 @@ use crate::state::State;
 use crate::tally::{FrozenResults, Revision, Seats, result_of, results_digest, succession_fits};
 use crate::verdict::{Flag, FlagCode, Refusal};
 
+/// The results that are stored with a plan. The other rules never look inside.
+pub(super) type PlanResults = FrozenResults;
+
 fn assert_frozen(state: &State) {
     debug_assert!(!state.has_rules_6() && Revision::for_ledger(state) == Revision::FROZEN);
 }

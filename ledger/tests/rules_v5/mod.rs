@@ -26,7 +26,7 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election::version_4::{Plan4, legal_act};
 use tamga_test_election::{self as kit, World};
 
-const QUORUM: [u32; 3] = [2, 3, 4];
+pub(crate) const QUORUM: [u32; 3] = [2, 3, 4];
 
 pub(crate) fn under(rules: u32, mut plan: Plan4) -> Plan4 {
     plan.founding.rules = rules;

@@ -98,7 +98,9 @@ impl Lang {
     }
 
     /// Converts to the `Language` type that all Tamga programs share.
-    pub(super) const fn language(self) -> Language {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn language(self) -> Language {
         match self {
             Self::Ky => Language::Ky,
             Self::Ru => Language::Ru,

@@ -5,7 +5,7 @@ mod territories;
 use http::header;
 use maud::{Markup, PreEscaped, html};
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{Kind, ProtocolBasis};
+use tamga_ledger::kinds::{Kind, ProtocolBasis, RecordKind};
 use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
 use tamga_tables::write::{Cell, Column, Table};
@@ -428,8 +428,11 @@ pub(super) fn feed(scene: Scene) -> Response {
             let title = format!("{}: {}, {basis}", scene.t(words::PROTOCOL), find::station(&scene, line.station));
             entries.push((line.leaf, line.time_ms, title, format!("stations/{}", line.station)));
         }
-        let copies = lists::up_to(&scene, lists.kind(Kind::Countersign as u16)).iter().rev();
-        for line in copies.take_while(|_| scene.is_parallel()).filter(|line| line.verdict < 2).take(FEED_MAX) {
+        let latest = |kind: RecordKind| {
+            lists::up_to(&scene, lists.kind(kind as u16)).iter().rev().filter(|line| line.verdict < 2).take(FEED_MAX)
+        };
+        let copies = latest(RecordKind::Countersign).chain(latest(RecordKind::OfficialFigures));
+        for line in copies.take_while(|_| scene.is_parallel()) {
             let title = format!("{}, {}", lists::kind(&scene, line), find::station(&scene, line.station));
             let title = parallel::label(&scene.site, lang, &title);
             entries.push((line.leaf, line.time_ms, title, format!("stations/{}", line.station)));

@@ -5,11 +5,13 @@ use crate::scenario::CELL_MIN;
 use crate::world::{Plan, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
+use tamga_ledger::ids::Digest;
 use tamga_ledger::irregularities::{UnitNote, key_notes, notes_of};
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
-    CertainResult, ElectedCandidate, Outcome, UnitResult, UnitWithheld, certain_results, differences, unit_results,
+    CertainResult, ElectedCandidate, Outcome, UnitResult, UnitWithheld, certain_results, differences, results_digest,
+    unit_results,
 };
 use tamga_paper_audit::{Decision, status_from_certain};
 
@@ -55,6 +57,8 @@ pub enum Symptom {
     PlanRejected,
     /// A complaint against an honest station is upheld, or its ordered recount is flagged as a correction.
     HonestStationAccused,
+    /// The results change although a signed statement of them would still be accepted, so its signers could be accused.
+    StatementOvertaken,
     /// An admission that a recovery lost can only be reported as an irregularity.
     AdmissionNotRestored,
     /// A surplus key or a replacement is not reported.
@@ -79,6 +83,7 @@ impl Symptom {
             | Self::CopyRejected
             | Self::PlanRejected
             | Self::AdmissionNotRestored
+            | Self::StatementOvertaken
             | Self::HonestStationAccused => 6,
             Self::KeyUnreported => 7,
         }
@@ -139,6 +144,8 @@ pub(crate) fn find_contradiction(
 /// Checks the invariants that must hold after every move.
 #[derive(Default)]
 pub(crate) struct Watch {
+    /// The digest of the results for each set of inputs that a claim could have named.
+    results_by_inputs: BTreeMap<Digest, Digest>,
     /// The ledger's size at the last check.
     size: u64,
     /// The claims of the results at the Archive seal.
@@ -146,7 +153,20 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
+    fn check_claim_inputs(&mut self, world: &mut World<'_>) {
+        let state = world.state();
+        if state.rules() < 6 || !world.is_sealed(Stage::Voting) || world.is_sealed(Stage::Archive) {
+            return;
+        }
+        let results = results_digest(state, state.time_ms());
+        let earlier = self.results_by_inputs.insert(state.outcome_inputs(state.time_ms()), results);
+        if earlier.is_some_and(|earlier| earlier != results) {
+            world.violate(Symptom::StatementOvertaken, "the results changed, but not their inputs".to_owned());
+        }
+    }
+
     pub(crate) fn check(&mut self, world: &mut World<'_>) {
+        self.check_claim_inputs(world);
         if std::mem::replace(&mut self.size, world.state().size().get()) == self.size {
             return;
         }

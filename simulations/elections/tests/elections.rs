@@ -30,7 +30,16 @@ fn play_seeds(rules: &Rules, seeds: u64, tolerated: &[Symptom]) -> Coverage {
 
 #[test]
 fn version_5_keeps_every_invariant_in_300_seeds() {
-    let occurred = play_seeds(&Rules::new(5), 300, &[]).0;
+    check_300_seeds(5);
+}
+
+#[test]
+fn version_6_keeps_every_invariant_in_300_seeds() {
+    check_300_seeds(6);
+}
+
+fn check_300_seeds(version: u32) {
+    let occurred = play_seeds(&Rules::new(version), 300, &[]).0;
     // The invariants would also hold if no story ever reached an outcome.
     for (heading, name, least) in [
         ("outcomes before the remedy", "elected", 50),
@@ -128,11 +137,11 @@ fn auditor_and_python_checker_agree_after_a_recovery() {
     check_signed_stories([(4, seed), (5, seed)].into_iter());
 }
 
-/// Plays parallel counts, and fails with the short story of the first violation.
+/// Plays parallel counts under both versions that have them, and fails with the short story of the first violation.
 fn play_parallel_seeds(seeds: u64) -> Coverage {
-    let rules = Rules::new(5);
     let mut coverage = Coverage::default();
     for seed in 1..=seeds {
+        let rules = Rules::new(if seed % 2 == 0 { 6 } else { 5 });
         let (violations, occurred) = play_parallel_seed(&rules, seed);
         if let Some(violation) = violations.first() {
             panic!("{}", shrink_parallel(&rules, seed, violation.symptom).unwrap());
@@ -211,4 +220,10 @@ fn removing_any_guard_makes_a_seed_fail() {
 fn generic_actions_find_the_known_faults_of_version_4() {
     let missing = rediscover(ALL_SEEDS, |finding, failure| println!("{}\n{failure}\n", finding.name));
     assert!(missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+#[ignore = ".ci/release: plays 5,000 seeds"]
+fn version_6_keeps_every_invariant_in_5000_seeds() {
+    println!("{:#?}", play_seeds(&Rules::new(6), 5_000, &[]));
 }

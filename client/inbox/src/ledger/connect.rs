@@ -12,7 +12,7 @@ use std::io::ErrorKind;
 use tamga_author::author::{Draft, RecordBuilder, prove_delegated_key};
 use tamga_keys::{Key, KeyFileError, Purpose, write_key};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{DelegatedGrant, Kind, RotationReason};
+use tamga_ledger::kinds::{DelegatedGrant, RotationReason};
 use tamga_ledger::parallel::{SampleStatus, commit_to_sample, reveal_sample, sample_status};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
@@ -57,7 +57,7 @@ pub fn connect(
     let public = key.signer().public_key();
     if session.state.organisation_of(&public.id()) != Some(organisation.as_str()) {
         let possession = prove_delegated_key(&session.connection.election, &organisation, key.signer())?;
-        let grants = [DelegatedGrant::for_whole_election(public, possession, vec![Kind::Countersign as u16])];
+        let grants = [DelegatedGrant::for_whole_election(public, possession, session.state.inbox_kinds())];
         let draft =
             |builder: &RecordBuilder| Ok(builder.delegate_keys(&record_key.public_key(), &organisation, &grants)?);
         sign_and_publish(&mut session, record_key, draft)?;
@@ -147,7 +147,7 @@ fn revoke_filing_keys(
     record_key: &dyn Signer,
 ) -> Result<(), FilingError> {
     let keys = session.state.delegated_keys().filter(|(_, key, rights)| {
-        rights.organisation == organisation && key.revoked.is_none() && key.kinds == [Kind::Countersign as u16]
+        rights.organisation == organisation && key.revoked.is_none() && key.kinds == session.state.inbox_kinds()
     });
     let keys: Vec<KeyId> = keys.map(|(id, ..)| *id).collect();
     sign_and_publish(session, record_key, |builder| {

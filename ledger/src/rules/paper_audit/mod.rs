@@ -18,7 +18,7 @@ use super::denial::require;
 use super::{Context, Decision, accept, frozen_tally};
 use crate::ids::RecordId;
 use crate::record::UnitId;
-use crate::state::{FrozenResults, State};
+use crate::state::State;
 use crate::state_cache::compact;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
@@ -87,7 +87,7 @@ pub struct PaperAudit {
     /// and they leave out any constituency whose outcome was undecided or had already had its dice roll.
     #[n(3)]
     #[cbor(with = "compact::arc")]
-    pub frozen: Arc<FrozenResults>,
+    pub frozen: Arc<frozen_tally::PlanResults>,
     /// The dice roll, once it has been recorded.
     #[n(4)]
     pub seed: Option<RecordedSeed>,
@@ -167,7 +167,7 @@ fn decide_any_plan(
         return Err(Refusal::TooManyActs.into());
     }
     let (frozen, protocols) = match state.has_rules_6() {
-        true => (FrozenResults::default(), Some(counts::freeze_protocols(state, numbers))),
+        true => (frozen_tally::PlanResults::default(), Some(counts::freeze_protocols(state, numbers))),
         false => (frozen_tally::freeze_for_plan(state, numbers, method.is_some(), time_ms)?, None),
     };
     let plan = plan.clone();

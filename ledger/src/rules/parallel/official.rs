@@ -130,7 +130,15 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn takes_official_counts(&self) -> bool {
-        self.has_rules_6()
+        self.has_rules_6() && self.definition.is_parallel()
+    }
+
+    /// Returns the kinds of record that an inbox's key signs, in ascending order.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn inbox_kinds(&self) -> Vec<u16> {
+        let official = self.takes_official_counts().then_some(OfficialCounts::RECORD_KIND as u16);
+        std::iter::once(Kind::Countersign as u16).chain(official).collect()
     }
 
     /// Returns the body for one station's official figures. The counts are left out if the rules would not show them

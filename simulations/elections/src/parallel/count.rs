@@ -67,7 +67,7 @@ impl<'a> Count<'a> {
         }
         for organisation in 1..=ORGANISATIONS {
             let mut delegation = ledger.daily_delegation(organisation, &inbox_key(organisation));
-            delegation.grants[0].kinds = vec![RecordKind::Countersign as u16];
+            delegation.grants[0].kinds = ledger.state.inbox_kinds();
             assert!(ledger.by_organisations(&[organisation], Scope::Election, &delegation).is_accepted());
         }
         Self {

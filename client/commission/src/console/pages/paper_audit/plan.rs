@@ -13,7 +13,9 @@ use maud::{Markup, html};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use tamga_author::author::{Draft, time_in_words};
-use tamga_author::drafting::paper_audit::{can_be_audited, is_dice_roll_distant, unaudited_constituencies};
+use tamga_author::drafting::paper_audit::{
+    can_be_audited, find_audit_obstacle, is_dice_roll_distant, unaudited_constituencies,
+};
 use tamga_ledger::kinds::{AUDIT_DICE, AUDIT_DRAWS_MAX, AuditMethod, AuditPlan, AuditSeed};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::PaperAudit;
@@ -57,6 +59,9 @@ fn render_plan(page: &Page, form: &FormData) -> Response {
     let language = page.language;
     let title = language.say("Plan the paper audit");
     let (auditable, unaudited) = list_constituencies(page);
+    if let Some(refusal) = find_audit_obstacle(page.state(), &[]) {
+        return page.render(PLAN_PATH, title, &error_notice(language.localize(refusal.text())));
+    }
     if auditable.is_empty() {
         return page.render(PLAN_PATH, title, &error_notice(language.say("No outcome is decided yet.")));
     }
