@@ -109,6 +109,7 @@ impl AnomalyKind {
 
     const fn from_flag(code: FlagKind) -> Self {
         match code {
+            FlagKind::AboveCeiling => Self::AboveCeiling,
             FlagKind::OutsideHours => Self::AfterHours,
             FlagKind::OfflineCollision => Self::OfflineConflict,
             FlagKind::OfflineNotDeclared | FlagKind::OfflineForeignVoter | FlagKind::LateIdentification => {
@@ -121,7 +122,6 @@ impl AnomalyKind {
             | FlagKind::ListTotalDiffers => Self::BalanceBroken,
             FlagKind::PapersAboveIdentified
             | FlagKind::SurplusBallots
-            | FlagKind::AboveCeiling
             | FlagKind::BallotsAboveAdmitted
             | FlagKind::AboveCapacity
             | FlagKind::ProtocolsAboveAdmitted

@@ -126,6 +126,9 @@ pub fn describe_note(note: UnitNote, language: Language) -> String {
         UnitNote::AboveCeiling { voters, ceiling } => {
             (language.say("The number of admitted voters is above the ceiling"), format!("{voters} > {ceiling}"))
         }
+        UnitNote::SurplusBallots { ballots, voters } => {
+            (words::reason("surplus-ballots", language), format!("{ballots} > {voters}"))
+        }
         UnitNote::EarlierCopyDiffers { leaf } => (
             language.say("A copy differs from a protocol that was filed later"),
             format!("{} {leaf}", language.say("entry")),

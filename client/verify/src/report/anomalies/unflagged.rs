@@ -49,6 +49,8 @@ impl<'a> UnflaggedFinder<'a> {
                 }
                 // The copies are compared from their entries, which works under every rules version.
                 UnitNote::EarlierCopyDiffers { .. } => continue,
+                // The verdict flags these.
+                UnitNote::SurplusBallots { .. } => continue,
             };
             if let Some(protocol) = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)) {
                 let found = UnflaggedAnomaly { anomaly, code, detail, scope: Scope::Unit(unit) };
