@@ -4,6 +4,7 @@
 //! compile until it has a label. Only Tamga's own crates use this one: it is not part of the API.
 #![doc(hidden)]
 
+pub mod counting;
 pub mod parallel;
 
 use tamga_ledger::kinds::{
@@ -236,6 +237,24 @@ pub fn unit(number: u32, language: Language) -> String {
         0 | 1 => language.say_as("unit", "polling room").to_owned(),
         _ => say!(language, "unit" => "mobile box {number}", number = number - 1),
     }
+}
+
+/// Formats a number as `1 584 446`, or `1,584,446` in English.
+#[must_use]
+pub fn number(number: u64, language: Language) -> String {
+    let digits = number.to_string();
+    if digits.len() <= 3 {
+        return digits;
+    }
+    let gap = if language == Language::En { ',' } else { '\u{a0}' };
+    let mut text = String::with_capacity(2 * digits.len());
+    for (place, digit) in digits.chars().enumerate() {
+        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+            text.push(gap);
+        }
+        text.push(digit);
+    }
+    text
 }
 
 /// Names each position of a ballot: the candidates, "against all" and "invalid".

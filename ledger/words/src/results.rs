@@ -20,6 +20,11 @@ pub fn outcome(slug: &str, language: Language) -> &str {
         "failed-no-majority" => language.say("The election has failed: nobody won a majority in the second round"),
         "annulled" => language.say("An act in force annuls the vote"),
         "no-vote" => language.say("No vote is held: all candidates are of one sex"),
+        "allocated" => language.say("The seats are allocated"),
+        "adopted" => language.say("The proposal is adopted"),
+        "rejected" => language.say("Not adopted"),
+        "totals-only" => language.say("Totals only: this ledger names no winner"),
+        "unknown-rule" => language.say("No outcome: this release cannot apply the election's counting rule"),
         other => other,
     }
 }

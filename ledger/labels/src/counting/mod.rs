@@ -1,0 +1,322 @@
+//! The one wording of a counting rule's outcome and calculation, for the site, the commands and the court's report.
+//!
+//! Everything here is plain text, which the caller must escape. Nothing is decided here: each sentence restates a
+//! [`RuleCalculation`].
+
+mod lists;
+mod seats;
+
+pub use seats::{Chamber, ListSeats, national_seats};
+
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::tally::counting::{
+    Area, Fraction, ReferendumResult, Rule, RuleCalculation, Status, Threshold, ThresholdTest,
+};
+use tamga_ledger::tally::{BaseKind, CertainResult, ElectedCandidate, Outcome};
+use tamga_words::{Language, say};
+
+/// One step of a calculation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Step {
+    /// What is done, in whole sentences.
+    pub text: String,
+    /// The figures of each list or candidate.
+    pub table: Option<Table>,
+    /// The comparison that `text` describes, for drawing.
+    pub test: Option<ThresholdTest>,
+}
+
+impl Step {
+    const fn new(text: String) -> Self {
+        Self { text, table: None, test: None }
+    }
+
+    fn with_table(text: String, headings: &[&str], rows: Vec<Vec<String>>) -> Self {
+        let headings = headings.iter().map(|heading| (*heading).to_owned()).collect();
+        Self { text, table: (!rows.is_empty()).then_some(Table { headings, rows }), test: None }
+    }
+}
+
+/// A table whose first column holds names, and whose other columns hold formatted figures.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Table {
+    /// The heading of each column.
+    pub headings: Vec<String>,
+    /// The cells of each row.
+    pub rows: Vec<Vec<String>>,
+}
+
+/// Words one constituency's result.
+#[derive(Clone, Copy)]
+pub struct Wording<'a> {
+    /// The election's definition.
+    pub definition: &'a Definition,
+    /// The result to describe.
+    pub result: &'a CertainResult,
+    /// The reader's language.
+    pub language: Language,
+    /// Writes a candidate's or list's name as the surrounding page does.
+    pub write_name: &'a dyn Fn(&Candidate) -> String,
+}
+
+/// Returns [`Wording::headline`], with names as the definition has them.
+#[must_use]
+pub fn headline(definition: &Definition, result: &CertainResult, language: Language) -> Option<String> {
+    Wording { definition, result, language, write_name: &|one| plain_name(one, language) }.headline()
+}
+
+/// Returns [`Wording::steps`], with names as the definition has them.
+#[must_use]
+pub fn explain(definition: &Definition, result: &CertainResult, language: Language) -> Vec<Step> {
+    Wording { definition, result, language, write_name: &|one| plain_name(one, language) }.steps()
+}
+
+/// Returns [`Chamber::headline`] for all constituencies with lists, or `None` if none has a result yet.
+#[must_use]
+pub fn national_headline(definition: &Definition, results: &[CertainResult], language: Language) -> Option<String> {
+    Some(national_seats(definition, results)?.headline(language, &|one| plain_name(one, language)))
+}
+
+fn plain_name(candidate: &Candidate, language: Language) -> String {
+    language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned()
+}
+
+impl Wording<'_> {
+    /// States the outcome in one line, without a full stop. Returns `None` if the constituency has no counting rule.
+    #[must_use]
+    pub fn headline(&self) -> Option<String> {
+        let Self { language, result, .. } = *self;
+        let names = |named: &[ElectedCandidate]| self.names(named.iter().map(|one| one.position));
+        let line = match (result.outcome, result.calculation.as_ref()?) {
+            (Outcome::Allocated | Outcome::Undecided, RuleCalculation::ClosedLists(_)) => {
+                return Some(national_seats(self.definition, [result])?.headline(language, self.write_name));
+            }
+            (Outcome::Adopted, RuleCalculation::Referendum(vote)) if vote.is_choice => {
+                say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
+            }
+            (Outcome::Rejected, RuleCalculation::Referendum(vote)) => self.describe_rejection(vote),
+            (Outcome::Elected, _) if result.elected.is_empty() => say!(language, "Nobody is elected"),
+            (Outcome::Elected, _) => say!(language, "Elected: {names}", names = names(&result.elected)),
+            (Outcome::SecondRound, _) => say!(language, "Second round: {names}", names = names(&result.advancing)),
+            (Outcome::Voting, _) => say!(language, "No outcome can be named until voting has ended"),
+            (outcome, _) => tamga_words::results::outcome(outcome.slug(), language).to_owned(),
+        };
+        Some(if result.doubts.is_empty() { line } else { mark_doubtful(&line, language) })
+    }
+
+    fn describe_rejection(&self, vote: &ReferendumResult) -> String {
+        let language = self.language;
+        if vote.turnout.is_some_and(|test| test.status == Status::Missed) {
+            say!(language, "Not adopted: turnout is too low")
+        } else if vote.lead == Status::Met {
+            say!(language, "Not adopted: \"{name}\" leads, but has too few votes", name = self.name(vote.option))
+        } else {
+            say!(language, "Not adopted")
+        }
+    }
+
+    /// Explains the calculation step by step. There are no steps without a counting rule, or if the counts decide
+    /// nothing because the polls are open or the vote is void.
+    #[must_use]
+    pub fn steps(&self) -> Vec<Step> {
+        let language = self.language;
+        let is_void = matches!(
+            self.result.outcome,
+            Outcome::Voting
+                | Outcome::Annulled
+                | Outcome::NoVote
+                | Outcome::FailedAgainstAll
+                | Outcome::FailedCancelled
+        );
+        let Some(calculation) = self.result.calculation.as_ref().filter(|_| !is_void) else { return Vec::new() };
+        let mut steps = match calculation {
+            RuleCalculation::ClosedLists(allocation) => return self.explain_lists(allocation),
+            RuleCalculation::Referendum(vote) => self.explain_referendum(vote),
+            RuleCalculation::Plurality => self.explain_plurality(0, &[]),
+            RuleCalculation::ReservedSeats { reserved, promoted } => self.explain_plurality(*reserved, promoted),
+            RuleCalculation::Majority { test } => {
+                let share = self.requirement(test.threshold);
+                vec![self.compare(&say!(language, "The leading candidate needs {share}.", share), test)]
+            }
+            RuleCalculation::TotalsOnly => {
+                vec![Step::new(say!(
+                    language,
+                    "The votes are added up. The outcome is determined outside this ledger."
+                ))]
+            }
+            _ => vec![self.explain_unknown_rule()],
+        };
+        if !self.result.elected.is_empty() {
+            let row = |one: &ElectedCandidate| vec![self.name(one.position), self.number(one.votes)];
+            steps.push(Step::with_table(
+                say!(language, "These candidates are elected."),
+                &[language.say("Candidate"), language.say("Votes")],
+                self.result.elected.iter().map(row).collect(),
+            ));
+        }
+        if !self.result.contenders.is_empty() {
+            let names = self.names(self.result.contenders.iter().copied());
+            steps.push(Step::new(match self.result.outcome {
+                Outcome::Tied => say!(language, "Lots must be drawn between: {names}.", names),
+                _ => say!(language, "Still in the running: {names}.", names),
+            }));
+        }
+        steps
+    }
+
+    fn explain_plurality(&self, reserved: u32, promoted: &[u32]) -> Vec<Step> {
+        let language = self.language;
+        let seats = self.definition.constituency(self.result.constituency).map_or(0, |one| one.seats);
+        let mut texts = vec![say!(language, "Seats: {seats}. They go to the candidates with the most votes.", seats)];
+        if reserved > 0 {
+            texts.push(say!(
+                language,
+                "Seats reserved for women: {reserved}. They go to the women with the most votes, and any other seats \
+                 are open to everyone.",
+                reserved
+            ));
+        }
+        if !promoted.is_empty() {
+            let names = self.names(promoted.iter().copied());
+            texts.push(say!(language, "Elected to a reserved seat ahead of a man with more votes: {names}.", names));
+        }
+        texts.into_iter().map(Step::new).collect()
+    }
+
+    fn explain_referendum(&self, vote: &ReferendumResult) -> Vec<Step> {
+        let language = self.language;
+        let name = self.name(vote.option);
+        let mut steps = Vec::new();
+        if let Some(test) = &vote.turnout {
+            let share = self.requirement(test.threshold);
+            steps.push(self.compare(&say!(language, "Turnout must be {share}.", share), test));
+        }
+        let lead = say!(
+            language,
+            "\"{name}\" needs more votes than any other option. It has {votes}, against {rival}.",
+            name,
+            votes = self.number(vote.majority.votes),
+            rival = self.number(vote.rival_votes)
+        );
+        steps.push(Step::new(format!("{lead} {}", self.status(vote.lead))));
+        let share = self.requirement(vote.majority.threshold);
+        steps.push(self.compare(&say!(language, "\"{name}\" needs {share}.", name, share), &vote.majority));
+        steps
+    }
+
+    fn explain_unknown_rule(&self) -> Step {
+        let language = self.language;
+        let advice =
+            language.say("The totals do not depend on the counting rule. A newer release may be able to apply it.");
+        Step::new(match Rule::from_definition(self.definition, self.result.constituency) {
+            Some(Err(error)) => format!("{advice} ({})", language.translate_error(&error)),
+            _ => advice.to_owned(),
+        })
+    }
+
+    fn compare(&self, requirement: &str, test: &ThresholdTest) -> Step {
+        let figures = say!(
+            self.language,
+            "Needed: {needed} of {base}. Counted: {votes} ({distance}).",
+            needed = self.number(test.needed),
+            base = self.number(test.base),
+            votes = self.number(test.votes),
+            distance = self.distance(test)
+        );
+        Step { test: Some(*test), ..Step::new(format!("{requirement} {figures} {}", self.status(test.status))) }
+    }
+
+    const fn status(&self, status: Status) -> &'static str {
+        match status {
+            Status::Met => self.language.say("This condition is met."),
+            Status::Missed => self.language.say("This condition is not met."),
+            Status::Open => self.language.say("This condition is not decided yet."),
+        }
+    }
+
+    /// Words a threshold, such as "at least 0.7 % of the valid votes".
+    fn requirement(&self, threshold: Threshold) -> String {
+        let language = self.language;
+        let Fraction { numerator, denominator, .. } = threshold.share;
+        let share = match (0..=4).find(|places| denominator == 100 * 10_u32.pow(*places)) {
+            Some(places) => format!("{}\u{a0}%", self.decimal(100 * u64::from(numerator), denominator.into(), places)),
+            None => format!("{numerator}/{denominator}"),
+        };
+        let share = match threshold.base {
+            BaseKind::ValidBallots => say!(language, "{share} of the valid votes", share),
+            BaseKind::Roll => say!(language, "{share} of the electorate", share),
+            _ => say!(language, "{share} of all ballots", share),
+        };
+        if threshold.must_exceed {
+            say!(language, "more than {share}", share)
+        } else {
+            say!(language, "at least {share}", share)
+        }
+    }
+
+    fn distance(&self, test: &ThresholdTest) -> String {
+        let sign = if test.distance() < 0 { '−' } else { '+' };
+        format!("{sign}{}", self.number(test.votes.abs_diff(test.needed)))
+    }
+
+    /// Formats a quotient, cut off after `places` decimals. Rounding up could suggest a quota that was not reached.
+    fn decimal(&self, dividend: u64, divisor: u64, places: u32) -> String {
+        let divisor = divisor.max(1);
+        let whole = self.number(dividend / divisor);
+        if places == 0 {
+            return whole;
+        }
+        let decimals = u128::from(dividend % divisor) * 10_u128.pow(places) / u128::from(divisor);
+        format!("{whole}{}{decimals:0width$}", self.language.select(",", ",", "."), width = places as usize)
+    }
+
+    fn number(&self, number: u64) -> String {
+        crate::number(number, self.language)
+    }
+
+    fn name(&self, position: u32) -> String {
+        let constituency = self.definition.constituency(self.result.constituency);
+        let candidate = constituency.and_then(|known| known.candidates.iter().find(|one| one.position == position));
+        candidate.map_or_else(|| "–".to_owned(), self.write_name)
+    }
+
+    fn names(&self, positions: impl Iterator<Item = u32>) -> String {
+        positions.map(|position| self.name(position)).collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// A headline is shared without the warnings below it, so it carries its own.
+fn mark_doubtful(outcome: &str, language: Language) -> String {
+    say!(language, "{outcome} (some figures are in doubt)", outcome)
+}
+
+/// The columns that counting rules add to the export of candidates.
+pub const EXPORT_COLUMNS: [&str; 5] =
+    ["seats", "provisional_seats", "above_threshold", "above_national_threshold", "above_regional_threshold"];
+
+/// Returns the headings of [`EXPORT_COLUMNS`] for people.
+#[must_use]
+pub const fn export_headings(language: Language) -> [&'static str; 5] {
+    [
+        language.say("Seats"),
+        language.say("Provisional seats"),
+        language.say("Votes above the threshold"),
+        language.say("Votes above the national threshold"),
+        language.say("Votes above the regional threshold"),
+    ]
+}
+
+/// Returns the values of [`EXPORT_COLUMNS`] for one ballot position. A referendum's threshold is its majority.
+#[must_use]
+pub fn export_cells(result: &CertainResult, position: u32) -> [Option<i64>; 5] {
+    let distance = |test: &ThresholdTest| i64::try_from(test.distance()).ok();
+    if let Some(RuleCalculation::Referendum(vote)) = &result.calculation {
+        return [None, None, distance(&vote.majority).filter(|_| vote.option == position), None, None];
+    }
+    let Some(allocation) = result.allocation() else { return [None; 5] };
+    let Some(list) = allocation.lists.iter().find(|list| list.position == position) else { return [None; 5] };
+    let seats = |is_final: bool| (allocation.is_final == is_final).then_some(i64::from(list.seats));
+    let above = |area: Area| distance(&list.thresholds.iter().find(|one| one.area == area)?.test);
+    [seats(true), seats(false), above(Area::Constituency), above(Area::Nation), above(Area::Region)]
+}

@@ -1,0 +1,125 @@
+//! Adds up the seats of each list over constituencies.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::tally::CertainResult;
+use tamga_ledger::tally::counting::{RuleCalculation, list_key};
+use tamga_words::{Language, say};
+
+use super::{Step, mark_doubtful, plain_name};
+use crate::number;
+
+/// The seats of lists in one or more constituencies.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Chamber<'a> {
+    /// The number of seats, including vacant ones and those of annulled constituencies.
+    pub seats: u32,
+    /// Whether no seat depends on an uncounted ballot or a lot.
+    pub is_final: bool,
+    /// Whether any of the results has doubts.
+    pub has_doubts: bool,
+    /// The lists, in descending order of seats and then of votes.
+    pub lists: Vec<ListSeats<'a>>,
+}
+
+/// One list's part of a [`Chamber`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct ListSeats<'a> {
+    /// The list, as it appears on its first ballot.
+    pub list: &'a Candidate,
+    /// Its votes, wherever it is in the running.
+    pub votes: u64,
+    /// Its seats, whether final or provisional.
+    pub seats: u32,
+}
+
+/// Adds up the seats of lists with the same name. Returns `None` if none of `results` allocates seats to lists.
+#[must_use]
+pub fn national_seats<'a, 'r>(
+    definition: &'a Definition,
+    results: impl IntoIterator<Item = &'r CertainResult>,
+) -> Option<Chamber<'a>> {
+    let mut chamber = Chamber { seats: 0, is_final: true, has_doubts: false, lists: Vec::new() };
+    let mut sums = BTreeMap::new();
+    for result in results {
+        let Some(RuleCalculation::ClosedLists(stated)) = &result.calculation else { continue };
+        chamber.seats = chamber.seats.saturating_add(stated.seats);
+        chamber.is_final &= result.is_decided();
+        chamber.has_doubts |= !result.doubts.is_empty();
+        let Some(allocation) = result.allocation() else { continue };
+        let ballot = &definition.constituency(result.constituency)?.candidates;
+        let mut namesakes = BTreeMap::new();
+        for (list, won) in ballot.iter().zip(&allocation.lists).filter(|(_, won)| !won.is_excluded) {
+            // Two lists on one ballot stay apart, even if both are called "Independent".
+            let namesake = *namesakes.entry(list_key(list)).and_modify(|seen| *seen += 1).or_insert(0_u32);
+            let sum = sums.entry((list_key(list), namesake)).or_insert(ListSeats { list, votes: 0, seats: 0 });
+            sum.votes = sum.votes.saturating_add(won.votes);
+            sum.seats = sum.seats.saturating_add(won.seats);
+        }
+    }
+    chamber.lists.extend(sums.into_values());
+    chamber.lists.sort_by_key(|one| (Reverse((one.seats, one.votes)), one.list.position));
+    (!chamber.lists.is_empty()).then_some(chamber)
+}
+
+impl<'a> Chamber<'a> {
+    /// Iterates over the lists that have a seat.
+    pub fn seated(&self) -> impl Iterator<Item = &ListSeats<'a>> {
+        self.lists.iter().filter(|one| one.seats > 0)
+    }
+
+    /// Returns the number of seats that no list has.
+    #[must_use]
+    pub fn unfilled(&self) -> u32 {
+        self.lists.iter().map(|one| one.seats).fold(self.seats, u32::saturating_sub)
+    }
+
+    /// Says in one line which list has the most seats.
+    #[must_use]
+    pub fn headline(&self, language: Language, write_name: &dyn Fn(&Candidate) -> String) -> String {
+        let all = self.seats;
+        let seats = self.lists.first().map_or(0, |first| first.seats);
+        let largest: Vec<_> = self.seated().filter(|one| one.seats == seats).map(|one| write_name(one.list)).collect();
+        let outcome = match &largest[..] {
+            [] => say!(language, "No list has a seat"),
+            [name] => say!(language, "{name} has the most seats: {seats} of {all}", name, seats, all),
+            _ => say!(
+                language,
+                "Level on seats, with {seats} of {all} each: {names}",
+                seats,
+                all,
+                names = largest.join(", ")
+            ),
+        };
+        match self.is_final {
+            false => say!(language, "{outcome} (provisional)", outcome),
+            true if self.has_doubts => mark_doubtful(&outcome, language),
+            true => outcome,
+        }
+    }
+
+    /// Lists the seats for a report, with names as the definition has them.
+    #[must_use]
+    pub fn summary(&self, language: Language) -> Step {
+        self.tabulate(language, &|one| plain_name(one, language))
+    }
+
+    pub(super) fn tabulate(&self, language: Language, write_name: &dyn Fn(&Candidate) -> String) -> Step {
+        let row = |one: &ListSeats<'_>| vec![write_name(one.list), number(one.votes, language), one.seats.to_string()];
+        let headings = [language.say_as("ballot", "List"), language.say("Votes"), language.say("Seats")];
+        Step::with_table(self.describe_state(language), &headings, self.seated().map(row).collect())
+    }
+
+    /// Says whether the seats can still change, and how many are filled.
+    #[must_use]
+    pub fn describe_state(&self, language: Language) -> String {
+        if !self.is_final {
+            return say!(language, "These seats are provisional until every ballot is counted and any tie is decided.");
+        }
+        say!(language, "Seats allocated: {seats} of {all}.", seats = self.seats - self.unfilled(), all = self.seats)
+    }
+}
