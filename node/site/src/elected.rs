@@ -116,13 +116,18 @@ fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
         ("men", scene.say("Men"), decided.saturating_sub(women)),
         ("unfilled", unfilled, seats.saturating_sub(decided)),
     ];
+    draw_seats(scene, &groups, decided, seats)
+}
+
+/// Draws the semicircle and its legend. Each group is a style class, a label and a number of seats.
+pub(super) fn draw_seats(scene: &Scene, groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Markup {
     let (dots, diameter) = arrange_seats(if seats <= CHART_SEATS_MAX { seats } else { 0 });
     let mut dots = dots.into_iter();
     html! {
         @if dots.len() > 0 {
             // The legend has the same figures.
             svg.chamber viewBox="-230 -230 460 260" stroke-width=(diameter) aria-hidden="true" {
-                @for (class, _, count) in groups {
+                @for (class, _, count) in groups.iter().copied() {
                     // A line of length zero with round caps is the shortest way to write a dot.
                     @let path = dots.by_ref().take(count as usize).fold(String::new(), |mut path, (x, y)| {
                         let _ = write!(path, "M{x} {y}h0");
@@ -134,7 +139,7 @@ fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
             }
         }
         ul.legend {
-            @for (class, label, count) in groups {
+            @for (class, label, count) in groups.iter().copied() {
                 li { i class=(class) {} " " (label) ": " strong { (scene.lang.number(count.into())) } }
             }
         }

@@ -119,19 +119,7 @@ impl Lang {
 
     /// Formats a number as `1 584 446`, or `1,584,446` in English.
     pub(super) fn number(self, number: u64) -> String {
-        let digits = number.to_string();
-        if digits.len() <= 3 {
-            return digits;
-        }
-        let gap = if self == Self::En { ',' } else { '\u{a0}' };
-        let mut text = String::with_capacity(2 * digits.len());
-        for (place, digit) in digits.chars().enumerate() {
-            if place > 0 && (digits.len() - place).is_multiple_of(3) {
-                text.push(gap);
-            }
-            text.push(digit);
-        }
-        text
+        tamga_labels::number(number, self.language())
     }
 
     /// Formats `to - from` with its sign.

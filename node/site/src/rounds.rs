@@ -11,7 +11,7 @@ use serde::Deserialize;
 use super::Scene;
 
 /// The number of candidate colours that the stylesheet defines.
-const COLOURS: u32 = 20;
+pub(super) const COLOURS: u32 = 20;
 
 /// The address of the other round's site, without a trailing slash.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]

@@ -1,0 +1,132 @@
+//! Draws the outcome and the calculation of a counting rule. The words come from [`tamga_labels::counting`].
+
+use maud::{Markup, html};
+use tamga_labels::counting::{Chamber, Step, Wording, national_seats};
+use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::tally::counting::{ThresholdTest, list_key};
+use tamga_ledger::tally::{CertainResult, WHOLE, share};
+use tamga_words::say;
+
+use super::Scene;
+use super::elected::draw_seats;
+use super::rounds::COLOURS;
+
+/// The number of rows that a step's table shows before the reader asks for the rest.
+const OPEN_ROWS: usize = 20;
+
+/// States the outcome of a constituency's counting rule in one line.
+pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> {
+    with_wording(scene, result, |wording| wording.headline())
+}
+
+fn with_wording<T>(scene: &Scene, result: &CertainResult, write: impl FnOnce(Wording<'_>) -> T) -> T {
+    let write_name = |one: &Candidate| scene.lang.candidate(one).into_owned();
+    write(Wording { definition: &scene.definition, result, language: scene.lang.language(), write_name: &write_name })
+}
+
+/// Renders a constituency's outcome, its chart of seats if it has lists, and each step of the calculation.
+pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
+    let Some(headline) = headline(scene, result) else { return html! {} };
+    let steps = with_wording(scene, result, |wording| wording.steps());
+    let id = format!("calculation-{}", constituency.number);
+    html! {
+        section.panel.calculation aria-labelledby=(id) {
+            h2 id=(id) { (scene.say("How the outcome is calculated")) }
+            p.note { strong { (headline) } }
+            @if let Some(chamber) = national_seats(&scene.definition, [result]) { (chart(scene, &chamber)) }
+            @if !steps.is_empty() { ol { @for step in &steps { li { (render_step(scene, step)) } } } }
+        }
+    }
+}
+
+/// Renders the seats of each list over all constituencies, or nothing if no seats go to lists.
+pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a CertainResult>) -> Markup {
+    let Some(chamber) = national_seats(&scene.definition, results) else { return html! {} };
+    html! {
+        section.panel.calculation aria-labelledby="list-seats" {
+            h2 #list-seats { (if chamber.is_final { scene.say("Seats") } else { scene.say("Provisional seats") }) }
+            (chart(scene, &chamber))
+            p.aside { (chamber.describe_state(scene.lang.language())) }
+        }
+    }
+}
+
+fn chart(scene: &Scene, chamber: &Chamber<'_>) -> Markup {
+    let seated: Vec<_> = chamber.seated().collect();
+    let colours = choose_colours(scene, seated.iter().map(|one| one.list));
+    let classes: Vec<_> = colours.iter().map(|colour| format!("list k{colour}")).collect();
+    let names: Vec<_> = seated.iter().map(|one| scene.lang.candidate(one.list)).collect();
+    let groups = classes.iter().zip(&names).zip(&seated);
+    let mut groups: Vec<(&str, &str, u32)> =
+        groups.map(|((class, name), one)| (&**class, &**name, one.seats)).collect();
+    let unfilled = chamber.unfilled();
+    if unfilled > 0 {
+        let label = if chamber.is_final { scene.say("Not filled") } else { scene.say("Not decided yet") };
+        groups.push(("unfilled", label, unfilled));
+    }
+    draw_seats(scene, &groups, chamber.seats - unfilled, chamber.seats)
+}
+
+/// Gives each list the colour of its position on the first ballot, so that it is the same on every page. A list whose
+/// colour a larger one has taken gets the next free colour.
+fn choose_colours<'a>(scene: &Scene, lists: impl Iterator<Item = &'a Candidate>) -> Vec<u32> {
+    let first_ballot = scene.definition.constituency(1).map_or(&[][..], |first| &first.candidates);
+    let mut colours = Vec::new();
+    for list in lists {
+        let key = list_key(list);
+        let own = first_ballot.iter().find(|one| list_key(one) == key).unwrap_or(list).position.saturating_sub(1);
+        let free = (own..own + COLOURS).map(|colour| colour % COLOURS).find(|colour| !colours.contains(colour));
+        colours.push(free.unwrap_or(own % COLOURS));
+    }
+    colours
+}
+
+fn render_step(scene: &Scene, step: &Step) -> Markup {
+    html! {
+        p { (step.text) }
+        @if let Some(test) = &step.test { (gauge(test)) }
+        @if let Some(figures) = &step.table {
+            @let (open, rest) = figures.rows.split_at(figures.rows.len().min(OPEN_ROWS));
+            (table(scene, &figures.headings, open))
+            @if !rest.is_empty() {
+                details {
+                    summary { (say!(scene, "More rows: {rows}", rows = rest.len())) }
+                    (table(scene, &figures.headings, rest))
+                }
+            }
+        }
+    }
+}
+
+/// Draws votes as a share of their base, with a line at the threshold. The step's text has the same figures.
+fn gauge(test: &ThresholdTest) -> Markup {
+    let (Ok(votes), Ok(needed)) = (share(test.votes, test.base), share(test.needed, test.base)) else {
+        return html! {};
+    };
+    html! {
+        svg.share viewBox=(format!("0 0 {WHOLE} 100")) preserveAspectRatio="none" aria-hidden="true" {
+            rect width=(votes) height="100" {}
+            line.half x1=(needed) x2=(needed) y1="-40" y2="140" {}
+        }
+    }
+}
+
+fn table(scene: &Scene, headings: &[String], rows: &[Vec<String>]) -> Markup {
+    html! {
+        table {
+            caption.unseen { (headings.join(", ")) }
+            thead {
+                tr {
+                    @for (column, heading) in headings.iter().enumerate() {
+                        th.n[column > 0] scope="col" { (scene.hyphenate(heading)) }
+                    }
+                }
+            }
+            tbody {
+                @for (name, figures) in rows.iter().filter_map(|row| row.split_first()) {
+                    tr { th scope="row" { (name) } @for figure in figures { td.n { (figure) } } }
+                }
+            }
+        }
+    }
+}
