@@ -7,6 +7,7 @@ pub use wording::TextOptions;
 
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{
     BallotBatch, Basis, Body, CHECKS, CaseState, Cell, ClosureReason, Counters, Countersign, CountersignFinding,
     Custody, CustodyEvent, EquipmentKind, HolderClass, IdentificationVoid, KeyRegistration, Kind, LineValue, Phase,
@@ -247,12 +248,7 @@ fn opening(body: &TotalOpening, scope: Scope, wording: TextOptions) -> String {
 #[doc(hidden)]
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
-    let local = tamga_platform::calendar::BishkekTime::new(ms);
-    if local.is_in_range() {
-        format!("{} {} (UTC+6)", local.date(), local.hour_minute())
-    } else {
-        local.date().to_owned()
-    }
+    tamga_labels::zone::Zone::default().format_time(ms)
 }
 
 fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
@@ -409,4 +405,12 @@ pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -
         Some(RotationReason::Compromised) => language.say("a key may be compromised"),
         None => language.say("for an unknown reason"),
     }
+}
+
+/// Names a place as this election's readers know it: a station by its code, if it has one.
+#[doc(hidden)]
+#[must_use]
+pub fn name_place(definition: &Definition, scope: Scope, language: Language) -> String {
+    tamga_labels::places::coded_place(definition, scope, language)
+        .unwrap_or_else(|| TextOptions::for_election(definition, language).describe_place(scope))
 }

@@ -4,8 +4,13 @@
 //! compile until it has a label. Only Tamga's own crates use this one: it is not part of the API.
 #![doc(hidden)]
 
+pub mod ballot;
+pub mod causes;
 pub mod counting;
 pub mod parallel;
+pub mod places;
+pub mod publication;
+pub mod zone;
 
 use tamga_ledger::kinds::{
     CaseState, ClosureReason, Constituency, CountersignFinding, CustodyEvent, EquipmentKind, HolderClass, Issuer,

@@ -47,6 +47,8 @@ pub fn reason(slug: &str, language: Language) -> &str {
         "line-unconfirmed" => language.say("The number of voters in the protocol differs from the ledger's"),
         "counts-hidden" => language.say("The protocol hides counts that it should show"),
         "unusual-signers" => language.say("The protocol was not signed by the members who were first registered"),
+        "above-ceiling" => language.say("The number of admitted voters is above the ceiling"),
+        "remote-total-missing" => language.say("Waiting for the total of remote votes"),
         "copies-differ" => language.say("The organisations' copies disagree"),
         "too-few-ballots" => language.say("Too few ballots for their counts to be shown"),
         "remote-ballots" => language.say("Ballots cast at other stations are in no copy"),
@@ -79,6 +81,7 @@ pub fn remedy(slug: &str, language: Language) -> &str {
         "confirmation" => {
             language.say("The unit corrects its protocol, or two organisations check the paper and confirm it.")
         }
+        "remote-total" => language.say("The commission publishes the total of remote votes."),
         "copy" => language.say("An organisation files its copy, or corrects it."),
         "official-result" => language.say("Only the official result can include these ballots."),
         other => other,

@@ -6,6 +6,7 @@ mod remote;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tamga_ledger::codec::{self, CodecError};
+use tamga_ledger::definition::{BallotNumbers, CountingRule, Presentation, ProtocolsOnly, StationLabel};
 use tamga_ledger::definition::{LegalChoices, StationLimits, Territory, part_digest};
 use tamga_ledger::kinds::{
     ActEffect, AmendmentBasis, BallotBatch, Basis, Body, CHECKS, Case, CaseState, Cell, ClosureReason, Constituency,
@@ -267,6 +268,11 @@ fn definition_part(part: &DefinitionPart, body: &[u8]) -> Value {
         9 => ("carried-keys", Value::Null),
         10 => ("station-limits", value(codec::decode::<Vec<StationLimits>>(content, RECORD_BYTES_MAX))),
         11 => ("parallel-count", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| parallel_count(&one)))),
+        12 => ("protocols-only", value(codec::decode::<ProtocolsOnly>(content, RECORD_BYTES_MAX))),
+        13 => ("station-labels", value(codec::decode::<Vec<StationLabel>>(content, RECORD_BYTES_MAX))),
+        14 => ("ballot-numbers", value(codec::decode::<Vec<BallotNumbers>>(content, RECORD_BYTES_MAX))),
+        15 => ("presentation", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| presentation(&one)))),
+        16 => ("counting-rules", value(codec::decode::<Vec<CountingRule>>(content, RECORD_BYTES_MAX))),
         _ => ("unknown", Value::Null),
     };
     json!({ "part_kind": name, "number": part.number, "digest": part_digest(body), "content": content })
@@ -381,6 +387,15 @@ fn parallel_count(settings: &ParallelCount) -> Value {
         "remote_ballots_max": settings.remote_ballots_max,
         "sample_size": settings.sample_size,
         "sample_commitment": settings.sample_commitment.0,
+    })
+}
+
+fn presentation(part: &Presentation) -> Value {
+    json!({
+        "utc_offset_minutes": part.utc_offset_minutes(),
+        "has_sex": part.has_sex,
+        "has_against_all": part.has_against_all,
+        "links": part.links,
     })
 }
 

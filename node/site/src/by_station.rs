@@ -84,8 +84,7 @@ fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'s
         None if is_unused() => Ok(&[]),
         None => Err(scene.say("not counted yet")),
         Some(hand) if hand.blocked => Err(scene.say("the hand count is not included in the totals")),
-        // Before version 4, the old protocol stays in the result until the recount replaces it.
-        Some(_) if scene.has_rules_4() && results.awaiting_recount.binary_search(&unit.unit).is_ok() => {
+        Some(_) if scene.excludes_recounts() && results.awaiting_recount.binary_search(&unit.unit).is_ok() => {
             Err(scene.say("being recounted"))
         }
         Some(hand) if hand.counts.is_empty() => Err(super::unit_notes::needlessly_hidden(scene, unit.unit)
@@ -145,10 +144,14 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         (stations)
         p.aside {
-            (scene.say(
-                "“All other ballots” covers the remaining candidates, votes against all and invalid ballots. Each \
-                 candidate's page lists their votes at every station."
-            ))
+            @if scene.has_roll() {
+                (scene.say(
+                    "“All other ballots” covers the remaining candidates, votes against all and invalid ballots. Each \
+                     candidate's page lists their votes at every station."
+                ))
+            } @else {
+                (scene.say("“All other ballots” covers invalid ballots and the choices without a column."))
+            }
         }
         (tables::links(&scene, "stations"))
     };
@@ -213,7 +216,7 @@ fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>)
 
 fn station_label(scene: &Scene, row: &StationCount<'_>) -> Markup {
     html! {
-        a href=(scene.link(&format!("stations/{}", row.station.number))) { (scene.lang.station(row.station)) }
+        a href=(scene.link(&format!("stations/{}", row.station.number))) { (scene.station_name(row.station)) }
         @if let Some(reason) = row.omission {
             " " small { @if !row.counts.is_empty() { (scene.say("In part")) ": " } (reason) }
         }

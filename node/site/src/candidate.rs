@@ -33,7 +33,7 @@ pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Markup {
         ol.ballot {
             @for candidate in &constituency.candidates {
                 li class=[scene.is_single_office().then(|| colour_class(scene, candidate.position))] {
-                    span.position { (candidate.position) } " "
+                    span.position { (scene.definition.ballot_number(constituency.number, candidate.position)) } " "
                     span {
                         (link(scene, constituency, candidate.position))
                         @if struck.contains(&candidate.position) { " " small { (constituency::struck_out(scene)) } }
@@ -57,10 +57,11 @@ pub(super) fn page(scene: Scene) -> Response {
     let Some(query) = StationQuery::parse(&scene, &own_path, &table) else { return not_found(&scene) };
     let Some(stations) = by_station::section(&scene, &table, &query) else { return not_found(&scene) };
     let main = html! {
-        p.crumbs { (race::link(&scene, &race)) " · " (scene.say("Ballot position")) " " (candidate.position) }
+        @let number = scene.definition.ballot_number(race.constituency.number, candidate.position);
+        p.crumbs { (race::link(&scene, &race)) " · " (scene.say("Ballot position")) " " (number) }
         @if race.outlook == Outlook::Nothing {
             p.note { (race::heading(&scene, &race)) }
-            h2 { (scene.say("Candidates")) }
+            h2 { (scene.choices_heading()) }
             (ballot(&scene, race.constituency))
         } @else {
             (result(&scene, &race, candidate))
@@ -85,6 +86,7 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
     }
     let language = scene.lang.language();
     match (race.outlook, race.is_elected(position)) {
+        (Outlook::ByRule, _) => race::rule_headline(scene, race).map(|outcome| ("", outcome)),
         (Outlook::Annulled, _) => Some(("flag", race::heading(scene, race).to_owned())),
         (_, Some(true)) => Some(("sure", format!("✓ {}", race::elected_label_for(scene, race, position)))),
         (Outlook::SecondRound, _) if race.is_first(position) => {

@@ -1,10 +1,11 @@
 //! Renders a certain result: the outcome, the ballots that cannot be counted, and what would resolve them.
 //!
-//! The sentences are shared with the command line (`tamga_words::results`).
+//! The sentences are shared with the command line (`tamga_labels::causes`).
 
 use maud::{Markup, html};
+use tamga_labels::causes as sentences;
 use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy, UnitBallots};
-use tamga_words::{results as sentences, say};
+use tamga_words::say;
 
 use super::Scene;
 use super::race::{self, Race};
@@ -21,7 +22,7 @@ fn only_needs_confirmation(result: &CertainResult) -> bool {
     !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
 }
 
-/// Returns the warning for an outcome that this ledger's rules name, although rules version 5 would not.
+/// Returns the warning for an outcome that depends on figures which the ledger cannot corroborate.
 pub(super) const fn doubt_warning(scene: &Scene) -> &'static str {
     scene.say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate")
 }
@@ -75,7 +76,7 @@ pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'stati
     if matches!(result.outcome, Outcome::Elected | Outcome::SecondRound) && names_nobody {
         return scene.say("Nobody is elected: no candidate who can win has any votes");
     }
-    sentences::outcome(result.outcome.slug(), scene.lang.language())
+    sentences::outcome(&scene.definition, result.outcome, scene.lang.language())
 }
 
 /// Returns a label with the maximum number of uncounted ballots, unless the figures only need a confirmation.
@@ -178,7 +179,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
             result.bound.causes.iter().filter(|cause| cause.effect == Effect::Missing && cause.reason == reason);
         causes.map(|cause| cause.ballots).sum()
     };
-    let secret = hidden(Reason::NotReleasable);
+    let secret = hidden(Reason::NotReleasable) + hidden(Reason::TooFewBallots);
     let waiting = hidden(Reason::NotReleased);
     let rows = [
         (scene.say("Ballots kept secret"), secret),
@@ -192,7 +193,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
                 div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
             }
         }
-        @if result.is_decided() {
+        @if result.is_decided() && result.outcome != Outcome::TotalsOnly {
             @if only_needs_confirmation(result) { p { (scene.say("Unconfirmed figures cannot change this outcome:")) } }
             @else { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
         }
@@ -210,13 +211,13 @@ fn causes(scene: &Scene, causes: &[Cause], with_remedies: bool, units_max: usize
             @for cause in causes {
                 li {
                     p {
-                        strong { (sentences::reason(cause.reason.slug(), language)) }
+                        strong { (sentences::reason(&scene.definition, cause.reason, language)) }
                         " (" (tamga_labels::uncertain_ballots(cause, language))
                         ": " (scene.lang.number(cause.ballots)) ")"
                     }
                     (units(scene, cause, units_max))
                     @if with_remedies {
-                        p { (scene.say("Remedy")) ": " (sentences::remedy(cause.remedy.slug(), language)) }
+                        p { (scene.say("Remedy")) ": " (sentences::remedy(&scene.definition, cause.remedy, language)) }
                         @if cause.remedy == Remedy::Release { p.aside { (super::totals::explain_hidden_ballots(scene)) } }
                     }
                 }
@@ -230,7 +231,11 @@ fn units(scene: &Scene, cause: &Cause, units_max: usize) -> Markup {
     let unnamed = cause.unit_count.saturating_sub(named as u64);
     html! {
         p.units {
-            (say!(scene, "Stations and mobile boxes ({count}):", count = scene.lang.number(cause.unit_count))) " "
+            @if scene.has_roll() {
+                (say!(scene, "Stations and mobile boxes ({count}):", count = scene.lang.number(cause.unit_count))) " "
+            } @else if cause.unit_count > 0 {
+                (scene.say("Stations")) " (" (scene.lang.number(cause.unit_count)) "): "
+            }
             @for (index, one) in cause.units.iter().take(named).enumerate() {
                 @if index > 0 { ", " }
                 (unit_link(scene, one))
@@ -244,7 +249,7 @@ fn unit_link(scene: &Scene, one: &UnitBallots) -> Markup {
     let unit = one.unit;
     html! {
         a href=(scene.link(&format!("stations/{}", unit.station))) {
-            "№\u{a0}" (unit.station) @if unit.is_mobile() { "/" (unit.unit) }
+            "№\u{a0}" (scene.definition.station_code(unit.station)) @if unit.is_mobile() { "/" (unit.unit) }
         }
         "\u{a0}(" (scene.lang.number(one.ballots)) ")"
     }

@@ -32,7 +32,7 @@ pub(super) fn page(scene: Scene) -> Response {
                     @for (moment, label) in moments.iter().zip(&labels).rev() {
                         // The id lets the selection survive a live update of the page.
                         option id=(format!("since-{}", moment.size)) value=(moment.size) selected[size == Some(moment.size)] {
-                            (scene.lang.time(moment.sequenced_ms)) (label)
+                            (scene.time(moment.sequenced_ms)) (label)
                         }
                     }
                 }
@@ -44,7 +44,7 @@ pub(super) fn page(scene: Scene) -> Response {
             None => p.note { (scene.t(words::NOT_KEPT_TEXT)) },
             Some(then) => {
                 @let changes = Changes::between(then, &scene.published, &scene.site.record_index.now());
-                @let time = scene.lang.clock_text(then.sequenced_ms);
+                @let time = scene.clock_text(then.sequenced_ms);
                 h2 { (say!(scene, "Since {time}", time)) }
                 (protocols(&scene, then))
                 section aria-labelledby="legal" {
@@ -114,7 +114,7 @@ fn past_result_links(scene: &Scene, moments: &[CheckpointInfo], labels: &[String
                 ul.plain {
                     @for (moment, label) in moments.iter().zip(labels).rev() {
                         li {
-                            a href=(scene.link(&format!("results?at={}", moment.size))) { (scene.lang.time(moment.sequenced_ms)) }
+                            a href=(scene.link(&format!("results?at={}", moment.size))) { (scene.time(moment.sequenced_ms)) }
                             (label) " · "
                             a href=(scene.link(&format!("changes?since={}", moment.size))) { (scene.say("what has changed")) }
                         }
@@ -163,7 +163,10 @@ fn reasons(
     let is = after.hand.coverage.n;
     let disputed = (before.map_or(0, |before| before.hand.remote_uncertain), after.hand.remote_uncertain);
     let has_total = !scene.has_rules_4() || !after.hand.remote_counts.is_empty();
-    let remote = has_total && after.hand.remote_opened && before.is_none_or(|before| !before.hand.remote_opened);
+    let remote = has_total
+        && scene.definition.has_remote_votes()
+        && after.hand.remote_opened
+        && before.is_none_or(|before| !before.hand.remote_opened);
     html! {
         @for act in acts {
             p.why.strong { (decisions::citation(scene, act)) ": " (decisions::effect(scene, &act.effect)) }

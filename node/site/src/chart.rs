@@ -96,7 +96,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
         svg.chart viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) role="img" aria-labelledby=(format!("{title} {text}")) {
             title id=(title) { (scene.t(words::TURNOUT_CHART)) }
             desc id=(text) {
-                (scene.t(words::SHARE_OF_ROLL)) ". "
+                (scene.t(scene.turnout_word())) ". "
                 @for point in points { (label(scene, point)) ": " (lang.share(point.total(), roll)) "; " }
             }
             @for line in [0, top / 2, top] {
@@ -135,7 +135,7 @@ fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup
             svg y="26" width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) { (drawing) }
             text.small x="8" y=(height + 42) { (name) }
             text.small x="8" y=(height + 56) {
-                (scene.t(words::UPDATED)) " " (scene.lang.clock_text(scene.published.sequenced_ms))
+                (scene.t(words::UPDATED)) " " (scene.quoted_time(scene.published.sequenced_ms))
                 @if let Some(note) = note { ". " (note) }
             }
         }
@@ -155,7 +155,7 @@ pub(super) fn picture(scene: Scene) -> Response {
             (WIDTH, HEIGHT),
             scene.t(words::TURNOUT_CHART),
             &drawing,
-            Some(scene.t(words::SHARE_OF_ROLL)),
+            Some(scene.t(scene.turnout_word())),
         ))
     } else {
         let races = race::all(&scene);
@@ -194,16 +194,14 @@ pub(super) fn picture(scene: Scene) -> Response {
 /// an embedded chart has no surrounding page to explain them.
 fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String> {
     let mut notes = Vec::new();
-    if race.outlook != Outlook::Ahead {
+    if let Some(outcome) = race::rule_headline(scene, race) {
+        notes.push(outcome);
+    } else if race.outlook != Outlook::Ahead {
         notes.push(format!("✓ {}", race::heading(scene, race)));
     }
     notes.extend((!race.doubts.is_empty()).then(|| certain::doubt_warning(scene).to_owned()));
     if !race.by_rule.is_empty() {
-        notes.push(format!(
-            "{}: {}",
-            race.names(scene, race.by_rule.iter().copied()),
-            scene.say("under the gender quota")
-        ));
+        notes.push(format!("{}: {}", race.names(scene, race.by_rule.iter().copied()), race::quota_label(scene, race)));
     }
     if let Some(result) = race.certain {
         notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, result).to_owned()));
@@ -277,9 +275,9 @@ fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {
                 thead {
                     tr {
                         th scope="col" { (scene.t(words::HOUR)) }
-                        th.n scope="col" { (scene.column(words::IDENTIFIED)) }
+                        th.n scope="col" { (scene.column(scene.voters_word())) }
                         th.n scope="col" { (scene.column(words::REMOTELY)) }
-                        th.n scope="col" { (scene.column(words::SHARE_OF_ROLL)) }
+                        th.n scope="col" { (scene.column(scene.turnout_word())) }
                     }
                 }
                 tbody {

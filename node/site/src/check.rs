@@ -9,6 +9,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::{Value, json};
 use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::tree::LeafIndex;
+use tamga_words::say;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
@@ -26,6 +27,21 @@ const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 /// from other elections, so it leaves out the constituency only for that id.
 pub(super) fn embed_script_messages(scene: &Scene) -> Markup {
     let mut messages = script_messages(scene.lang);
+    let zone = scene.zone();
+    if !zone.is_bishkek() {
+        let proven = say!(scene, "Proven: {what}, recorded on {time} ({zone}).", what = "{0}, {1}", time = "{2}", zone);
+        let accepted = scene.say("It is in the published ledger, and nobody has changed it since.");
+        let rejected = scene.say("It is in the published ledger, but was rejected and has no effect.");
+        messages["offsetMs"] = json!(zone.offset_ms());
+        messages["proves"] = json!(format!("{proven} {accepted}"));
+        messages["provesRefused"] = json!(format!("{proven} {rejected}"));
+    }
+    if tamga_labels::places::has_codes(&scene.definition) {
+        // A receipt proves only the station's number in records, which must not be taken for its code.
+        let place = json!(say!(scene, "the station in row {row} of the election's definition", row = "{0}"));
+        messages["atStation"] = place.clone();
+        messages["atUnit"] = place;
+    }
     if scene.is_single_office() {
         messages["singleOffice"] = json!(scene.site.core.trust().election_id().to_string());
     }
@@ -140,10 +156,10 @@ fn nodes(scene: &Scene) -> Markup {
 /// Serves `GET /{lang}/verify`, the verification page. A voter needs its one field; everything else is folded.
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
-        @if !scene.is_parallel() { (code_field(&scene)) (super::printed::render_link(&scene, None)) }
+        @if scene.has_roll() { (code_field(&scene)) (super::printed::render_link(&scene, None)) }
         (embed_script_messages(&scene))
         h2 { (scene.say("For observers, lawyers and experts")) }
-        (forms(scene.lang, false, !scene.is_parallel()))
+        (forms(scene.lang, false, scene.has_roll()))
         details.more {
             summary { (scene.say("Verify without this site")) }
             p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
@@ -255,9 +271,10 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                         p.rehearsal role="note" { (scene.say("Rehearsal. This is not a real election.")) }
                     }
                     (parallel::banner(&scene.site, lang))
+                    (super::publication::banner(&scene.site, lang))
                     h1 { (lang.phrase(words::VERIFY)) }
                     (embed_script_messages(&scene))
-                    (forms(lang, true, !scene.is_parallel()))
+                    (forms(lang, true, scene.has_roll()))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {
                     script id=(id) type="text/plain" { (PreEscaped(BASE64.encode(bytes))) }
@@ -289,6 +306,9 @@ pub(super) fn api(scene: Scene) -> Response {
     };
     let [results, candidates] = match scene.is_parallel() {
         true => [scene.say("Results and counting progress"), scene.say("Comparison with the official figures")],
+        false if !scene.definition.counting_rules().is_empty() => {
+            [results, scene.say("Votes and the calculation of the outcome")]
+        }
         false => [results, candidates],
     };
     let details = if scene.is_parallel() { "differences".to_owned() } else { format!("constituencies/{first}") };

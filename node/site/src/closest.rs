@@ -65,17 +65,21 @@ fn rank<'a>(scene: &Scene, races: &'a [Race<'a>]) -> Vec<(&'a Race<'a>, SeatLead
 
 /// Serves `GET /{lang}/closest`, which lists all constituencies, sorted by the winning margin for their last seat.
 pub(super) fn page(scene: Scene) -> Response {
-    if scene.is_single_office() {
+    if scene.is_single_office() || !scene.definition.counting_rules().is_empty() {
         return results::page(scene);
     }
     let races = race::all(&scene);
     let ranked = rank(&scene, &races);
     let main = html! {
-        p {
-            (scene.say(
-                "For each constituency, the smallest gap between a candidate who would have a seat on the current \
-                 count and the candidate next in line for it. Gaps take the gender quota into account."
-            ))
+        @if scene.definition.has_sex() {
+            p {
+                (scene.say(
+                    "For each constituency, the smallest gap between a candidate who would have a seat on the current \
+                     count and the candidate next in line for it. Gaps take the gender quota into account."
+                ))
+            }
+        } @else {
+            p { (scene.say("For each constituency, the gap between the last winner and the candidate next in line.")) }
         }
         @if overview::is_counting(&scene) { (overview::preliminary(&scene)) }
         @else { (overview::no_results_notice(&scene)) }

@@ -46,10 +46,10 @@ fn table(scene: &Scene) -> Markup {
             thead {
                 tr {
                     th scope="col" { (scene.t(words::CONSTITUENCY)) }
-                    th.n scope="col" { (scene.column(words::ON_ROLL)) }
-                    th.n scope="col" { (scene.column(words::IDENTIFIED)) }
-                    th.n scope="col" { (scene.column(words::SHARE_OF_ROLL)) }
-                    th.n scope="col" { (scene.column(words::MACHINE)) }
+                    th.n scope="col" { (scene.column(scene.electorate_word())) }
+                    th.n scope="col" { (scene.column(scene.voters_word())) }
+                    th.n scope="col" { (scene.column(scene.turnout_word())) }
+                    @if scene.has_machine_counts() { th.n scope="col" { (scene.column(words::MACHINE)) } }
                     th.n scope="col" { (scene.column(words::HAND)) }
                 }
             }
@@ -59,13 +59,15 @@ fn table(scene: &Scene) -> Markup {
                     tr {
                         th scope="row" {
                             a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
-                                (lang.constituency(constituency))
+                                (scene.constituency_name(constituency))
                             }
                         }
-                        td.n data-of=(scene.t(words::ON_ROLL)) { (lang.number(roll)) }
-                        td.n data-of=(scene.t(words::IDENTIFIED)) { (lang.number(came)) }
-                        td.n data-of=(scene.t(words::SHARE_OF_ROLL)) { (lang.share(came, roll)) }
-                        td.n data-of=(scene.t(words::MACHINE)) { (lang.coverage(row.machine.coverage)) }
+                        td.n data-of=(scene.t(scene.electorate_word())) { (lang.number(roll)) }
+                        td.n data-of=(scene.t(scene.voters_word())) { (lang.number(came)) }
+                        td.n data-of=(scene.t(scene.turnout_word())) { (lang.share(came, roll)) }
+                        @if scene.has_machine_counts() {
+                            td.n data-of=(scene.t(words::MACHINE)) { (lang.coverage(row.machine.coverage)) }
+                        }
                         td.n data-of=(scene.t(words::HAND)) { (lang.coverage(row.hand.coverage)) }
                     }
                 }
@@ -86,10 +88,12 @@ pub(super) fn page(scene: Scene) -> Response {
         return results::page(scene);
     }
     let race = race::from_path(&scene);
-    let title = scene.lang.constituency(constituency);
+    let title = scene.constituency_name(constituency);
     let about = race.as_ref().map(|race| race::summary_line(&scene, race)).unwrap_or_default();
     let main = html! {
-        p.crumbs { (scene.lang.title(&constituency.title)) " · " (scene.say("Seats")) ": " (constituency.seats) }
+        @if race.as_ref().is_none_or(|race| race.kind.has_seats()) {
+            p.crumbs { (scene.lang.title(&constituency.title)) " · " (scene.say("Seats")) ": " (constituency.seats) }
+        }
         div.columns {
             div { @if let Some(race) = &race { (votes(&scene, race)) } }
             div { (turnout::constituency_section(&scene, number)) (stations(&scene, number)) }
@@ -107,7 +111,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section.panel aria-labelledby="votes" {
             @if race.outlook == Outlook::Nothing {
-                h2 #votes { (scene.say("Candidates")) }
+                h2 #votes { (scene.choices_heading()) }
                 (candidate::ballot(scene, race.constituency))
                 p.why { (race::heading(scene, race)) }
             } @else {
@@ -124,12 +128,13 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 (ranking::for_race(scene, race))
                 p.actions { (by_station::link(scene, race.constituency.number, None)) }
                 (tables::links(scene, "candidates"))
-                (compare_counts(scene, race))
+                @if scene.has_machine_counts() { (compare_counts(scene, race)) }
             }
         }
+        (race::calculation(scene, race))
         (certain::uncounted_section(scene, race))
         (certain::advisory_section(scene, race))
-        @if race.certain.is_some() { p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } } }
+        @if race.certain.is_some() && scene.has_roll() { p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } } }
     }
 }
 
@@ -138,11 +143,14 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         details {
             summary {
-                @if scene.is_single_office() { (scene.say("Machine and hand counts compared, with margins")) }
+                @if race.calculation().is_some() {
+                    (scene.say("Machine and hand counts"))
+                } @else if scene.is_single_office() {
+                    (scene.say("Machine and hand counts compared, with margins")) }
                 @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
             }
             div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) { (counts(scene, race)) }
-            p.aside { (explain_counts(scene, race)) }
+            @if race.calculation().is_none() { p.aside { (explain_counts(scene, race)) } }
         }
     }
 }
@@ -152,7 +160,9 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if race.certain.is_some() {
             (ShareColumn::for_race(scene, race, true).describe_base(scene)) " "
-            (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
+            @if scene.has_roll() {
+                (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
+            }
         } @else if scene.definition.needs_majority() {
             (scene.say(
                 "Shares are of all ballots counted so far, including invalid ones. A candidate needs more than half \
@@ -244,7 +254,7 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
             caption { (scene.t(words::VOTES)) }
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::CANDIDATE)) }
+                    th scope="col" { (scene.choice_column()) }
                     th.n scope="col" { (scene.column(words::HAND)) }
                     th.n scope="col" { (scene.hyphenate(shares.heading(scene))) }
                     th.n scope="col" { (scene.column(words::MACHINE)) }
@@ -252,7 +262,7 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
                 }
             }
             tbody {
-                @for (place, (position, name)) in lang.count_labels(&constituency.candidates).enumerate() {
+                @for (place, (position, name)) in scene.count_rows(constituency) {
                     @let margin = margins.get(place);
                     @let is_elected = match race.certain {
                         Some(_) => position.and_then(|position| race.is_elected(position)) == Some(true),
@@ -260,7 +270,9 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
                     };
                     tr.elected[is_elected] {
                         th scope="row" {
-                            @if let Some(position) = position { (position) ". " }
+                            @if let Some(position) = position {
+                                (scene.definition.ballot_number(constituency.number, position)) ". "
+                            }
                             (name)
                             @if is_elected { " " strong { "(" (race::elected_label_for(scene, race, position.unwrap_or(0))) ")" } }
                             @if position.is_some_and(|position| row.standing.struck.contains(&position)) {

@@ -53,8 +53,7 @@ impl FigureRow {
 
 fn build_rows(scene: &Scene, station: u32, columns: &[FigureColumn<'_>]) -> Vec<FigureRow> {
     let constituency = scene.definition.constituency(scene.definition.shown_constituency(station));
-    let labels = scene.lang.count_labels(constituency.map_or(&[][..], |one| &one.candidates));
-    let votes = labels.enumerate().map(|(place, (_, label))| FigureRow {
+    let votes = constituency.into_iter().flat_map(|one| scene.count_rows(one)).map(|(place, (_, label))| FigureRow {
         label,
         figures: columns.iter().map(|column| column.counts.get(place).copied()).collect(),
     });

@@ -33,11 +33,13 @@ pub(super) fn page(scene: Scene) -> Response {
             (cases(&scene, decisions.cases.iter().rev().take(PAGE)))
             p.aside { a href="/api/v1/cases" { (scene.t(words::AS_JSON)) } }
         }
-        section aria-labelledby="tables" {
-            h2 #tables { (scene.t(words::ACTS_TABLES)) }
-            p.aside { (scene.say("Every figure in a table is compared with the current sum of the protocols that the table lists.")) }
-            (summaries(&scene, decisions.tables.iter()))
-            p.aside { a href="/api/v1/tables" { (scene.t(words::AS_JSON)) } }
+        @if scene.has_roll() {
+            section aria-labelledby="tables" {
+                h2 #tables { (scene.t(words::ACTS_TABLES)) }
+                p.aside { (scene.say("Every figure in a table is compared with the current sum of the protocols that the table lists.")) }
+                (summaries(&scene, decisions.tables.iter()))
+                p.aside { a href="/api/v1/tables" { (scene.t(words::AS_JSON)) } }
+            }
         }
         section aria-labelledby="seals" {
             h2 #seals { (scene.t(words::ACTS_SEALS)) }
@@ -192,7 +194,7 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
             td data-of=(scene.t(words::DECIDES)) {
                 (effect(scene, &act.effect))
                 @if let Some(other) = other { ": № " (other.number) ", " (record(scene, other.leaf)) }
-                @if let Some(until) = act.until_ms { " " (scene.say("until")) " " (scene.lang.time(until)) }
+                @if let Some(until) = act.until_ms { " " (scene.say("until")) " " (scene.time(until)) }
                 @if !act.positions.is_empty() { ": " (names(scene, act)) }
             }
             td data-of=(scene.t(words::ABOUT)) { (about(scene, act.about)) }
@@ -201,10 +203,10 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
                 @if act.final_act { ", " (scene.say("final")) }
                 // An act that was still pending at the Archive seal never takes effect.
                 @if act.effective_ms > act.recorded_ms && (act.in_force || !lists::is_sealed(scene, Stage::Archive)) {
-                    ", " (scene.say("effective from")) " " (scene.lang.time(act.effective_ms))
+                    ", " (scene.say("effective from")) " " (scene.time(act.effective_ms))
                 }
             }
-            td data-of=(scene.t(words::TIME)) { (scene.lang.time(act.recorded_ms)) }
+            td data-of=(scene.t(words::TIME)) { (scene.time(act.recorded_ms)) }
         }
     }
 }
@@ -215,7 +217,7 @@ fn names(scene: &Scene, act: &ActView) -> String {
     let name = |position: &u32| {
         let found = constituency.and_then(|one| one.candidates.iter().find(|one| one.position == *position));
         let name = found.map_or_else(|| "?".into(), |candidate| scene.lang.candidate(candidate));
-        format!("{position}. {name}")
+        format!("{}. {name}", scene.definition.ballot_number(act.about.constituency.unwrap_or(0), *position))
     };
     act.positions.iter().map(name).collect::<Vec<_>>().join(if act.effect == "succeed" { " → " } else { "; " })
 }
@@ -246,7 +248,7 @@ fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup
                                 (scene.t(case.state.map_or(words::KIND_OTHER, words::case_state)))
                             }
                             td.flag[late] data-of=(scene.t(words::DEADLINE)) {
-                                @if case.deadline_ms > 0 { (scene.lang.time(case.deadline_ms)) } @else { "–" }
+                                @if case.deadline_ms > 0 { (scene.time(case.deadline_ms)) } @else { "–" }
                             }
                             td data-of=(scene.t(words::NEWEST_STEP)) { (record(scene, case.last_leaf)) }
                         }
@@ -303,7 +305,7 @@ fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
             p.flag {
                 (scene.say("Stations left out")) ": "
                 @for unit in table.uncovered.iter().take(PAGE) {
-                    a href=(scene.link(&format!("stations/{}", unit.station))) { (unit.station) "/" (unit.unit) } " "
+                    (scene.unit_link(*unit)) " "
                 }
                 @if table.uncovered.len() > PAGE { "… (" (lang.number(table.uncovered.len() as u64)) ")" }
             }

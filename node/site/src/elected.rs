@@ -4,6 +4,7 @@ use std::f64::consts::PI;
 use std::fmt::Write as _;
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::Candidate;
 
 use super::frame::PageContent;
@@ -23,7 +24,7 @@ fn winners<'a>(race: &'a Race<'_>) -> impl Iterator<Item = &'a Candidate> {
 
 /// Serves `GET /{lang}/elected`, the list of candidates whose seats are decided.
 pub(super) fn page(scene: Scene) -> Response {
-    if scene.is_single_office() {
+    if scene.is_single_office() || scene.ballot_kind() != BallotKind::Candidates {
         return results::page(scene);
     }
     let races = race::all(&scene);
@@ -81,7 +82,7 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
                             th scope="row" {
                                 (candidate::link(scene, race.constituency, winner.position))
                                 @if race.by_rule.contains(&winner.position) {
-                                    " " small { (scene.say("under the gender quota")) }
+                                    " " small { (race::quota_label(scene, race)) }
                                 }
                             }
                             td.n { (scene.lang.number(race.votes(winner.position))) }
@@ -106,20 +107,21 @@ pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
 
 /// Renders a semicircle with a dot for each seat, and a legend with the numbers of women, men and unfilled seats.
 fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
-    let seats = races.iter().map(|race| race.constituency.seats).fold(0, u32::saturating_add);
+    let seats = race::total_seats(races);
     let decided: u32 = races.iter().map(Race::decided).sum();
     let women = races.iter().flat_map(winners).filter(|winner| winner.sex == 1).count() as u32;
     let is_final = races.iter().all(|race| race.has_all_winners() || race.outlook == Outlook::Annulled);
     let unfilled = if is_final { scene.say("Not filled") } else { scene.say("Not decided yet") };
-    let groups = [
-        ("women", scene.say("Women"), women),
-        ("men", scene.say("Men"), decided.saturating_sub(women)),
-        ("unfilled", unfilled, seats.saturating_sub(decided)),
-    ];
+    let mut groups = if scene.definition.has_sex() {
+        vec![("women", scene.say("Women"), women), ("men", scene.say("Men"), decided.saturating_sub(women))]
+    } else {
+        vec![("filled", scene.say("Seats decided"), decided)]
+    };
+    groups.push(("unfilled", unfilled, seats.saturating_sub(decided)));
     draw_seats(scene, &groups, decided, seats)
 }
 
-/// Draws the semicircle and its legend. Each group is a style class, a label and a number of seats.
+/// Renders a semicircle of seats and its legend. Each group has a CSS class, a label and a number of seats.
 pub(super) fn draw_seats(scene: &Scene, groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Markup {
     let (dots, diameter) = arrange_seats(if seats <= CHART_SEATS_MAX { seats } else { 0 });
     let mut dots = dots.into_iter();

@@ -37,12 +37,12 @@ pub(super) fn for_election(scene: &Scene) -> Markup {
         return until(scene, end_ms);
     }
     html! {
-        @if scene.published.sequenced_ms < end_ms {
+        @if scene.published.sequenced_ms < end_ms && !scene.definition.is_protocols_only() {
             p.aside {
                 (scene.say(
                     "Each polling station's results appear after it closes. Totals of hidden ballots wait until:"
                 ))
-                " " (scene.lang.time(end_ms))
+                " " (scene.time(end_ms))
             }
         }
     }
@@ -62,7 +62,7 @@ fn until(scene: &Scene, end_ms: u64) -> Markup {
     html! {
         @if scene.published.sequenced_ms < end_ms {
             p.aside {
-                (scene.say("Counts by candidate are not shown before the embargo ends:")) " " (scene.lang.time(end_ms))
+                (scene.say("Counts by candidate are not shown before the embargo ends:")) " " (scene.time(end_ms))
             }
         }
     }
@@ -95,7 +95,8 @@ pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
 /// published.
 pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> Response {
     let station = unit.station;
-    let time = scene.lang.clock_text(unit_end_ms(scene, unit));
+    let time = scene.clock_text(unit_end_ms(scene, unit));
+    let zone = scene.zone();
     let main = html! {
         p { a href=(scene.link(&format!("stations/{station}"))) { (find::station(scene, station)) } }
         @if applies_to(scene, unit) {
@@ -103,8 +104,7 @@ pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> R
                 (say!(
                     scene,
                     "The polling station has signed this protocol. Its figures will appear here after the embargo ends \
-                     at {time} (UTC+6).",
-                    time
+                     at {time} ({zone}).", time, zone
                 ))
             }
         } @else {
@@ -112,9 +112,9 @@ pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> R
                 (say!(
                     scene,
                     "The polling station announced this protocol, but has not published it. The embargo ended at \
-                     {time} (UTC+6). If it is still missing an hour after that, ask the polling station and tell \
+                     {time} ({zone}). If it is still missing an hour after that, ask the polling station and tell \
                      observers.",
-                    time
+                    time, zone
                 ))
             }
         }

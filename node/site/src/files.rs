@@ -154,7 +154,7 @@ fn write<E>(
     }
     for lang in Lang::ALL {
         walk.is_written(&format!("/{}/", lang.code()));
-        for hour in hours(latest) {
+        for hour in hours(site, latest) {
             walk.is_written(&format!("/{}/?at={hour}", lang.code()));
             walk.is_written(&format!("/{}/results?at={hour}", lang.code()));
         }
@@ -226,10 +226,10 @@ fn write<E>(
 }
 
 /// Returns the official turnout hours that fell within the last 24 hours, formatted for URLs (such as `21-00`).
-fn hours(latest: &PublishedState) -> Vec<String> {
+fn hours(site: &Site, latest: &PublishedState) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
-    hours.map(|hour| clock(hour.at_ms)).collect()
+    hours.map(|hour| clock(site.supplement(latest).zone, hour.at_ms)).collect()
 }
 
 /// Returns a digest of the data that the downloadable tables are built from.

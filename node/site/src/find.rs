@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use http::{StatusCode, header};
 use maud::{Markup, html};
 use serde_json::json;
-use tamga_ledger::definition::Territory;
+use tamga_labels::ballot::BallotKind;
+use tamga_labels::places::has_codes;
+use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
 use super::answer::{Response, respond};
@@ -24,14 +26,17 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
     html! {
         form.find role="search" method="get" action=(scene.link("find")) {
             (scene.same_moment())
-            label for="q" { (scene.say("My polling station or candidate")) }
+            label for="q" {
+                @if scene.ballot_kind() == BallotKind::Candidates { (scene.say("My polling station or candidate")) }
+                @else { (scene.t(words::MY_STATION)) }
+            }
             div {
                 input #q type="search" name="q" value=(asked) maxlength=(LETTERS_MAX) required autocomplete="off"
                     aria-describedby="q-hint";
                 button type="submit" { (scene.t(words::FIND)) }
             }
             small #q-hint {
-                @if scene.is_parallel() { (scene.say("Station number or location, or a name")) }
+                @if !scene.has_roll() { (scene.say("Station number or location, or a name")) }
                 @else { (scene.say("Station number or location, a name, or a protocol code")) }
             }
         }
@@ -40,7 +45,7 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
 
 /// Returns a station's display name, or just its number if it is not in the definition.
 pub(super) fn station(scene: &Scene, number: u32) -> String {
-    scene.definition.station(number).map_or_else(|| number.to_string(), |station| scene.lang.station(station))
+    scene.definition.station(number).map_or_else(|| number.to_string(), |station| scene.station_name(station))
 }
 
 /// The results of a search.
@@ -137,9 +142,13 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
     };
     let called = station_terms();
     for station in definition.stations().values() {
-        let number = station.number.to_string();
-        let shown = lang.station(station);
-        add(&[&number, &station.title, &shown, &called], shown.clone(), format!("stations/{number}"));
+        let number = station.number;
+        let shown = lang.station_in(definition, station);
+        add(
+            &[&identify_station(definition, number), &station.title, &shown, &called],
+            shown.clone(),
+            format!("stations/{number}"),
+        );
     }
     for one in definition.constituencies() {
         let number = one.number.to_string();
@@ -148,11 +157,19 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         let place = path_of(definition, one.number);
         let is_single = is_single_office(definition);
         if !is_single {
-            add(&[&number, &one.title.ky, &one.title.ru, &one.title.en], lang.constituency(one), place.clone());
+            add(
+                &[&number, &one.title.ky, &one.title.ru, &one.title.en],
+                lang.constituency_in(definition, one),
+                place.clone(),
+            );
         }
         for candidate in &one.candidates {
             let name = lang.candidate(candidate);
-            let shown = if is_single { name.into_owned() } else { format!("{name}, {}", lang.constituency(one)) };
+            let shown = if is_single {
+                name.into_owned()
+            } else {
+                format!("{name}, {}", lang.constituency_in(definition, one))
+            };
             let path = if is_parallel { place.clone() } else { candidate::path(one.number, candidate.position) };
             add(&[&candidate.name_ky, &candidate.name_ru], shown, path);
         }
@@ -173,7 +190,13 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
 fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();
-    if let Ok(number) = number {
+    if has_codes(definition) {
+        let found = definition.find_stations(asked.trim_start_matches('№').trim_start());
+        if !found.is_empty() {
+            let stations = found.into_iter().filter_map(|number| definition.station(number)).collect();
+            return SearchResults { stations, ..SearchResults::default() };
+        }
+    } else if let Ok(number) = number {
         // People know the number in a station's name, which may differ from its number in the ledger.
         let named = |station: &&Station| station.number == number || has_number(&station.title, number);
         return SearchResults {
@@ -198,7 +221,9 @@ fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     // Match the words for "station" only in full, because they contain names such as `Ли` and `Ток`.
     let called = normalise_for_search(&station_terms());
     let called = called.split(' ').filter(|one| words.iter().any(|word| word == one)).collect::<Vec<_>>().join(" ");
-    let is_meant = |one: &&Station| has(&[&one.number.to_string(), &one.title, &scene.lang.station(one), &called]);
+    let is_meant = |one: &&Station| {
+        has(&[&identify_station(definition, one.number), &one.title, &scene.station_name(one), &called])
+    };
     let constituencies = definition.constituencies();
     let in_one = |one: &'a Constituency| {
         let here = one.candidates.iter().filter(|candidate| has(&[&candidate.name_ky, &candidate.name_ru]));
@@ -217,6 +242,14 @@ fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     }
 }
 
+/// Returns the words that single a station out: its number, or else its code and territory. People often leave out a
+/// code's leading zeros.
+fn identify_station(definition: &Definition, number: u32) -> String {
+    let Some(label) = definition.station_label(number) else { return number.to_string() };
+    let territory = definition.territory_of(number).map_or("", |territory| &territory.title.ky);
+    format!("{} {territory}", label.code.trim_start_matches('0'))
+}
+
 /// Returns the translations of "polling station" in all supported languages, joined by spaces.
 fn station_terms() -> String {
     Lang::ALL.map(|lang| lang.phrase(words::STATION)).join(" ")
@@ -229,7 +262,6 @@ fn is_spelled(asked: &str, names: &[&str]) -> bool {
 }
 
 fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
-    let lang = scene.lang;
     let constituency = |one: &Constituency| scene.constituency_link(one.number);
     let more = |all: usize| {
         html! { @if all > SHOWN_MAX { p.aside { (scene.say("There are more results. Add a word to narrow the search.")) } } }
@@ -244,18 +276,18 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
             h2 { (scene.t(words::STATIONS)) }
             ul.plain {
                 @for one in found.stations.iter().take(SHOWN_MAX) {
-                    li { a href=(scene.link(&format!("stations/{}", one.number))) { (lang.station(one)) } }
+                    li { a href=(scene.link(&format!("stations/{}", one.number))) { (scene.station_name(one)) } }
                 }
             }
             (more(found.stations.len()))
         }
         @if !found.candidates.is_empty() {
-            h2 { (scene.say("Candidates")) }
+            h2 { (scene.choices_heading()) }
             ul.plain {
                 @for (place, one) in found.candidates.iter().take(SHOWN_MAX) {
                     li {
                         (candidate::link(scene, place, one.position))
-                        @if !scene.is_single_office() { ", " (lang.constituency(place)) }
+                        @if !scene.is_single_office() { ", " (scene.constituency_name(place)) }
                     }
                 }
             }
@@ -263,7 +295,7 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
         }
         @if !found.constituencies.is_empty() {
             h2 { (scene.t(words::CONSTITUENCIES)) }
-            ul.plain { @for one in &found.constituencies { li { a href=(constituency(one)) { (lang.constituency(one)) } } } }
+            ul.plain { @for one in &found.constituencies { li { a href=(constituency(one)) { (scene.constituency_name(one)) } } } }
         }
     }
 }

@@ -4,13 +4,16 @@ use std::sync::Arc;
 
 use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use tamga_platform::calendar::BishkekTime;
+use tamga_labels::ballot::{BallotKind, describe_revision};
+use tamga_labels::places::has_codes;
+use tamga_labels::zone::Zone;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::lang::{Lang, Phrase};
 use super::{
-    Scene, Site, encoded, has_rules_4, is_single_office, parallel, rounds, sharing, with_security_headers, words,
+    Scene, Site, encoded, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
+    words,
 };
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
@@ -95,11 +98,12 @@ impl<'a> PageContent<'a> {
         let policy = if self.scripts.is_empty() { POLICY } else { VERIFIER_POLICY };
         let main = html! {
             (rounds::switch(scene))
+            (rounds::same_day_links(scene))
             @if let Some(kicker) = self.kicker { p.kicker { (kicker) } }
             h1 { (self.title) }
             @if scene.at.is_some() {
                 p.note.preliminary {
-                    (scene.say("This page shows the results as of")) " " (lang.time(scene.published.sequenced_ms)) ". "
+                    (scene.say("This page shows the results as of")) " " (scene.time(scene.published.sequenced_ms)) ". "
                     a href=(format!("/{}/{}", lang.code(), self.path)) { (scene.say("See current results")) }
                     @if scene.site.is_mirror {
                         ". " (scene.say("This copy shows only current data for polling stations. For earlier data, use one of \
@@ -221,6 +225,8 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
     let election = site.core.trust().election();
     let name = lang.title(&election.title);
     let labelled = parallel::label(site, lang, title);
+    let definition = site.definition();
+    let zone = Zone::new(&definition);
     let roll_due = site.core.is_roll_due();
     let say = |english: &'static str| lang.language().say(english);
     html! {
@@ -247,14 +253,15 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 (parallel::banner(site, lang))
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 (masthead(site, lang, path))
+                (publication::banner(site, lang))
                 p.news {
                     span #updated {
-                        @if let Some(time_ms) = time_ms { (lang.phrase(words::UPDATED)) " " (lang.time(*time_ms)) }
+                        @if let Some(time_ms) = time_ms { (lang.phrase(words::UPDATED)) " " (lang.time(zone, *time_ms)) }
                     }
                     // A script fills this with updates that arrive while the page is open.
                     " " span #news data-protocol=(lang.phrase(words::PROTOCOL)) data-station=(lang.phrase(words::STATION))
                         data-machine=(lang.phrase(words::MACHINE)) data-hand=(lang.phrase(words::HAND))
-                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED))
+                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED)) data-coded[has_codes(&definition)]
                         data-lost=(say("No connection: the figures are as of the time shown.")) {}
                 }
                 // The same updates for screen readers, at most once a minute.
@@ -268,7 +275,11 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                             }
                         }
                     }
-                    p { (say("All times are Bishkek time (UTC+6).")) }
+                    @if zone.is_bishkek() {
+                        p { (say("All times are Bishkek time (UTC+6).")) }
+                    } @else {
+                        p { (zone.describe(lang.language())) }
+                    }
                     p { (say("Election id")) ": " code { (site.core.trust().election_id()) } }
                 }
             }
@@ -279,7 +290,8 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
 /// Renders the header: the election's name and date, the choice of language and the main navigation.
 fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
     let election = site.core.trust().election();
-    let day = election.official_hours.first().map(|hour| lang.date(BishkekTime::new(hour.at_ms).date()));
+    let zone = Zone::new(&site.definition());
+    let day = election.official_hours.first().map(|hour| lang.date(zone.local(hour.at_ms).date()));
     let subtitle = match parallel::is_parallel(site) {
         true => tamga_labels::parallel::words::label(lang.language()),
         false => lang.language().say("Turnout and results"),
@@ -315,7 +327,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
 
 /// Returns the paths and names of the sections in the main navigation, leaving out those that this election lacks.
 fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
-    let definition = Arc::clone(site.record_index.now().definition());
+    let definition = site.definition();
     let language = lang.language();
     if parallel::is_parallel(site) {
         return vec![
@@ -328,7 +340,8 @@ fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
     let sections = [
         Some(("", language.say("Home"))),
         Some(("results", lang.phrase(words::RESULTS))),
-        (!is_single_office(&definition)).then_some(("elected", language.say_as("outcome", "Elected"))),
+        (!is_single_office(&definition) && BallotKind::for_election(&definition) == BallotKind::Candidates)
+            .then_some(("elected", language.say_as("outcome", "Elected"))),
         (!definition.territories().is_empty()).then_some(("territories", lang.phrase(words::TERRITORIES))),
         Some(("stations", lang.phrase(words::MY_STATION))),
         Some(("irregularities", lang.phrase(words::IRREGULARITIES))),
@@ -342,13 +355,14 @@ fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)>
     if parallel::is_parallel(site) {
         return PARALLEL_MORE.map(|(section, name)| (section, lang.phrase(name))).into();
     }
-    let definition = Arc::clone(site.record_index.now().definition());
+    let definition = site.definition();
     let has_seats = !is_single_office(&definition);
     let optional = [
         has_seats.then_some(("constituencies", lang.phrase(words::CONSTITUENCIES))),
-        (has_seats && !definition.needs_majority()).then_some(("closest", lang.language().say("Closest races"))),
-        has_rules_4(site).then_some(("paper-audit", lang.language().say("Paper audit"))),
-        has_rules_4(site).then_some(("totals", lang.phrase(words::TOTALS))),
+        (has_seats && !definition.needs_majority() && definition.counting_rules().is_empty())
+            .then_some(("closest", lang.language().say("Closest races"))),
+        (has_rules_4(site) && definition.has_roll()).then_some(("paper-audit", lang.language().say("Paper audit"))),
+        (has_rules_4(site) && definition.has_roll()).then_some(("totals", lang.phrase(words::TOTALS))),
     ];
     optional.into_iter().flatten().chain(MORE.map(|(section, name)| (section, lang.phrase(name)))).collect()
 }
@@ -377,6 +391,8 @@ fn checkpoint(scene: &Scene) -> Markup {
                 Some(size) => p { strong { (scene.say("The figures on this page could not be computed for this state of the ledger, so they come from \
                      an earlier one. Entries covered:")) " " (lang.number(size.get())) } },
             }
+            @let result = scene.supplement.certain.first();
+            @if let Some(revision) = result.and_then(|one| describe_revision(one, lang.language())) { p { (revision) } }
             p.signers {
                 (scene.t(words::SIGNED_BY)) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
             }
@@ -386,7 +402,7 @@ fn checkpoint(scene: &Scene) -> Markup {
                     dt { (scene.column(words::ENTRIES)) }
                     dd { (lang.number(published.checkpoint.size.get())) }
                     dt { (scene.column(words::LAST_ENTRY)) }
-                    dd { (lang.time(published.sequenced_ms)) }
+                    dd { (scene.time(published.sequenced_ms)) }
                     dt { (scene.column(words::ROOT)) }
                     dd { code { (published.checkpoint.roots.sha256) } }
                 }

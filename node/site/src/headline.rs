@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::WHOLE;
 use tamga_words::say;
@@ -16,9 +17,13 @@ use super::{Scene, candidate};
 pub(super) fn describe_outcome(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
     match races {
         [only] if scene.is_single_office() => describe_single_office(scene, only),
+        _ if scene.ballot_kind() == BallotKind::Lists && scene.view().results.hand_protocols.n > 0 => {
+            let chamber = tamga_labels::counting::national_seats(&scene.definition, &scene.supplement.certain)?;
+            Some(chamber.headline(scene.lang.language(), &|list| scene.lang.candidate(list).into_owned()))
+        }
         _ => {
             let decided: u32 = races.iter().map(Race::decided).sum();
-            let seats = races.iter().map(|race| race.constituency.seats).fold(0, u32::saturating_add);
+            let seats = race::total_seats(races);
             (decided > 0).then(|| say!(scene, "Seats decided: {decided} of {seats}", decided, seats))
         }
     }
@@ -29,6 +34,7 @@ fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
     let name = scene.lang.candidate(leaders.first()?);
     Some(match race.outlook {
         Outlook::Nothing => return None,
+        Outlook::ByRule => return race::rule_headline(scene, race),
         Outlook::Annulled => race::heading(scene, race).to_owned(),
         Outlook::Ahead if is_tied(race, &leaders) => scene.say("Tied for first place").to_owned(),
         // A title is shared without the warning below it.
@@ -63,7 +69,8 @@ fn is_tied(race: &Race<'_>, leaders: &[&Candidate]) -> bool {
 
 /// Renders the two leading candidates for a single office, with their shares and a bar that each fills from one end.
 pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
-    if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
+    let is_duel = matches!(race.kind, BallotKind::Candidates | BallotKind::Referendum);
+    if !is_duel || matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
         return html! {};
     }
     let leaders = find_leaders(race);

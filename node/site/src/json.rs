@@ -1,7 +1,10 @@
 //! JSON responses of the HTTP API that are built from a view. Nodes serve them, and mirrors write some as files.
 
 use serde_json::{Value, json};
+use tamga_labels::ballot::has_own_numbers;
+use tamga_labels::places::has_codes;
 use tamga_ledger::definition::{Definition, Territory};
+use tamga_ledger::kinds::{Constituency, Station};
 use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit};
 
 use crate::view::{Supplement, UnitView, View};
@@ -25,6 +28,60 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
         answer["parallel"] = json!(report.overview);
     }
     answer
+}
+
+/// Returns a station's definition, with its code, district and electorate if it has them.
+#[doc(hidden)]
+#[must_use]
+pub fn station(definition: &Definition, station: &Station) -> Value {
+    let mut value = json!(station);
+    if let Some(label) = definition.station_label(station.number) {
+        value["code"] = json!(label.code);
+        value["district"] = json!(label.district);
+        value["electorate"] = json!(label.electorate);
+    }
+    value
+}
+
+/// Returns a constituency's definition, with its ballot numbers and counting rule if it has them.
+#[doc(hidden)]
+#[must_use]
+pub fn constituency(definition: &Definition, constituency: &Constituency) -> Value {
+    let mut value = json!(constituency);
+    if has_codes(definition) || has_own_numbers(definition, constituency) {
+        for (index, candidate) in constituency.candidates.iter().enumerate() {
+            value["candidates"][index]["ballot_number"] =
+                definition.ballot_number(constituency.number, candidate.position).into();
+        }
+    }
+    if let Some(rule) = definition.counting_rule(constituency.number) {
+        let parameters: Value = rule.parameters.iter().cloned().collect();
+        value["counting_rule"] = json!({ "name": rule.name, "parameters": parameters });
+    }
+    value
+}
+
+/// Returns the field `features` of `/api/v1/election`: what this election has and lacks.
+#[doc(hidden)]
+#[must_use]
+pub fn features(definition: &Definition) -> Value {
+    json!({
+        "protocols_only": definition.is_protocols_only(),
+        "roll": definition.has_roll(),
+        "station_codes": has_codes(definition),
+        "sex": definition.has_sex(),
+        "against_all": definition.offers_against_all(),
+        "remote_votes": definition.has_remote_votes(),
+        "utc_offset_minutes": definition.utc_offset_minutes(),
+        "same_day": definition.linked_ledgers(),
+    })
+}
+
+/// Returns the field `balances` of `/api/v1/irregularities`, which only a ledger of protocols has.
+#[doc(hidden)]
+#[must_use]
+pub fn balances(supplement: &Supplement) -> Option<Value> {
+    supplement.balances.as_ref().map(|balances| json!(balances))
 }
 
 /// Returns the response of `/api/v1/differences`: up to `limit` stations, after the first `from`.

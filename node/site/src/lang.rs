@@ -6,7 +6,8 @@ use tamga_ledger::kinds::Title;
 use tamga_ledger::tally::{Coverage, share};
 use tamga_words::Language;
 
-use tamga_platform::calendar::{BishkekTime, iso_utc};
+use tamga_labels::zone::Zone;
+use tamga_platform::calendar::iso_utc;
 
 /// A language of the site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -146,9 +147,9 @@ impl Lang {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }
 
-    /// Renders a time in Bishkek local time, with a machine-readable UTC attribute.
-    pub(super) fn time(self, ms: u64) -> Markup {
-        let local = BishkekTime::new(ms);
+    /// Renders a time in `zone`, with a machine-readable UTC attribute.
+    pub(super) fn time(self, zone: Zone, ms: u64) -> Markup {
+        let local = zone.local(ms);
         let time = local.hour_minute_second();
         html! { time datetime=(iso_utc(ms)) { (self.date(local.date())) " " (time) } }
     }
@@ -162,19 +163,6 @@ impl Lang {
         dotted.extend(date.rsplit('-').flat_map(|part| [part, "."]));
         dotted.pop();
         dotted
-    }
-
-    /// Formats the date, hours and minutes in Bishkek time as plain text.
-    pub(super) fn clock_text(self, ms: u64) -> String {
-        let local = BishkekTime::new(ms);
-        let time = local.hour_minute();
-        [&self.date(local.date()), " ", time].concat()
-    }
-
-    /// Renders the hours and minutes in Bishkek time.
-    pub(super) fn clock(self, ms: u64) -> Markup {
-        let local = BishkekTime::new(ms);
-        html! { time datetime=(iso_utc(ms)) { (local.hour_minute()) } }
     }
 }
 
@@ -220,7 +208,7 @@ mod tests {
         assert_eq!(Lang::En.share(3, 2), "–", "never above 100 %");
         assert_eq!(Lang::En.difference(7, 5), "−2");
         assert_eq!(
-            Lang::Ru.time(1_764_512_100_000).into_string(),
+            Lang::Ru.time(Zone::default(), 1_764_512_100_000).into_string(),
             r#"<time datetime="2025-11-30T14:15:00.000Z">30.11.2025 20:15:00</time>"#
         );
     }

@@ -51,6 +51,7 @@
 //! | `scans` | the images of protocols, and other documents |
 //! | `copies` | an observer's copy beside other figures, and beside its photograph |
 //! | `parallel` | the pages of a parallel count |
+//! | `publication`, `capabilities` | what only a ledger of protocols shows; what an election has and lacks |
 //! | `paper_audit` | the risk-limiting audit of the paper ballots |
 //! | `find` | one search field for numbers, places, candidates and printed codes |
 //! | `changes` | changes since a given moment |
@@ -75,6 +76,7 @@ mod assets;
 pub mod body;
 mod by_station;
 mod candidate;
+mod capabilities;
 mod certain;
 mod changes;
 mod chart;
@@ -84,6 +86,7 @@ mod codes;
 mod compat;
 mod constituency;
 mod copies;
+mod counting;
 mod decisions;
 pub mod download;
 mod elected;
@@ -110,6 +113,7 @@ mod parallel;
 pub mod printed;
 #[cfg(test)]
 mod promises;
+mod publication;
 mod race;
 mod ranking;
 mod record;
@@ -181,6 +185,13 @@ macro_rules! either {
     };
 }
 
+/// Returns a page that only a ledger with a voter roll has.
+macro_rules! with_roll {
+    ($page:path) => {
+        |scene: Scene| if scene.has_roll() { $page(scene) } else { absent(scene) }
+    };
+}
+
 /// Stands in for a page that this type of ledger does not have.
 fn absent(scene: Scene) -> Response {
     lost(&scene.site, scene.lang)
@@ -198,7 +209,7 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/p/{code}/copy.txt", either!(paper::copy, absent)),
     ("/{lang}/stations", station::list),
     ("/{lang}/stations/{number}", either!(station::page, parallel::stations::page)),
-    ("/{lang}/equipment/{serial}", either!(equipment::page, absent)),
+    ("/{lang}/equipment/{serial}", with_roll!(equipment::page)),
     ("/{lang}/irregularities", lists::irregularities),
     ("/{lang}/acts", either!(decisions::page, absent)),
     ("/{lang}/changes", either!(changes::page, absent)),
@@ -223,10 +234,10 @@ const MORE_PAGES: [(&str, Page); 11] = [
     ("/{lang}/votes/{number}", either!(by_station::page, absent)),
     ("/{lang}/territories", either!(territories::list, parallel::totals::home)),
     ("/{lang}/territories/{number}", either!(territories::page, parallel::totals::territory)),
-    ("/{lang}/totals", either!(totals::page, absent)),
-    ("/{lang}/paper-audit", either!(paper_audit::page, absent)),
-    ("/{lang}/paper", either!(printed::index, absent)),
-    ("/{lang}/paper/{number}", either!(printed::page, absent)),
+    ("/{lang}/totals", with_roll!(totals::page)),
+    ("/{lang}/paper-audit", with_roll!(paper_audit::page)),
+    ("/{lang}/paper", with_roll!(printed::index)),
+    ("/{lang}/paper/{number}", with_roll!(printed::page)),
 ];
 
 /// Returns every page with its route.
@@ -382,6 +393,11 @@ pub struct Site {
 }
 
 impl Site {
+    /// Returns the definition, as far as it has been indexed.
+    fn definition(&self) -> Arc<Definition> {
+        Arc::clone(self.record_index.now().definition())
+    }
+
     /// Returns the snapshot of the results that was saved at this ledger size. May block on I/O.
     #[must_use]
     pub fn moment(&self, size: u64) -> Option<Arc<PublishedState>> {
@@ -571,9 +587,9 @@ fn has_rules_4(site: &Site) -> bool {
     site.core.trust().election().rules_version >= 4
 }
 
-/// Returns whether the election is for a single office, in which case pages do not mention constituencies or seats.
+/// Returns whether the election is for a single office, question or set of lists. Pages then mention no constituencies.
 fn is_single_office(definition: &Definition) -> bool {
-    matches!(definition.constituencies(), [only] if only.seats == 1)
+    tamga_labels::ballot::is_single_contest(definition)
 }
 
 /// Percent-encodes text as one path segment (RFC 3986 §2.3).

@@ -10,7 +10,7 @@ use tamga_words::say;
 use super::frame::PageContent;
 use super::lang::{Lang, Phrase};
 use super::names::capitalise;
-use super::{Response, Scene, codes, find, station_notes, words};
+use super::{Response, Scene, codes, find, publication, station_notes, words};
 use crate::record_index::{self, Line, Lists};
 
 /// The number of records per page.
@@ -68,7 +68,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
              investigate, not proof of a violation.")) }
         @match only {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
-            None => { @if from == 0 { (station_notes::overview(&scene)) (differences(&scene)) } (kinds(&scene)) },
+            None => { @if from == 0 { (publication::balances_section(&scene)) (station_notes::overview(&scene)) (differences(&scene)) } (kinds(&scene)) },
         }
         (table(&scene, &lines, title))
         (lag_notice(&scene, covered))
@@ -192,7 +192,7 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
     html! {
         details.more {
             summary #records { (scene.say("All records of this station")) }
-            @if !scene.is_parallel() {
+            @if scene.has_roll() {
                 p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
             }
             (records(scene, &lines, scene.t(words::RECORDS), has_parts))
@@ -237,12 +237,14 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
                     @for line in lines {
                         tr {
                             th scope="row" { a href=(scene.link(&format!("records/{}", line.leaf))) { (line.leaf) } }
-                            td data-of=(scene.t(words::TIME)) { (scene.lang.time(line.time_ms)) }
+                            td data-of=(scene.t(words::TIME)) { (scene.time(line.time_ms)) }
                             td data-of=(scene.t(words::KIND)) { (kind(scene, line)) }
                             @if placed {
                                 td.empty[line.station == 0] data-of=(scene.t(words::STATION)) {
                                     @if line.station > 0 {
-                                        a href=(scene.link(&format!("stations/{}", line.station))) { (line.station) }
+                                        a href=(scene.link(&format!("stations/{}", line.station))) {
+                                            (scene.definition.station_code(line.station))
+                                        }
                                         @if line.unit > 1 { "/" (line.unit) }
                                     } @else { "–" }
                                 }

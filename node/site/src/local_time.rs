@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use serde_json::Value;
+use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Station;
-use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BishkekTime};
+use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 use super::Scene;
@@ -18,41 +19,65 @@ const DATES_MS: std::ops::Range<u64> = 1_000_000_000_000..10_000_000_000_000;
 /// The maximum number of times listed for one record.
 const TIMES_MAX: usize = 20;
 
+impl Scene {
+    pub(super) fn zone(&self) -> Zone {
+        Zone::new(&self.definition)
+    }
+
+    /// Renders a date and time in the election's zone.
+    pub(super) fn time(&self, ms: u64) -> Markup {
+        self.lang.time(self.zone(), ms)
+    }
+
+    /// Renders the hours and minutes in the election's zone.
+    pub(super) fn clock(&self, ms: u64) -> Markup {
+        html! { time datetime=(iso_utc(ms)) { (self.zone().local(ms).hour_minute()) } }
+    }
+
+    /// Formats the date, hours and minutes in the election's zone as plain text.
+    pub(super) fn clock_text(&self, ms: u64) -> String {
+        let local = self.zone().local(ms);
+        [&self.lang.date(local.date()), " ", local.hour_minute()].concat()
+    }
+
+    /// Like [`Self::clock_text`], for a text that is read without its page. It names any zone but Bishkek's.
+    pub(super) fn quoted_time(&self, ms: u64) -> String {
+        let zone = self.zone();
+        if zone.is_bishkek() { self.clock_text(ms) } else { format!("{} ({zone})", self.clock_text(ms)) }
+    }
+}
+
 /// Renders the hours of a station abroad in its own time zone. `closes_ms` includes any extension.
 ///
 /// The ledger records no time zones, but stations abroad keep the usual hours by their own clocks, which reveals the
 /// zone. The sentence names that zone, so it stays true for a station that was given other hours.
 pub(super) fn hours_abroad(scene: &Scene, station: &Station, closes_ms: u64) -> Markup {
     let usual = scene.definition.stations().values().find(|other| other.station_kind == ORDINARY);
+    let hours = usual.and_then(|usual| convert_hours(scene.zone(), usual, station, closes_ms));
     html! {
-        @if let Some([zone, opens, closes]) = usual.and_then(|usual| convert_hours(usual, station, closes_ms)) {
+        @if let Some([zone, opens, closes]) = hours {
             br;
             (say!(scene, "In the time zone {zone}: {opens} – {closes}", zone, opens, closes))
         }
     }
 }
 
-/// Returns the time zone in which a station abroad has the same hours as the `usual` one in Bishkek, and its opening
-/// and closing times there. Returns `None` if there is no such zone, or if it is Bishkek's.
-fn convert_hours(usual: &Station, station: &Station, closes_ms: u64) -> Option<[String; 3]> {
+/// Returns the time zone in which a station abroad has the same hours as the `usual` one at `home`, and its opening
+/// and closing times there. Returns `None` if there is no such zone, or if it is `home`.
+fn convert_hours(home: Zone, usual: &Station, station: &Station, closes_ms: u64) -> Option<[String; 3]> {
     let difference = |one: u64, other: u64| i64::try_from(i128::from(one) - i128::from(other)).ok();
     let ahead_ms = difference(usual.opens_ms, station.opens_ms)?;
-    let minutes = BISHKEK_OFFSET_MINUTES + ahead_ms / MINUTE_MS;
+    let minutes = home.offset_minutes + ahead_ms / MINUTE_MS;
     let is_other_zone = ahead_ms != 0 && ahead_ms % (15 * MINUTE_MS) == 0 && (-12 * 60..=14 * 60).contains(&minutes);
     if station.station_kind != ABROAD || !is_other_zone || difference(usual.closes_ms, station.closes_ms)? != ahead_ms {
         return None;
     }
-    let sign = if minutes < 0 { '−' } else { '+' };
-    let hours = minutes.abs() / 60;
-    let zone = match minutes.abs() % 60 {
-        0 => format!("UTC{sign}{hours}"),
-        rest => format!("UTC{sign}{hours}:{rest}"),
-    };
-    let clock = |ms: u64| BishkekTime::new(ms.saturating_add_signed(ahead_ms)).hour_minute().to_string();
-    Some([zone, clock(station.opens_ms), clock(closes_ms)])
+    let zone = Zone { offset_minutes: minutes };
+    let clock = |ms: u64| zone.local(ms).hour_minute().to_string();
+    Some([zone.to_string(), clock(station.opens_ms), clock(closes_ms)])
 }
 
-/// Lists the dates in a record's JSON, which are in milliseconds, in Bishkek time.
+/// Lists the dates in a record's JSON, which are in milliseconds, in the election's zone.
 pub(super) fn times_in_body(scene: &Scene, body: &Value) -> Markup {
     let mut times = BTreeSet::new();
     collect_times(body, &mut times);
@@ -60,7 +85,7 @@ pub(super) fn times_in_body(scene: &Scene, body: &Value) -> Markup {
         @if !times.is_empty() {
             ul {
                 @for (ms, field) in times.into_iter().take(TIMES_MAX) {
-                    li { code { (field) " " (ms) } " = " (scene.lang.time(ms)) " (UTC+6)" }
+                    li { code { (field) " " (ms) } " = " (scene.time(ms)) " (" (scene.zone()) ")" }
                 }
             }
         }
@@ -97,7 +122,8 @@ mod tests {
     #[test]
     fn hours_abroad_are_shown_in_the_time_zone_where_they_match_the_usual_hours() {
         let convert = |abroad: Station, extension_ms: u64| {
-            convert_hours(&station(ORDINARY, 0, 12), &abroad, abroad.closes_ms + extension_ms).map(|all| all.join(" "))
+            convert_hours(Zone::default(), &station(ORDINARY, 0, 12), &abroad, abroad.closes_ms + extension_ms)
+                .map(|all| all.join(" "))
         };
         assert_eq!(convert(station(ABROAD, 60, 12), 0).unwrap(), "UTC+5 08:00 20:00");
         assert_eq!(convert(station(ABROAD, 30, 12), 3_600_000).unwrap(), "UTC+5:30 08:00 21:00");

@@ -5,9 +5,10 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
-use tamga_ledger::tally::{TerritoryResult, WHOLE};
+use tamga_ledger::tally::{CertainResult, TerritoryResult, WHOLE};
 
 use super::race::{Outlook, Race};
 use super::rounds::colour_class;
@@ -74,7 +75,7 @@ pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Mark
                 (scene.say("Each tile shows who has the most votes there. A strong colour means more than 50 %.")) " "
                 (ShareColumn::new(shown.base, &shown.shares).heading(scene)) "."
             } @else {
-                (scene.t(words::TURNOUT)) ". " (scene.t(words::SHARE_OF_ROLL)) "."
+                (scene.t(words::TURNOUT)) ". " (scene.t(scene.turnout_word())) "."
                 (territories::explain_visitors(scene, results().flatten()))
             }
         }
@@ -119,6 +120,8 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
 /// Returns the CSS class and the label for the status of a constituency's result, such as "decided".
 pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
     match race.outlook {
+        Outlook::ByRule if race.kind == BallotKind::Other => ("open", scene.say("totals only")),
+        Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
         Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
         Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
@@ -126,7 +129,7 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
         _ if race.row.hand.coverage.n > 0 && race.row.hand.coverage.is_complete() => {
             ("open", scene.say("not decided yet"))
         }
-        Outlook::Ahead => ("open", scene.say("being counted")),
+        Outlook::Ahead | Outlook::ByRule => ("open", scene.say("being counted")),
         Outlook::Nothing => ("none", scene.say("nothing counted yet")),
     }
 }
@@ -141,7 +144,7 @@ pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup 
                     @let (class, status) = race_status(scene, race);
                     li class=(class) {
                         a href=(scene.constituency_link(race.constituency.number)) {
-                            (scene.lang.constituency(race.constituency))
+                            (scene.constituency_name(race.constituency))
                         }
                         small.sentence {
                             (status) @if race.outlook == Outlook::Ahead { ". " (scene.say("Leading:")) }
@@ -153,6 +156,9 @@ pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup 
                             }
                         }
                         @if race.first.len() > NAMES_MAX { span { "…" } }
+                        @if class == "done" {
+                            @if let Some(outcome) = super::race::rule_headline(scene, race) { span { (outcome) } }
+                        }
                     }
                 }
             }

@@ -12,10 +12,11 @@ use std::sync::Arc;
 
 use lru::LruCache;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
+use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::verdict::FlagCode;
-use tamga_platform::calendar::{BISHKEK_OFFSET_MS, parse_utc};
+use tamga_platform::calendar::parse_utc;
 use tamga_platform::disk::Disk;
 
 use crate::moment_files::MomentFiles;
@@ -170,16 +171,18 @@ impl Moments {
 
     /// Finds the saved snapshot that `asked` refers to, and returns its ledger size.
     ///
-    /// `asked` is a ledger size, a timestamp like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`. A time
+    /// `asked` is a ledger size, a timestamp like `2025-11-30T15:00:00Z`, or a local time of day like `21:00`. A time
     /// of day means its most recent occurrence. Either kind of time selects the latest snapshot taken at or before it.
     pub fn find(&self, asked: &str) -> Option<u64> {
         let index = self.index.read();
         let now = index.last.as_ref()?;
         let until_ms = match parse_time_of_day(asked) {
             Some(of_day_ms) => {
-                let local = now.sequenced_ms + BISHKEK_OFFSET_MS;
+                let offset_ms = self.supplements.get(&now.view).zone.offset_ms();
+                let local = now.sequenced_ms.saturating_add_signed(offset_ms);
                 let today = local - local % DAY_MS + of_day_ms;
-                (if today > local { today.checked_sub(DAY_MS)? } else { today }).checked_sub(BISHKEK_OFFSET_MS)?
+                (if today > local { today.checked_sub(DAY_MS)? } else { today })
+                    .checked_add_signed(offset_ms.saturating_neg())?
             }
             None if asked.len() > 12 => parse_utc(asked)?,
             None => {
@@ -235,10 +238,9 @@ impl Moments {
     }
 }
 
-/// Formats an instant as a Bishkek time of day, such as `21-00`.
-pub(crate) fn clock(ms: u64) -> String {
-    let minutes = (ms + BISHKEK_OFFSET_MS) % DAY_MS / 60_000;
-    format!("{:02}-{:02}", minutes / 60, minutes % 60)
+/// Formats an instant as a local time of day, such as `21-00`.
+pub(crate) fn clock(zone: Zone, ms: u64) -> String {
+    zone.local(ms).hour_minute().replace(':', "-")
 }
 
 /// Parses `21:00` or `21-00` as milliseconds since midnight.

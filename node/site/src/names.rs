@@ -2,11 +2,36 @@
 
 use std::borrow::Cow;
 
+use maud::{Markup, html};
+use tamga_labels::{ballot, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
+use tamga_ledger::record::UnitId;
 
 use super::lang::Lang;
-use super::words;
+use super::{Scene, words};
+
+impl Scene {
+    /// Returns a station's display name.
+    pub(super) fn station_name(&self, station: &Station) -> String {
+        self.lang.station_in(&self.definition, station)
+    }
+
+    /// Renders a unit's short name as a link to its station.
+    pub(super) fn unit_link(&self, unit: UnitId) -> Markup {
+        let address = self.link(&format!("stations/{}", unit.station));
+        html! { a href=(address) { (places::unit_code(&self.definition, unit)) } }
+    }
+
+    /// Returns the [`Lang::count_labels`] that this election's tables list, each with the index of its count.
+    pub(super) fn count_rows(
+        &self,
+        constituency: &Constituency,
+    ) -> impl Iterator<Item = (usize, (Option<u32>, String))> {
+        let rows = self.lang.count_labels(&constituency.candidates).enumerate();
+        rows.filter(move |(place, _)| ballot::is_listed(&self.definition, constituency, *place))
+    }
+}
 
 impl Lang {
     /// Returns a constituency's number and short name, such as `15 Ноокен`.
@@ -27,6 +52,10 @@ impl Lang {
     pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
         if super::is_single_office(definition) {
             return self.language().say("The whole election").to_owned();
+        }
+        // Constituencies that come with station codes were numbered by a tool, so only their titles mean anything.
+        if places::has_codes(definition) {
+            return self.title(&constituency.title).to_owned();
         }
         self.constituency(constituency)
     }
@@ -51,6 +80,18 @@ impl Lang {
     /// Names a unit within its station, in lower case: the polling room or one of the mobile boxes.
     pub(super) fn unit(self, number: u32) -> String {
         tamga_labels::unit(number, self.language())
+    }
+
+    /// Returns a station's display name: its code if it has one, and otherwise [`station`](Self::station).
+    pub(super) fn station_in(self, definition: &Definition, station: &Station) -> String {
+        if definition.station_label(station.number).is_none() {
+            return self.station(station);
+        }
+        let name = format!("{} {}", self.phrase(words::STATION), definition.station_code(station.number));
+        match places::distinct_title(definition, station.number) {
+            Some(title) => format!("{name}, {title}"),
+            None => name,
+        }
     }
 
     /// Returns a station's display title. The station's number is prepended unless the title already contains it.

@@ -1,6 +1,7 @@
 //! The home page: the progress of the count, the result, the map, the search field, turnout and the latest protocols.
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
@@ -11,7 +12,7 @@ use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{
     Response, Scene, by_station, candidate, certain, closest, elected, embargo, find, headline, lists, map,
-    paper_audit, ranking, turnout, words,
+    paper_audit, publication, ranking, turnout, words,
 };
 
 /// The number of recent protocols listed on the home page.
@@ -25,6 +26,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let counting = is_counting(&scene);
     let main = html! {
         (lead(&scene, &races, true))
+        @if let [only] = &races[..] { @if only.kind == BallotKind::Referendum { (race::calculation(&scene, only)) } }
         @match &races[..] {
             [only] => div.columns.even { (single_result(&scene, only)) (map::regions_section(&scene)) },
             _ if counting => {
@@ -47,7 +49,14 @@ pub(super) fn page(scene: Scene) -> Response {
 pub(super) fn lead(scene: &Scene, races: &[Race<'_>], is_home: bool) -> Markup {
     let outcome = match races {
         [only] if scene.is_single_office() => {
-            html! { (headline::leaders(scene, only)) @if is_home { (certain::brief_doubts(scene, only)) } }
+            html! {
+                (headline::leaders(scene, only))
+                @if only.kind == BallotKind::Lists { (race::list_seats(scene)) }
+                @if is_home { (certain::brief_doubts(scene, only)) }
+            }
+        }
+        _ if is_home && scene.ballot_kind() != BallotKind::Candidates => {
+            html! { (certain::national_doubts(scene, races)) (race::list_seats(scene)) }
         }
         _ if is_home => html! { (certain::national_doubts(scene, races)) (elected::section(scene, races)) },
         _ => html! {},
@@ -71,7 +80,7 @@ fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section.panel aria-labelledby="votes" {
             @if race.outlook == Outlook::Nothing {
-                h2 #votes { (scene.say("Candidates")) }
+                h2 #votes { (scene.choices_heading()) }
                 (candidate::ballot(scene, race.constituency))
             } @else {
                 h2.unseen #votes { (scene.t(words::RESULTS)) }
@@ -95,7 +104,11 @@ fn constituency_links(scene: &Scene, races: &[Race<'_>]) -> Markup {
     html! {
         @if !races.is_empty() {
             section.panel aria-labelledby="country" {
-                h2 #country { a href=(scene.link("results")) { (scene.say("Candidates by constituency")) } }
+                @let title = match scene.ballot_kind() {
+                    BallotKind::Candidates => scene.say("Candidates by constituency"),
+                    _ => scene.t(words::CONSTITUENCIES),
+                };
+                h2 #country { a href=(scene.link("results")) { (title) } }
                 ol.names { @for race in races { li { (race::link(scene, race)) } } }
             }
         }
@@ -144,6 +157,8 @@ fn heading(scene: &Scene) -> String {
         describe_coverage(scene, hand)
     } else if results.machine_protocols.n > 0 {
         scene.say("Votes are being counted").to_owned()
+    } else if !scene.has_roll() {
+        scene.say("Waiting for the first protocols").to_owned()
     } else if has_begun && is_over(scene) {
         scene.say("Voting has ended").to_owned()
     } else if has_begun {
@@ -166,9 +181,15 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let lang = scene.lang;
     let figure = |count: u32| lang.number(count.into());
     let decided = figure(races.iter().map(Race::decided).sum());
-    let seats = figure(races.iter().map(|race| race.constituency.seats).sum());
+    let seats = figure(race::total_seats(races));
     let share = lang.share(turnout::identified(&scene.view().turnout.nation), scene.view().turnout.roll);
-    if let [only] = races
+    if !scene.has_roll() {
+        let outcome = match races {
+            [only] => race::summary_line(scene, only),
+            _ => format!("{}.", headline::describe_outcome(scene, races).unwrap_or_else(|| heading(scene))),
+        };
+        if has_turnout(scene) { format!("{outcome} {}: {share}.", scene.t(words::TURNOUT)) } else { outcome }
+    } else if let [only] = races
         && scene.is_single_office()
         && is_counting(scene)
     {
@@ -187,13 +208,18 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     }
 }
 
+/// Returns whether there is a turnout to show. Without a roll, that takes a hand protocol and a known electorate.
+fn has_turnout(scene: &Scene) -> bool {
+    scene.has_roll() || (scene.view().turnout.roll > 0 && scene.view().results.hand_protocols.n > 0)
+}
+
 /// Renders the headline figures: turnout, and the progress of the day or of the count.
 fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
     let view = scene.view();
     let decided: u32 = races.iter().map(Race::decided).sum();
-    let seats: u32 = races.iter().map(|race| race.constituency.seats).sum();
-    let counting = is_counting(scene);
+    let seats: u32 = race::total_seats(races);
+    let counting = is_counting(scene) || !scene.has_roll();
     let hand = view.results.hand_protocols;
     let machine = view.results.machine_protocols;
     // Only show the machine count while the hand count is incomplete.
@@ -201,11 +227,12 @@ fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let rows = [
         (!counting).then(|| (scene.say("Polling stations opened"), turnout::opened_stations(scene))),
         counting.then_some((scene.say("Hand count protocols"), hand)),
-        has_machine.then_some((scene.say("Machine counts"), machine)),
-        (counting && !scene.is_single_office())
+        (has_machine && scene.has_machine_counts()).then_some((scene.say("Machine counts"), machine)),
+        (counting && !scene.is_single_office() && seats > 0)
             .then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
     ];
     let voters = turnout::identified(&view.turnout.nation);
+    let title = if scene.has_roll() { scene.say("Turnout, as a share of the roll") } else { scene.t(words::TURNOUT) };
     html! {
         dl.figures {
             @for (what, coverage) in rows.into_iter().flatten() {
@@ -217,9 +244,11 @@ fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
                     }
                 }
             }
-            div {
-                dt { (scene.say("Turnout, as a share of the roll")) }
-                dd { strong { (lang.share(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
+            @if has_turnout(scene) {
+                div {
+                    dt { (title) }
+                    dd { strong { (lang.share(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
+                }
             }
         }
     }
@@ -240,7 +269,8 @@ fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let results = &scene.view().results;
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
     html! {
-        div.notes { (preliminary(scene)) (paper_audit::notice(scene)) }
+        div.notes { (preliminary(scene)) @if scene.has_roll() { (paper_audit::notice(scene)) } }
+        (publication::surplus_notes(scene))
         @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
         @if second > 0 && !scene.is_single_office() {
             p { (scene.say("Constituencies that need a second round")) ": " (second) "." }
@@ -257,7 +287,7 @@ fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
                 @else { (scene.say("Protocols left out of the totals because their control relations do not hold")) }
                 ": "
                 @for unit in results.blocked.iter().take(BLOCKED_MAX) {
-                    a href=(scene.link(&format!("stations/{}", unit.station))) { (unit.station) "/" (unit.unit) } " "
+                    (scene.unit_link(*unit)) " "
                 }
                 @if results.blocked.len() > BLOCKED_MAX {
                     (say!(scene, "and {count} more", count = lang.number((results.blocked.len() - BLOCKED_MAX) as u64)))
@@ -282,7 +312,7 @@ fn newest(scene: &Scene) -> Markup {
                 ul.plain.feed {
                     @for line in &lines {
                         li {
-                            (scene.lang.clock(line.time_ms)) " "
+                            (scene.clock(line.time_ms)) " "
                             a href=(scene.link(&format!("stations/{}", line.station))) { (find::station(scene, line.station)) }
                             @if let Some(basis) = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number) {
                                 ", " (scene.t(lists::counted_word(basis)))
@@ -323,8 +353,7 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
             p.note {
                 (scene.say("The hand count is complete. The election commission declares the official result."))
             }
-        }
-        @else if scene.supplement.is_decided() {
+        } @else if scene.supplement.is_decided() && scene.ballot_kind() != BallotKind::Other {
             p.note {
                 (scene.say(
                     "Some ballots are uncounted, but they cannot change the outcome. The election commission \
@@ -342,6 +371,8 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
                 (scene.say("Preliminary: all stations have been counted, but some constituencies are still missing their \
                      total of remote votes."))
             }
+        } @else if !scene.has_machine_counts() {
+            p.note.preliminary { (scene.say("Preliminary: some stations have not been counted yet.")) }
         }
         @else { p.note.preliminary { (scene.say("Preliminary: the hand count is not complete. Machine counts are not the official result.")) } }
         @if !recounts.is_empty() {

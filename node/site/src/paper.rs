@@ -3,6 +3,7 @@
 
 use http::header;
 use maud::{Markup, html};
+use tamga_labels::ballot::omits_against_all;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
@@ -126,10 +127,13 @@ fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
     let candidates = scene.definition.constituency(home).map_or(&[][..], |one| &one.candidates);
     let count = |(number, ((position, name), value)): (usize, ((Option<u32>, String), &u64))| {
         let field = format!("c{number}");
-        let place = position.map_or_else(String::new, |place| format!("{place}. "));
+        let place =
+            position.map_or_else(String::new, |place| format!("{}. ", scene.definition.ballot_number(home, place)));
         FigureRow { typed: typed(&field), field, name: place + &name, code: None, value: *value }
     };
-    let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate().map(count);
+    let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate();
+    let counts =
+        counts.filter(|(place, _)| *place != candidates.len() || !omits_against_all(&scene.definition)).map(count);
     let is_shown =
         |line: &&tamga_ledger::kinds::LineValue| !station::is_withheld(form, &found.protocol.counts, &line.code);
     counts.chain(found.protocol.lines.iter().filter(is_shown).enumerate().map(line)).collect()
@@ -288,7 +292,7 @@ fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     }
     let main = html! {
         p.note { (explain_unknown_code(scene)) }
-        (printed::render_link(scene, None))
+        @if scene.has_roll() { (printed::render_link(scene, None)) }
         (find::field(scene, asked))
     };
     PageContent::new("find", scene.say("Unknown code"), main).missing().answer(scene)
@@ -333,7 +337,13 @@ pub(super) fn copy(scene: Scene) -> Response {
     let votes = rows.iter().filter(|row| row.code.is_none());
     let counts: Option<Vec<String>> = votes.clone().map(|row| Some(row.typed?.to_string())).collect();
     match counts.filter(|counts| !counts.is_empty()) {
-        Some(counts) => arguments += &format!(" --counts {}", counts.join(",")),
+        Some(mut counts) => {
+            // A record has a count for "against all" even where the ballot has none.
+            if omits_against_all(&scene.definition) {
+                counts.insert(counts.len() - 1, "0".to_owned());
+            }
+            arguments += &format!(" --counts {}", counts.join(","));
+        }
         None if votes.clone().any(|row| row.typed.is_some()) => {
             text += &format!(
                 "\n{}\n",
@@ -351,12 +361,18 @@ pub(super) fn copy(scene: Scene) -> Response {
         ),
         check::own_address(&scene),
         scene.site.core.trust().election_id(),
-        found.unit.station,
+        quote_for_shell(&scene.definition.station_code(found.unit.station)),
         found.unit.unit,
         found.id,
     );
     let fields = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")];
     with_security_headers(respond(fields, text), "default-src 'none'")
+}
+
+/// Quotes a station's code, which can be any text, so that a shell passes it on as one argument.
+fn quote_for_shell(text: &str) -> String {
+    let is_plain = text.chars().all(|sign| sign.is_alphanumeric() || "/.-_".contains(sign));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 #[cfg(test)]

@@ -154,7 +154,7 @@ fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
                         (sentences::method(scene.lang.language(), audit.method))
                     }
                     p {
-                        (scene.say("Dice roll")) ": " (scene.lang.time(audit.roll_ms)) " (UTC+6)"
+                        (scene.say("Dice roll")) ": " (scene.time(audit.roll_ms)) " (" (scene.zone()) ")"
                         @if let Some((dice, leaf)) = audit.seed.as_ref().zip(audit.seed_leaf) {
                             " · " (record(leaf)) br; code { (dice) }
                         }

@@ -2,8 +2,10 @@
 //! why a candidate with fewer votes may have a seat.
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
     BasisResult, Cause, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
 };
@@ -11,7 +13,7 @@ use tamga_words::say;
 
 use super::certain::{brief_doubts, describe_outcome, doubt_warning, explain_open_outcome, folded_causes};
 use super::closest::{SeatLead, seat_leads};
-use super::{Scene, candidate, find, lists, overview, words};
+use super::{Scene, candidate, counting, find, lists, overview, words};
 use crate::view::{ProtocolView, Supplement, View};
 
 /// The maximum number of annulled stations to name in the note about disputed ballots.
@@ -28,6 +30,8 @@ pub(super) enum Outlook {
     Elected,
     /// The leading candidates advance to a second round.
     SecondRound,
+    /// A counting rule decides, and having the most votes says nothing about its outcome. Nobody is marked as leading.
+    ByRule,
     /// The constituency's election was annulled, has failed or is not being held.
     Annulled,
 }
@@ -45,6 +49,8 @@ pub(super) struct Race<'a> {
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
+    /// What the voters choose between.
+    pub(super) kind: BallotKind,
     /// The leading candidates, in order of votes.
     pub(super) first: Vec<ElectedCandidate>,
     /// The candidates who are among the leaders only because of the gender quota, which passes over others with more
@@ -121,6 +127,7 @@ impl<'a> Race<'a> {
             by_hand,
             outlook,
             first,
+            kind: BallotKind::Candidates,
             by_rule: Vec::new(),
             passed_over: Vec::new(),
         };
@@ -139,6 +146,29 @@ impl<'a> Race<'a> {
         race
     }
 
+    /// Returns the calculation of the counting rule, if the definition gives the constituency one.
+    pub(super) fn calculation(&self) -> Option<&'a RuleCalculation> {
+        self.certain?.calculation.as_ref()
+    }
+
+    /// Removes the leaders by votes, unless the counting rule elects exactly those.
+    fn apply_rule(mut self) -> Self {
+        match self.calculation() {
+            None | Some(RuleCalculation::Plurality | RuleCalculation::Majority { .. }) => return self,
+            Some(RuleCalculation::ReservedSeats { promoted, .. }) => {
+                let is_elected = |position: &u32| self.outlook == Outlook::Elected && self.is_first(*position);
+                self.by_rule = promoted.iter().copied().filter(is_elected).collect();
+            }
+            Some(_) => self.by_rule.clear(),
+        }
+        self.passed_over.clear();
+        if self.outlook == Outlook::Ahead {
+            self.outlook = Outlook::ByRule;
+            self.first.clear();
+        }
+        self
+    }
+
     /// Returns the count, by hand or by machine, that the displayed figures come from.
     pub(super) const fn basis(&self) -> &BasisResult {
         if self.by_hand { &self.row.hand } else { &self.row.machine }
@@ -148,7 +178,7 @@ impl<'a> Race<'a> {
     /// vote is annulled. It is also empty if the election requires a majority, since a lead alone then does not win a
     /// seat.
     pub(super) fn seat_leads(&self, scene: &Scene) -> Vec<SeatLead> {
-        if self.outlook == Outlook::Annulled || scene.definition.needs_majority() {
+        if self.outlook == Outlook::Annulled || scene.definition.needs_majority() || self.calculation().is_some() {
             return Vec::new();
         }
         let Constituency { candidates, seats, .. } = self.constituency;
@@ -164,7 +194,7 @@ impl<'a> Race<'a> {
         let named = self.is_first(position);
         match self.outlook {
             Outlook::Elected if named || self.has_all_winners() => Some(named),
-            Outlook::Annulled => Some(false),
+            Outlook::Annulled if self.kind == BallotKind::Candidates => Some(false),
             _ => None,
         }
     }
@@ -195,7 +225,12 @@ impl<'a> Race<'a> {
 
     /// Returns the number of seats whose winner is known.
     pub(super) fn decided(&self) -> u32 {
-        if self.outlook == Outlook::Elected { self.first.len() as u32 } else { 0 }
+        let is_allocated = self.certain.is_some_and(|result| result.outcome == Outcome::Allocated);
+        match self.calculation() {
+            Some(RuleCalculation::ClosedLists(lists)) if is_allocated => lists.lists.iter().map(|one| one.seats).sum(),
+            _ if self.outlook == Outlook::Elected => self.first.len() as u32,
+            _ => 0,
+        }
     }
 
     pub(super) fn votes(&self, position: u32) -> u64 {
@@ -238,6 +273,10 @@ fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandid
         Some((Outlook::Elected, result.elected.clone()))
     } else if !result.advancing.is_empty() {
         Some((Outlook::SecondRound, result.advancing.clone()))
+    } else if matches!(result.outcome, Outcome::Allocated | Outcome::Adopted | Outcome::Rejected) {
+        Some((Outlook::ByRule, Vec::new()))
+    } else if result.outcome == Outcome::TotalsOnly {
+        None
     } else {
         result.is_decided().then(|| (Outlook::Annulled, Vec::new()))
     }
@@ -296,7 +335,36 @@ pub(super) fn evaluate<'a>(
     let result = supplement.certain_result(constituency.number);
     let certain = result.filter(|result| !result.advisory);
     let doubts = result.map_or(&[][..], |result| &result.doubts);
-    Race { doubts, ..Race::new((same_sex_max, scene.definition.needs_majority()), constituency, row, certain) }
+    let majority = match certain.and_then(|result| result.calculation.as_ref()) {
+        Some(calculation) => matches!(calculation, RuleCalculation::Majority { .. }),
+        None => scene.definition.needs_majority(),
+    };
+    let kind = BallotKind::new(&scene.definition, constituency.number);
+    Race { doubts, kind, ..Race::new((same_sex_max, majority), constituency, row, certain) }.apply_rule()
+}
+
+/// Returns the number of seats that the election fills.
+pub(super) fn total_seats(races: &[Race<'_>]) -> u32 {
+    races.iter().filter(|race| race.kind.has_seats()).map(|race| race.constituency.seats).fold(0, u32::saturating_add)
+}
+
+/// States the outcome under a counting rule that names no leader, or returns `None` for any other race.
+pub(super) fn rule_headline(scene: &Scene, race: &Race<'_>) -> Option<String> {
+    let result = race.certain.filter(|_| race.outlook == Outlook::ByRule)?;
+    let headline = counting::headline(scene, result);
+    Some(headline.filter(|_| race.by_hand).unwrap_or_else(|| heading(scene, race).to_owned()))
+}
+
+/// Renders the steps of the counting rule, once there is a hand count to apply it to.
+pub(super) fn calculation(scene: &Scene, race: &Race<'_>) -> Markup {
+    let result = race.certain.filter(|result| result.calculation.is_some() && result.coverage.n > 0);
+    html! { @if let Some(result) = result { (counting::section(scene, race.constituency, result)) } }
+}
+
+/// Renders the seats of all party lists, once there is a hand count.
+pub(super) fn list_seats(scene: &Scene) -> Markup {
+    let is_counting = scene.view().results.hand_protocols.n > 0;
+    html! { @if is_counting { (counting::national(scene, &scene.supplement.certain)) } }
 }
 
 /// Returns the label to show next to a winner's name. In Russian it depends on the winner's sex.
@@ -325,6 +393,10 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
     }
     match race.outlook {
         Outlook::Nothing => language.say("No votes have been counted yet"),
+        Outlook::ByRule => match race.certain.filter(|_| race.by_hand) {
+            Some(result) => describe_outcome(scene, result),
+            None => language.say("Votes counted by machine (preliminary)"),
+        },
         Outlook::Ahead if race.by_hand => language.say("Leading in the hand count"),
         Outlook::Ahead => language.say("Leading in the machine count (preliminary)"),
         Outlook::Elected if scene.is_single_office() => language.say("Winner"),
@@ -343,7 +415,7 @@ pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
         format!("{name} {}", scene.lang.number(one.votes))
     };
     let names: Vec<String> = race.first.iter().map(one).collect();
-    let heading = heading(scene, race);
+    let heading = rule_headline(scene, race).unwrap_or_else(|| heading(scene, race).to_owned());
     let line = if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) };
     if race.doubts.is_empty() { line } else { format!("{line} {}.", doubt_warning(scene)) }
 }
@@ -373,7 +445,9 @@ pub(super) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
 pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
-        p.state.sure[race.outlook == Outlook::Elected].flag[race.outlook == Outlook::Annulled] { (heading(scene, race)) }
+        p.state.sure[race.outlook == Outlook::Elected].flag[race.outlook == Outlook::Annulled] {
+            (rule_headline(scene, race).as_deref().unwrap_or_else(|| heading(scene, race)))
+        }
         @if !race.first.is_empty() {
             ol.first {
                 @for one in &race.first {
@@ -381,7 +455,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                         span.who {
                             (candidate::link(scene, race.constituency, one.position))
                             @if race.by_rule.contains(&one.position) {
-                                " " small { (scene.say("under the gender quota")) }
+                                " " small { (quota_label(scene, race)) }
                             }
                         }
                         " " span.n { (lang.number(one.votes)) }
@@ -394,7 +468,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
 
 /// If legal acts have changed the winners since the count, describes who now holds the seats.
 pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
-    let Some(elected) = race.row.elected() else { return Vec::new() };
+    let Some(elected) = race.row.elected().filter(|_| race.kind == BallotKind::Candidates) else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
     let standing = &race.row.standing;
     let mut statements = Vec::new();
@@ -523,7 +597,7 @@ pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     };
     let most = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
     html! {
-        @if !race.by_rule.is_empty() {
+        @if !race.by_rule.is_empty() && race.calculation().is_none() {
             @let seats = race.constituency.seats;
             @let by_rule = named(&race.by_rule);
             @let over = named(&race.passed_over);
@@ -552,6 +626,14 @@ pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
                 }
             }
         }
+    }
+}
+
+/// Returns the label of a candidate who has a seat ahead of others with more votes.
+pub(super) fn quota_label(scene: &Scene, race: &Race<'_>) -> &'static str {
+    match race.calculation() {
+        Some(RuleCalculation::ReservedSeats { .. }) => scene.say("in a seat reserved for women"),
+        _ => scene.say("under the gender quota"),
     }
 }
 

@@ -9,7 +9,7 @@ use tamga_words::say;
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
-use super::vote_table::{are_visitors_joined, explain_remote, remote_label, total};
+use super::vote_table::{are_visitors_joined, awaits_remote, explain_remote, remote_label, total};
 use super::{Scene, candidate, constituency, words};
 
 /// The figures for a table that ranks candidates by their votes.
@@ -53,7 +53,7 @@ impl RankingTable<'_> {
                 caption { (self.caption) }
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::CANDIDATE)) }
+                        th scope="col" { (scene.choice_column()) }
                         th.n scope="col" { (scene.t(words::VOTES)) }
                         th.n scope="col" { (scene.hyphenate(self.shares.heading(scene))) }
                     }
@@ -115,7 +115,7 @@ impl RankingTable<'_> {
     fn totals(&self, scene: &Scene) -> Markup {
         let ballots = total(self.counts);
         let remote = total(self.remote_counts());
-        let is_pending = self.race.is_some_and(|race| !race.basis().remote_opened) && !are_visitors_joined(scene);
+        let is_pending = self.race.is_some_and(|race| awaits_remote(scene, self.constituency.number, race.basis()));
         let row = |label: Markup, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
         html! {
             tfoot {
@@ -150,7 +150,7 @@ impl RankingTable<'_> {
                         _ => {},
                     }
                 }
-                @if race.by_rule.contains(&position) { " " small { (scene.say("under the gender quota")) } }
+                @if race.by_rule.contains(&position) { " " small { (race::quota_label(scene, race)) } }
                 @if race.outlook == Outlook::Elected && race.passed_over.contains(&position) {
                     " " small { (passed_over(scene, candidate.sex)) }
                 }

@@ -3,6 +3,7 @@
 use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
 use serde_json::Value;
+use tamga_labels::places::has_codes;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Body as _, Kind, Protocol};
 use tamga_ledger::parallel::OfficialFigures;
@@ -72,7 +73,7 @@ fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
     html! {
         dl {
             dt { (scene.column(words::KIND)) } dd { (name) }
-            dt { (scene.column(words::TIME)) } dd { (scene.lang.time(entry.time_ms)) }
+            dt { (scene.column(words::TIME)) } dd { (scene.time(entry.time_ms)) }
             @if let Some((number, unit)) = unit {
                 dt { (scene.column(words::STATION)) }
                 dd {
@@ -139,8 +140,12 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
         rows.push((format!("{} {title}", line.code), old, line.value));
     }
     // Either both show their counts or neither does: the ledger refuses a correction with too few ballots to show.
+    let home = record.scope.station().map(|station| scene.definition.shown_constituency(station));
+    let home = home.and_then(|number| scene.definition.constituency(number)).filter(|_| has_codes(&scene.definition));
+    let mut names = home.into_iter().flat_map(|one| scene.lang.count_labels(&one.candidates));
     for (position, (old, new)) in (1..).zip(before.counts.iter().zip(&after.counts)) {
-        rows.push((format!("{} {position}", scene.t(words::VOTES)), *old, *new));
+        let name = names.next().map_or_else(|| format!("{} {position}", scene.t(words::VOTES)), |(_, name)| name);
+        rows.push((name, *old, *new));
     }
     rows.retain(|(_, old, new)| old != new);
     let lang = scene.lang;

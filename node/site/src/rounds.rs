@@ -66,6 +66,21 @@ pub(super) fn switch(scene: &Scene) -> Markup {
     }
 }
 
+/// Renders the links to the ledgers of the same day's other ballots.
+pub(super) fn same_day_links(scene: &Scene) -> Markup {
+    let links = scene.definition.linked_ledgers();
+    html! {
+        @if !links.is_empty() {
+            p.aside #same-day {
+                (scene.say("Also voted on that day:"))
+                @for (index, link) in links.iter().enumerate() {
+                    (if index == 0 { " " } else { " · " }) a href=(link.address) { (scene.lang.title(&link.title)) }
+                }
+            }
+        }
+    }
+}
+
 fn origin(scene: &Scene) -> &str {
     &scene.site.core.trust().election().origin_prefix
 }

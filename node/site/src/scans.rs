@@ -56,7 +56,7 @@ pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Markup {
                 @let code = scan.named.protocol.map(|id| paper_code(&id)).unwrap_or_default();
                 (render_document(scene, scan, &say!(scene, "Scan of the earlier version {code}", code), false))
             }
-            (printed::render_link(scene, Some(unit.station)))
+            @if scene.has_roll() { (printed::render_link(scene, Some(unit.station))) }
         }
     }
 }
@@ -102,6 +102,8 @@ fn describe_scan(scene: &Scene, scan: &ListedDocument) -> &'static str {
     let station = scan.named.scope.station().unwrap_or(0);
     if scene.site.record_index.now().is_member(station, scan.named.author) {
         scene.say("Scan of the signed protocol, from the station's commission")
+    } else if scan.named.kind == RecordKind::Protocol && !scene.has_roll() {
+        scene.say("Scan published by the commission")
     } else if scan.named.kind == RecordKind::Protocol {
         scene.say("Scan from which the protocol was transcribed")
     } else {

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
-use tamga_words::{results as sentences, say};
+use tamga_words::say;
 
 use super::race::Race;
 use super::vote_table::total;
@@ -102,7 +102,7 @@ impl ShareColumn {
     pub(super) fn heading(&self, scene: &Scene) -> &'static str {
         match self.kind {
             BaseKind::ValidBallots => scene.t(words::SHARE_OF_VALID),
-            BaseKind::Roll => scene.t(words::SHARE_OF_ROLL),
+            BaseKind::Roll => scene.t(scene.turnout_word()),
             BaseKind::AllBallots if scene.has_rules_4() => scene.say("Share of all ballots"),
             BaseKind::AllBallots => scene.t(words::SHARE_OF_VOTERS),
             _ => scene.say("Share of the voters who took part"),
@@ -111,7 +111,7 @@ impl ShareColumn {
 
     /// Returns a sentence that defines the denominator of the percentages and gives its value.
     pub(super) fn describe_base(&self, scene: &Scene) -> String {
-        let base = sentences::base(self.kind.slug(), scene.lang.language());
+        let base = tamga_labels::ballot::base(&scene.definition, self.kind, scene.lang.language());
         say!(scene, "Shares are based on {base} ({value}).", base, value = scene.lang.number(self.base))
     }
 

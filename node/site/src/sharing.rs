@@ -24,11 +24,11 @@ pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Ma
                     p { (scene.say("These figures, with a link that will keep showing them:")) }
                     p.quote {
                         (super::parallel::label(&scene.site, lang, title)) ". " (about) " " (lang.title(&scene.site.core.trust().election().title)) ", "
-                        (lang.clock_text(scene.published.sequenced_ms)) ". "
+                        (scene.quoted_time(scene.published.sequenced_ms)) ". "
                         a href=(snapshot(size)) { (public_address(scene, &snapshot(size))) }
                     }
                 } @else if let Some((newest_size, newest_ms)) = kept {
-                    @let time = lang.clock_text(newest_ms);
+                    @let time = scene.clock_text(newest_ms);
                     p {
                         a href=(format!("{}#share", snapshot(newest_size))) {
                             (say!(

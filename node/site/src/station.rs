@@ -12,8 +12,8 @@ use super::names::capitalise;
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, lists, local_time, overview, race,
-    station_accounts, station_notes, tables, territories, unit_notes, words,
+    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, lists, local_time, overview,
+    publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, UnitView};
 
@@ -45,7 +45,7 @@ pub(super) fn list(scene: Scene) -> Response {
     let main = html! {
         @match constituency {
             Some(only) => p {
-                a href=(scene.link(&format!("constituencies/{}", only.number))) { "← " (scene.lang.constituency(only)) }
+                a href=(scene.link(&format!("constituencies/{}", only.number))) { "← " (scene.constituency_name(only)) }
             },
             None => (find::field(&scene, "")),
         }
@@ -63,7 +63,7 @@ pub(super) fn list(scene: Scene) -> Response {
         }
     };
     let place = territory.map(|only| scene.lang.title(&only.title).to_owned());
-    let place = place.or_else(|| constituency.map(|only| scene.lang.constituency(only)));
+    let place = place.or_else(|| constituency.map(|only| scene.constituency_name(only)));
     let stations = scene.t(words::STATIONS);
     let title = place.map_or_else(|| stations.to_owned(), |place| format!("{stations}: {place}"));
     let path = format!("stations?{of_same}").trim_end_matches(['&', '?']).to_owned();
@@ -88,7 +88,14 @@ fn used_units(scene: &Scene, station: u32) -> impl Iterator<Item = &UnitView> {
     units_of(scene, station).filter(|unit| !is_idle_box(scene, unit))
 }
 
-const fn status(scene: &Scene, unit: &UnitView) -> &'static str {
+fn status(scene: &Scene, unit: &UnitView) -> &'static str {
+    if !scene.has_roll() {
+        return match (&unit.hand, &unit.machine) {
+            (Some(_), _) => scene.say("protocol published"),
+            (None, Some(_)) => scene.say("preliminary"),
+            (None, None) => scene.say("not counted yet"),
+        };
+    }
     if matches!(unit.status, UnitStatus::Open) && unit.offline {
         return scene.say("offline");
     }
@@ -107,7 +114,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                 tr {
                     th scope="col" { (scene.t(words::STATION)) }
                     th scope="col" { (scene.t(words::STATUS)) }
-                    th.n scope="col" { (scene.column(words::IDENTIFIED)) }
+                    th.n scope="col" { (scene.column(scene.voters_word())) }
                     th scope="col" { (scene.say("Counted")) }
                 }
             }
@@ -117,14 +124,14 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                         @let annulled = annulment_reason(scene, unit).is_some();
                         tr {
                             th scope="row" {
-                                a href=(scene.link(&format!("stations/{}", station.number))) { (lang.station(station)) }
+                                a href=(scene.link(&format!("stations/{}", station.number))) { (scene.station_name(station)) }
                                 @if unit.unit.is_mobile() { ", " (lang.unit(unit.unit.unit)) }
                             }
                             td.flag[annulled] data-of=(scene.t(words::STATUS)) {
                                 @if annulled { (scene.t(words::ANNULLED)) } @else { (status(scene, unit)) }
                             }
-                            td.n data-of=(scene.t(words::IDENTIFIED)) {
-                                (lang.number(u64::from(unit.identified_local) + u64::from(unit.identified_remote)))
+                            td.n data-of=(scene.t(scene.voters_word())) {
+                                (count_voters(scene, unit).map_or_else(|| "–".to_owned(), |voters| lang.number(voters)))
                             }
                             td data-of=(scene.say("Counted")) {
                                 (describe_counts(scene, unit))
@@ -136,6 +143,12 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
             }
         }
     }
+}
+
+/// Returns how many people voted at a unit, if that is known.
+fn count_voters(scene: &Scene, unit: &UnitView) -> Option<u64> {
+    let identified = u64::from(unit.identified_local) + u64::from(unit.identified_remote);
+    if scene.has_roll() { Some(identified) } else { publication::station_turnout(scene, unit).voters }
 }
 
 /// Describes whether the unit has reported a hand count, a machine count, both or neither.
@@ -184,7 +197,7 @@ pub(super) fn page(scene: Scene) -> Response {
         return not_found(&scene);
     };
     let number = station.number;
-    let title = scene.lang.station(station);
+    let title = scene.station_name(station);
     let main = html! {
         @for (place, unit) in units_of(&scene, number).enumerate() {
             @let is_own = scene.view().results.annulled.contains(&unit.unit);
@@ -210,7 +223,7 @@ pub(super) fn page(scene: Scene) -> Response {
             div.side.panel { (about(&scene, station)) }
         }
         (station_notes::for_station(&scene, number))
-        (equipment::for_station(&scene, number, units_of(&scene, number)))
+        @if scene.has_roll() { (equipment::for_station(&scene, number, units_of(&scene, number))) }
         (decisions::for_station(&scene, number, scene.definition.shown_constituency(number)))
         (lists::for_station(&scene, number))
     };
@@ -258,7 +271,7 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     let (closes_ms, longer) = closing(scene, station);
     html! {
         dl {
-            dt { (scene.column(words::KIND)) } dd { (kind) }
+            @if scene.has_roll() { dt { (scene.column(words::KIND)) } dd { (kind) } }
             @if let Some(territory) = scene.definition.territory_of(station.number) {
                 dt { (scene.hyphenate(scene.say("Territory"))) }
                 dd {
@@ -273,13 +286,13 @@ fn about(scene: &Scene, station: &Station) -> Markup {
                 dt { (scene.column(words::CONSTITUENCY)) }
                 dd {
                     a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
-                        (scene.lang.constituency(constituency))
+                        (scene.constituency_name(constituency))
                     }
                 }
             }
             dt { (scene.column(words::HOURS)) }
             dd {
-                (scene.lang.clock_text(station.opens_ms)) " – " (scene.lang.clock_text(closes_ms)) " (UTC+6)"
+                (scene.clock_text(station.opens_ms)) " – " (scene.clock_text(closes_ms)) " (" (scene.zone()) ")"
                 @for act in longer { ". " (decisions::effect(scene, &act.effect)) ": " (decisions::citation(scene, act)) }
                 (local_time::hours_abroad(scene, station, closes_ms))
             }
@@ -289,6 +302,9 @@ fn about(scene: &Scene, station: &Station) -> Markup {
 
 /// Renders a station's turnout. Visitors are not on its roll, so they are counted separately.
 fn key_figures(scene: &Scene, station: u32) -> Markup {
+    if !scene.has_roll() {
+        return html! { @for unit in units_of(scene, station) { (publication::station_figures(scene, unit)) } };
+    }
     let lang = scene.lang;
     let roll = units_of(scene, station).next().map_or(0, |unit| unit.roll);
     let own: u64 = units_of(scene, station).map(|unit| u64::from(unit.identified_local)).sum();
@@ -317,7 +333,10 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     let is_counted = unit.hand.is_some() || has_machine_count(scene, unit);
     html! {
         section.panel aria-labelledby=(id) {
-            h2 id=(id) { (capitalise(&scene.lang.unit(unit.unit.unit))) }
+            h2 id=(id) {
+                @if scene.has_roll() { (capitalise(&scene.lang.unit(unit.unit.unit))) }
+                @else { (scene.t(words::RESULTS)) }
+            }
             p.state {
                 (scene.t(words::STATUS)) ": " (status(scene, unit))
                 @if unit.box_out { ", " (scene.say("the mobile box is out")) }
@@ -326,19 +345,22 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             @if is_counted {
                 @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
                 (difference_note(scene, unit))
+                @if !scene.has_roll() { (publication::station_remarks(scene, unit)) }
                 (result(scene, station, unit))
                 (unit_notes::confirmation(scene, unit.unit))
             } @else {
                 p { (scene.say("No protocol yet.")) }
                 (embargo::for_unit(scene, unit.unit))
             }
-            (unit_notes::setup(scene, unit.unit))
+            @if scene.has_roll() { (unit_notes::setup(scene, unit.unit)) }
             (super::scans::render_unit(scene, unit.unit))
             (station_accounts::discrepancies(scene, unit))
             (countersignatures(scene, unit))
             @if is_counted { (station_accounts::folded_protocols(scene, station, unit)) }
-            (unit_notes::hidden_ballots(scene, unit.unit))
-            (station_accounts::folded_balance(scene, unit))
+            @if scene.has_roll() {
+                (unit_notes::hidden_ballots(scene, unit.unit))
+                (station_accounts::folded_balance(scene, unit))
+            }
         }
     }
 }
@@ -377,6 +399,8 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     html! {
         @if [&unit.hand, &unit.machine].into_iter().flatten().any(|protocol| !protocol.counts.is_empty()) {
             // The counts are public but blocked, so they only appear among the protocol's details.
+        } @else if !scene.has_roll() {
+            p.note { (tamga_labels::publication::explain_withheld(scene.lang.language())) }
         } @else if let Some(why) = unit_notes::needlessly_hidden(scene, unit.unit) {
             p.flag { (why) }
         } @else if unit.hand.is_none() && unit_notes::is_scanner_waiting(scene, unit.unit) {

@@ -1,6 +1,7 @@
 //! The accounting that is folded below a unit's result: its protocols side by side, and its balance.
 
 use maud::{Markup, html};
+use tamga_labels::ballot::omits_against_all;
 use tamga_ledger::kinds::Station;
 
 use super::lang::{Lang, Phrase};
@@ -13,7 +14,10 @@ pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView
     let id = format!("protocols-{}", unit.unit.unit);
     html! {
         details.more open[station::do_counts_differ(scene, unit)] {
-            summary id=(id) { (scene.say("The protocol, and the machine count beside it")) }
+            summary id=(id) {
+                @if has_machine_column(scene, unit) { (scene.say("The protocol, and the machine count beside it")) }
+                @else { (scene.t(words::PROTOCOL)) }
+            }
             div.wide tabindex="0" role="region" aria-labelledby=(id) { (protocols(scene, station, unit)) }
             @for protocol in [&unit.hand, &unit.machine].into_iter().flatten() { (paper(scene, protocol)) }
         }
@@ -102,8 +106,10 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
             @if protocol.explanation > 0 {
                 dt { (scene.column(words::REASON)) } dd { (station::reason(scene, protocol.explanation)) }
             }
-            dt { (scene.column(words::SIGNED_BY_MEMBERS)) }
-            dd { (figure(protocol.signers)) " (" (scene.say("registered members")) ": " (figure(protocol.members)) ")" }
+            @if scene.has_roll() {
+                dt { (scene.column(words::SIGNED_BY_MEMBERS)) }
+                dd { (figure(protocol.signers)) " (" (scene.say("registered members")) ": " (figure(protocol.members)) ")" }
+            }
             @if protocol.dissenting > 0 { dt { (scene.column(words::DISSENTING)) } dd { (figure(protocol.dissenting)) } }
             @if protocol.absent > 0 { dt { (scene.column(words::ABSENT)) } dd { (figure(protocol.absent)) } }
         }
@@ -146,7 +152,14 @@ pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
+fn has_machine_column(scene: &Scene, unit: &UnitView) -> bool {
+    scene.has_roll() || unit.machine.is_some()
+}
+
 fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+    let has_machine = has_machine_column(scene, unit);
+    let columns = if has_machine { 4 } else { 2 };
+    let row = |name: &str, machine, hand| row(scene, has_machine, name, machine, hand);
     let machine = unit.machine.as_ref();
     let hand = unit.hand.as_ref();
     let lines = hand.or(machine).map_or(&[][..], |protocol| &protocol.lines);
@@ -159,7 +172,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     let scanned = scene.supplement.machine_counts(unit).unwrap_or_default();
     let counted = hand.map_or(&[][..], |protocol| &protocol.counts);
     let constituency = constituency.filter(|_| !scanned.is_empty() || !counted.is_empty());
-    let votes = |name: &str, place: usize| row(scene, name, scanned.get(place).copied(), counted.get(place).copied());
+    let votes = |name: &str, place: usize| row(name, scanned.get(place).copied(), counted.get(place).copied());
     html! {
         table {
             // Only for screen readers: sighted readers have the heading above.
@@ -167,51 +180,54 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             thead {
                 tr {
                     th scope="col" { (scene.t(words::LINE)) }
-                    th.n scope="col" { (scene.column(words::MACHINE)) }
+                    @if has_machine { th.n scope="col" { (scene.column(words::MACHINE)) } }
                     th.n scope="col" { (scene.column(words::HAND)) }
-                    th.n scope="col" { (scene.column(words::DIFFERENCE)) }
+                    @if has_machine { th.n scope="col" { (scene.column(words::DIFFERENCE)) } }
                 }
             }
             tbody {
                 @if let Some(constituency) = constituency {
-                    tr { th.group scope="rowgroup" colspan="4" {
+                    tr { th.group scope="rowgroup" colspan=(columns) {
                         @if scene.is_single_office() { (scene.t(words::VOTES)) } @else {
                             (scene.say("Votes for this station's constituency"))
                         }
                     } }
                     @let struck = race::struck_positions(scene.view(), constituency.number);
                     @for (place, candidate) in constituency.candidates.iter().enumerate() {
-                        @let name = format!("{}. {}", candidate.position, scene.lang.candidate(candidate));
+                        @let number = scene.definition.ballot_number(constituency.number, candidate.position);
+                        @let name = format!("{number}. {}", scene.lang.candidate(candidate));
                         @let is_struck = struck.contains(&candidate.position);
                         @let name = if is_struck { format!("{name} ({})", constituency::struck_out(scene)) } else { name };
                         (votes(&name, place))
                     }
                     @let last = constituency.candidates.len();
-                    (votes(scene.t(words::AGAINST_ALL), last))
+                    @if !omits_against_all(&scene.definition) { (votes(scene.t(words::AGAINST_ALL), last)) }
                     (votes(&scene.column(words::INVALID), last + 1))
                 }
-                @if !lines.is_empty() { tr { th.group scope="rowgroup" colspan="4" { (scene.say("Protocol lines")) } } }
+                @if !lines.is_empty() { tr { th.group scope="rowgroup" colspan=(columns) { (scene.say("Protocol lines")) } } }
                 @for one in lines {
                     @let title = form.and_then(|form| form.lines.iter().find(|line| line.code == one.code));
                     @let title = title.map_or("", |line| scene.lang.title(&line.title));
                     @let title = if scene.lang == Lang::En { title.to_owned() } else { hyphens::soft(title) };
-                    (row(scene, &format!("{} {title}", one.code), line(machine, &one.code), line(hand, &one.code)))
+                    (row(&format!("{} {title}", one.code), line(machine, &one.code), line(hand, &one.code)))
                 }
             }
         }
     }
 }
 
-fn row(scene: &Scene, name: &str, machine: Option<u64>, hand: Option<u64>) -> Markup {
+fn row(scene: &Scene, has_machine: bool, name: &str, machine: Option<u64>, hand: Option<u64>) -> Markup {
     let lang = scene.lang;
     let figure = |figure: Option<u64>| figure.map_or_else(|| "–".to_owned(), |figure| lang.number(figure));
     let difference = machine.zip(hand);
     html! {
         tr.differs[difference.is_some_and(|(machine, hand)| machine != hand)] {
             th scope="row" { (name) }
-            td.n { (figure(machine)) }
+            @if has_machine { td.n { (figure(machine)) } }
             td.n { (figure(hand)) }
-            td.n { (difference.map_or_else(|| "–".to_owned(), |(machine, hand)| lang.difference(machine, hand))) }
+            @if has_machine {
+                td.n { (difference.map_or_else(|| "–".to_owned(), |(machine, hand)| lang.difference(machine, hand))) }
+            }
         }
     }
 }

@@ -53,7 +53,7 @@ pub(super) fn overview(scene: &Scene) -> Markup {
     for [_, line] in newest.filter(|pair| have_no_common_signer(scene, pair)) {
         kinds.entry(other_signers(scene)).or_default().insert(line.station);
     }
-    let is_partial = corrections.len() > CORRECTIONS_MAX;
+    let is_partial = scene.has_roll() && corrections.len() > CORRECTIONS_MAX;
     html! {
         @if !kinds.is_empty() || is_partial {
             section aria-labelledby="notes" {
@@ -78,7 +78,8 @@ fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Markup {
     html! {
         p.units {
             @for station in stations.iter().take(STATIONS_MAX) {
-                a href=(scene.link(&format!("stations/{station}"))) { "№\u{a0}" (station) } " "
+                @let code = scene.definition.station_code(*station);
+                a href=(scene.link(&format!("stations/{station}"))) { "№\u{a0}" (code) } " "
             }
             @if stations.len() > STATIONS_MAX { (and_more(scene, stations.len() - STATIONS_MAX)) }
         }
@@ -89,9 +90,12 @@ fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Markup {
 fn title(scene: &Scene, note: Note) -> Option<&'static str> {
     let language = scene.lang.language();
     Some(match note {
+        // These stand beside the counts, and have their own list.
+        Note::AboveCeiling { .. } | Note::SurplusBallots { .. } if !scene.has_roll() => return None,
         Note::CountsHidden { .. } => sentences::reason("counts-hidden", language),
         Note::LineImplausible { .. } => sentences::reason("line-unconfirmed", language),
         Note::AboveCeiling { .. } => language.say("The number of admitted voters is above the ceiling"),
+        Note::SurplusBallots { .. } => sentences::reason("surplus-ballots", language),
         Note::EarlierCopyDiffers { .. } => language.say("A copy differs from a protocol that was filed later"),
         Note::SurplusKeys { .. } => language.say("More keys were registered than expected"),
         Note::ReplacedKeys { .. } => language.say("Keys were replaced"),
@@ -111,6 +115,7 @@ fn describe(scene: &Scene, one: &StationNote) -> Option<Markup> {
         Note::LineImplausible { line, voters, ballots } => {
             html! { (say!(scene, "stated: {line}; admitted: {voters}; ballots: {ballots}", line, voters, ballots)) }
         }
+        Note::SurplusBallots { ballots, voters } => html! { (ballots) " > " (voters) },
         Note::AboveCeiling { voters, ceiling } => html! { (voters) " > " (ceiling) },
         Note::EarlierCopyDiffers { leaf }
         | Note::SurplusKeys { leaf }
@@ -149,6 +154,10 @@ fn find_corrections(lines: &[Line]) -> Vec<[Line; 2]> {
 }
 
 fn have_no_common_signer(scene: &Scene, pair: &[Line; 2]) -> bool {
+    // Without station keys, the commission signs every version, with any of its keys.
+    if !scene.has_roll() {
+        return false;
+    }
     let [replaced, correction] = pair.map(|line| {
         let bytes = scene.site.core.entry(LeafIndex::new(line.leaf).ok()?)?;
         Some(record_of(&Entry::from_bytes(&bytes).ok()?)?.signers)

@@ -4,6 +4,10 @@ mod territories;
 
 use http::header;
 use maud::{Markup, PreEscaped, html};
+use tamga_labels::ballot::{BallotKind, rule_columns};
+use tamga_labels::counting::export_cells;
+use tamga_labels::places::station_cell;
+use tamga_labels::publication;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Kind, ProtocolBasis, RecordKind};
 use tamga_ledger::tally::Outcome;
@@ -25,14 +29,16 @@ use super::{
 const FEED_MAX: usize = 50;
 
 /// The names of the tables, as used in URLs.
-pub(super) const NAMES: [&str; 7] =
-    ["candidates", "stations", "constituencies", "territories", "territory-votes", "turnout", "acts"];
+pub(super) const NAMES: [&str; 8] =
+    ["candidates", "stations", "constituencies", "territories", "territory-votes", "turnout", "acts", "balances"];
 
 /// Returns whether the downloads page lists a table. Tables that do not apply to this election are left out.
 fn is_listed(scene: &Scene, name: &str) -> bool {
     match name {
         "constituencies" => !scene.is_single_office(),
         "territories" | "territory-votes" => !scene.definition.territories().is_empty(),
+        "turnout" => scene.has_roll(),
+        "balances" => !scene.has_roll(),
         _ => true,
     }
 }
@@ -40,6 +46,9 @@ fn is_listed(scene: &Scene, name: &str) -> bool {
 pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
     let language = scene.lang.language();
     match name {
+        "candidates" if scene.ballot_kind() != BallotKind::Candidates => scene.t(words::VOTES),
+        "stations" if scene.ballot_kind() != BallotKind::Candidates => language.say("Results by station"),
+        "balances" => publication::balances_title(language),
         "candidates" => language.say("Votes for all candidates"),
         "stations" => language.say("Votes for all candidates, by station"),
         "constituencies" if scene.is_single_office() => scene.t(words::RESULTS),
@@ -73,12 +82,16 @@ pub(super) fn page(scene: Scene) -> Response {
         h2 { (scene.say("Charts for other sites")) }
         p { (scene.say("You may embed these charts on any page. They always show the latest figures.")) }
         ul.plain {
-            li { a href=(scene.link("chart/turnout.svg")) { (scene.t(words::TURNOUT_CHART)) } }
+            @if scene.has_roll() { li { a href=(scene.link("chart/turnout.svg")) { (scene.t(words::TURNOUT_CHART)) } } }
             @for one in scene.definition.constituencies() {
                 li { a href=(scene.link(&format!("chart/{}.svg", one.number))) { (scene.constituency_name(one)) } }
             }
         }
-        pre tabindex="0" { "<img src=\"" (check::own_address(&scene)) (scene.link("chart/turnout.svg")) "\" alt=\"" (scene.t(words::TURNOUT_CHART)) "\">" }
+        @let chart = if scene.has_roll() { "chart/turnout.svg" } else { "chart/1.svg" };
+        pre tabindex="0" {
+            "<img src=\"" (check::own_address(&scene)) (scene.link(chart))
+            "\" alt=\"" (scene.t(if scene.has_roll() { words::TURNOUT_CHART } else { words::RESULTS })) "\">"
+        }
     };
     PageContent::new("tables", scene.t(words::TABLES), main).answer(&scene)
 }
@@ -100,6 +113,11 @@ pub(super) fn file(scene: Scene) -> Response {
         "territory-votes" => territories::votes(&scene).write(form),
         "turnout" => hourly_turnout(&scene).write(form),
         "acts" => acts(&scene).write(form),
+        "balances" => {
+            let Some(balances) = &scene.supplement.balances else { return not_found(&scene) };
+            let stamp = [(Column::new("size", scene.say("State of the ledger")).proof(), size(&scene))];
+            publication::build_balance_table(&scene.definition, balances, &stamp, scene.lang.language()).write(form)
+        }
         _ => return not_found(&scene),
     };
     let Ok(bytes) = written else { return server_error(&scene) };
@@ -111,10 +129,27 @@ pub(super) fn file(scene: Scene) -> Response {
     with_security_headers(with_etag(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")
 }
 
+/// Returns whether a column applies to this election.
+fn has_column(scene: &Scene, key: &str) -> bool {
+    match key {
+        "constituency" | "constituency_title" => !scene.is_single_office(),
+        "unit" | "home_local" | "home_remote" | "remote" | "hidden_ballots" => scene.has_roll(),
+        "hand_at_stations" | "hand_remote" | "ballots_at_stations" | "remote_ballots" => {
+            scene.definition.has_remote_votes()
+        }
+        "elected" | "first" => {
+            let mut constituencies = scene.definition.constituencies().iter();
+            scene.has_roll()
+                || constituencies.any(|one| BallotKind::new(&scene.definition, one.number) == BallotKind::Candidates)
+        }
+        _ => true,
+    }
+}
+
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
     let columns = columns.iter().map(|(key, title)| match *key {
         // Downloads are only written in the forms for people, so this leaves the column out.
-        "constituency" | "constituency_title" if scene.is_single_office() => Column::new(key, *title).for_programs(),
+        _ if !has_column(scene, key) => Column::new(key, *title).for_programs(),
         _ => Column::new(key, *title),
     });
     // Every row states the ledger size, without which its figures cannot be verified.
@@ -167,7 +202,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("constituency", "№"),
         ("constituency_title", scene.t(words::CONSTITUENCY)),
         ("position", scene.say("Ballot position")),
-        ("name", scene.t(words::CANDIDATE)),
+        ("name", scene.choice_column()),
         ("hand", scene.t(words::HAND)),
         ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
         ("machine", scene.t(words::MACHINE)),
@@ -180,18 +215,26 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("hand_at_stations", scene.say("Ballots counted at stations")),
         ("hand_remote", remote_label(scene)),
     ];
-    let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene), &doubt_column(scene)].concat());
+    let rule_columns = rule_columns(&scene.definition, scene.lang.language());
+    let mut table = new(
+        scene,
+        "candidates",
+        &[&columns[..], &rule_columns, &outcome_columns(scene), &doubt_column(scene)].concat(),
+    );
     for race in races {
         let parts = ShareColumn::for_race(scene, race, true);
-        for (place, (position, name)) in scene.lang.count_labels(&race.constituency.candidates).enumerate() {
+        for (place, (position, name)) in scene.count_rows(race.constituency) {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
             let remote = race.row.hand.remote_counts.get(place).copied();
+            let by_rule = race.certain.zip(position).map(|(result, position)| export_cells(result, position));
             let at_stations = race::votes_at(&race.row.hand, place).map(|all| all.saturating_sub(remote.unwrap_or(0)));
             table.push(
                 [
                     number(race.constituency.number.into()),
                     Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
-                    position.map_or(Cell::Empty, |position| number(position.into())),
+                    position.map_or(Cell::Empty, |position| {
+                        scene.definition.ballot_number(race.constituency.number, position).into()
+                    }),
                     Cell::Text(name),
                     votes(&race.row.hand),
                     parts.get(place).map_or(Cell::Empty, Cell::Share),
@@ -205,6 +248,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
                     remote.map_or(Cell::Empty, number),
                 ]
                 .into_iter()
+                .chain(by_rule.unwrap_or_default().into_iter().take(rule_columns.len()).map(Cell::from))
                 .chain(outcome_cells(scene, race))
                 .chain(doubt_cell(scene, race))
                 .chain([size(scene)]),
@@ -221,7 +265,7 @@ fn stations(scene: &Scene) -> Table {
         ("station_title", scene.t(words::STATION)),
         ("unit", scene.t(words::PART)),
         ("constituency", scene.t(words::CONSTITUENCY)),
-        ("name", scene.t(words::CANDIDATE)),
+        ("name", scene.choice_column()),
         ("hand", scene.t(words::HAND)),
         ("machine", scene.t(words::MACHINE)),
         ("annulled", scene.t(words::ANNULLED)),
@@ -250,17 +294,17 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     });
     units.flat_map(move |(unit, station, constituency)| {
         let annulled = station::annulment_reason(scene, unit).is_some();
-        let is_recounted = scene.has_rules_4() && scene.view().results.awaiting_recount.contains(&unit.unit);
+        let is_recounted = scene.excludes_recounts() && scene.view().results.awaiting_recount.contains(&unit.unit);
         let blocked = station::is_excluded(unit) || is_recounted;
         let struck = race::struck_positions(scene.view(), constituency.number);
-        let station_title = scene.lang.station(station);
+        let station_title = scene.station_name(station);
         let constituency_title = scene.constituency_name(constituency);
         let territories = station_territories(scene, station.number);
-        scene.lang.count_labels(&constituency.candidates).enumerate().map(move |(place, (position, name))| {
+        scene.count_rows(constituency).map(move |(place, (position, name))| {
             let at =
                 |counts: Option<&[u64]>| counts.and_then(|all| all.get(place)).map_or(Cell::Empty, |one| number(*one));
             let cells = [
-                number(station.number.into()),
+                station_cell(&scene.definition, station.number),
                 Cell::Text(station_title.clone()),
                 number(unit.unit.unit.into()),
                 Cell::Text(constituency_title.clone()),
@@ -283,7 +327,7 @@ fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Ite
         |race: &&Race<'_>| !race.row.hand.remote_counts.is_empty() || !race.row.machine.remote_counts.is_empty();
     races.iter().filter(has_total).flat_map(move |race| {
         let standing = &race.row.standing;
-        scene.lang.count_labels(&race.constituency.candidates).enumerate().map(move |(place, (position, name))| {
+        scene.count_rows(race.constituency).map(move |(place, (position, name))| {
             let cells = [
                 Cell::Empty,
                 remote_label(scene).into(),
@@ -306,8 +350,8 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
     let columns = [
         ("constituency", "№"),
         ("constituency_title", scene.t(words::CONSTITUENCY)),
-        ("roll", scene.t(words::ON_ROLL)),
-        ("identified", scene.t(words::IDENTIFIED)),
+        ("roll", scene.t(scene.electorate_word())),
+        ("identified", scene.t(scene.voters_word())),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("machine_protocols", scene.say("Machine counts")),
         ("protocols", scene.say("Total protocols")),
@@ -360,9 +404,9 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
 fn hourly_turnout(scene: &Scene) -> Table {
     let columns = [
         ("hour", scene.t(words::HOUR)),
-        ("identified", scene.t(words::IDENTIFIED)),
+        ("identified", scene.t(scene.voters_word())),
         ("remote", scene.t(words::REMOTELY)),
-        ("share", scene.t(words::SHARE_OF_ROLL)),
+        ("share", scene.t(scene.turnout_word())),
     ];
     let mut table = new(scene, "turnout", &columns);
     let turnout = &scene.view().turnout;
@@ -394,12 +438,12 @@ fn acts(scene: &Scene) -> Table {
     for act in &scene.view().decisions.acts {
         let place = |number: Option<u32>| number.map_or(Cell::Empty, |place| self::number(place.into()));
         table.push([
-            Cell::Time(act.recorded_ms),
+            scene.zone().cell(act.recorded_ms),
             Cell::Text(act.number.clone()),
             Cell::Text(act.date.clone()),
             Cell::Text(scene.t(decisions::issuer_word(act.issuer)).to_owned()),
             Cell::Text(decisions::effect(scene, &act.effect).to_owned()),
-            place(act.about.station),
+            act.about.station.map(|station| station_cell(&scene.definition, station)).into(),
             place(act.about.constituency),
             Cell::Flag(act.in_force),
             number(act.leaf),

@@ -92,6 +92,14 @@ fn downloads(scene: &Scene) -> Markup {
 }
 
 fn notes(scene: &Scene) -> Markup {
+    if !scene.has_roll() {
+        return html! {
+            p.aside {
+                (scene.say("Results by territory include only the counts in the stations' protocols.")) " "
+                (turnout::describe_base(scene))
+            }
+        };
+    }
     html! {
         p.aside {
             (scene.say(
@@ -121,7 +129,7 @@ pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> OwnTurnout
         let units = units.filter(|unit| scene.definition.territory_contains(result.territory, unit.unit.station));
         units.map(|unit| u64::from(unit.identified_local) + u64::from(unit.identified_remote)).sum()
     };
-    let visitors = identified(false);
+    let visitors = if scene.has_roll() { identified(false) } else { 0 };
     if visitors == 0 {
         return OwnTurnout { voters: result.turnout.voters, hundredths: result.turnout.hundredths, visitors };
     }
@@ -164,7 +172,9 @@ fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
             p.note { (scene.say("No count has been published yet.")) }
             (embargo::for_election(scene))
         }
-        @if result.hidden_ballots > 0 {
+        @if result.hidden_ballots > 0 && !scene.has_roll() {
+            p { (scene.say("Ballots kept secret")) ": " (lang.number(result.hidden_ballots)) }
+        } @else if result.hidden_ballots > 0 {
             p {
                 (say!(
                     scene,
@@ -183,7 +193,11 @@ fn has_votes(shown: &TerritoryCounts) -> bool {
 fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
     let Some(constituency) = scene.definition.constituency(shown.constituency) else { return html! {} };
     let ranking = RankingTable {
-        caption: scene.say("Votes counted by hand, without hidden ballots"),
+        caption: if scene.has_roll() {
+            scene.say("Votes counted by hand, without hidden ballots")
+        } else {
+            scene.say("Votes counted by hand")
+        },
         constituency,
         counts: &shown.counts,
         shares: ShareColumn::new(shown.base, &shown.shares),
@@ -192,7 +206,7 @@ fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
     html! {
         div.panel {
             @if !scene.is_single_office() {
-                h2 { a href=(scene.constituency_link(constituency.number)) { (scene.lang.constituency(constituency)) } }
+                h2 { a href=(scene.constituency_link(constituency.number)) { (scene.constituency_name(constituency)) } }
             }
             (ranking.render(scene))
             p.actions { (by_station::link(scene, constituency.number, Some(territory))) }
@@ -222,7 +236,7 @@ fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a
     let supplement = &scene.supplement;
     let rows = territories.filter_map(|territory| Some((territory, supplement.territory(territory.number)?)));
     let has_leaders = scene.definition.constituencies().len() == 1 && scene.view().results.hand_protocols.n > 0;
-    let turnout = scene.t(words::SHARE_OF_ROLL);
+    let turnout = scene.t(scene.turnout_word());
     let voters = scene.say("Voters who took part");
     let protocols = scene.say("Hand count protocols");
     let leaders = scene.say("Most votes here");

@@ -9,7 +9,7 @@ use tamga_ledger::state::{HourCount, UnitStatus};
 use tamga_ledger::tally::{CertainResult, Coverage};
 use tamga_words::say;
 
-use super::{Scene, chart, lists, tables, words};
+use super::{Scene, chart, lists, publication, tables, words};
 use crate::view::{ConstituencyTurnout, HomeTurnout};
 
 /// Returns the total number of identified voters in `hours`.
@@ -36,7 +36,9 @@ pub(super) fn for_constituency(scene: &Scene, constituency: u32) -> (u64, u64) {
 
 /// Returns a note that explains which constituency's turnout includes remote voters.
 pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
-    if scene.supplement.home_turnout.is_empty() {
+    if !scene.has_roll() {
+        describe_base(scene)
+    } else if scene.supplement.home_turnout.is_empty() {
         scene.t(words::TURNOUT_NOTE)
     } else {
         scene.say("Turnout counts identified voters in their home constituency, wherever they voted.")
@@ -59,6 +61,9 @@ fn headline(scene: &Scene, voters: u64, roll: u64) -> Markup {
 pub(super) fn national_section(scene: &Scene) -> Markup {
     let lang = scene.lang;
     let turnout = &scene.view().turnout;
+    if !scene.has_roll() {
+        return publication::turnout_section(scene, identified(&turnout.nation), turnout.roll);
+    }
     let points = chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
     let (total, remote) = points.last().map_or((0, 0), |now| (now.total(), now.remote));
     let late = lists::count_after_hours(scene);
@@ -90,6 +95,9 @@ pub(super) fn national_section(scene: &Scene) -> Markup {
 /// Renders a constituency's turnout, split into local and remote voters.
 pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Markup {
     let Some(here) = at_stations(scene, constituency) else { return html! {} };
+    if !scene.has_roll() {
+        return publication::turnout_section(scene, identified(&here.hours), here.roll);
+    }
     let points = chart::points(&scene.view().turnout.hours, &here.hours, scene.published.sequenced_ms);
     let (local, visitors) = points.last().map_or((0, 0), |now| (now.local, now.remote));
     let home = by_home(scene, constituency);
@@ -137,6 +145,7 @@ pub(super) fn describe_base(scene: &Scene) -> &'static str {
         Base::ValidBallots => scene.say("Turnout counts the valid ballots in the protocols so far."),
         Base::AllBallots => scene.say("Turnout counts the ballots in the protocols so far."),
         Base::Line(_) => scene.say("Turnout counts the voters who took part, according to the protocols so far."),
+        _ if !scene.has_roll() => scene.say("Turnout comes from the hand count protocols published so far."),
         _ => scene.say("Turnout counts identified voters."),
     }
 }

@@ -6,8 +6,9 @@
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
+use tamga_labels::publication;
 use tamga_ledger::definition::VisitorCounts;
-use tamga_ledger::tally::{BaseKind, share};
+use tamga_ledger::tally::{BaseKind, BasisResult, share};
 
 use super::Scene;
 use super::race::Race;
@@ -59,17 +60,34 @@ pub(super) fn total(counts: &[u64]) -> u64 {
 /// Returns whether stations count visitors' ballots together with their own voters' ballots. In that case, only the
 /// counts of very small units are hidden.
 pub(super) fn are_visitors_joined(scene: &Scene) -> bool {
-    scene.definition.choices().visitor_counts == VisitorCounts::Joined
+    scene.has_roll() && scene.definition.choices().visitor_counts == VisitorCounts::Joined
+}
+
+/// Returns whether a constituency's count still lacks its remote votes.
+pub(super) fn awaits_remote(scene: &Scene, constituency: u32, count: &BasisResult) -> bool {
+    if scene.has_roll() {
+        !count.remote_opened && !are_visitors_joined(scene)
+    } else {
+        !count.remote_opened && count.remote_counts.is_empty() && scene.definition.remote_ballots_max(constituency) > 0
+    }
 }
 
 /// Returns the label for votes from an opened total of hidden cells, as opposed to the counts that stations publish.
 pub(super) fn remote_label(scene: &Scene) -> &'static str {
-    if are_visitors_joined(scene) { scene.say("Hidden ballots") } else { scene.say("Remote votes") }
+    if !scene.has_roll() {
+        publication::remote_label(scene.lang.language())
+    } else if are_visitors_joined(scene) {
+        scene.say("Hidden ballots")
+    } else {
+        scene.say("Remote votes")
+    }
 }
 
 /// Returns a note that explains the table row labelled with [`remote_label`].
 pub(super) fn explain_remote(scene: &Scene) -> &'static str {
-    if are_visitors_joined(scene) {
+    if !scene.has_roll() {
+        publication::explain_remote(scene.lang.language())
+    } else if are_visitors_joined(scene) {
         scene.say(
             "Hidden ballots come from stations and mobile boxes with too few voters to publish a count. Only their \
              total is public.",
@@ -172,7 +190,7 @@ impl<'a> VoteTable<'a> {
     /// `unlisted` holds the summed counts of the stations that the table leaves out.
     pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
         let hand = &self.race.row.hand;
-        let is_pending = !hand.remote_opened && !are_visitors_joined(scene);
+        let is_pending = awaits_remote(scene, self.race.constituency.number, hand);
         let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not included")) } } };
         html! {
             tfoot {

@@ -89,6 +89,9 @@ words! {
     IN_ALL: "total";
     IDENTIFIED: "Identified";
     ON_ROLL: "Voters on the roll";
+    ELECTORATE: "Registered voters";
+    TOOK_PART: "Voters who took part";
+    SHARE_OF_ELECTORATE: "Share of the registered voters";
     REMOTELY: "remotely";
     SHARE_OF_ROLL: "Share of the voters on the roll";
     SHARE_OF_VALID: "Share of the valid votes";

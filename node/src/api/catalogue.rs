@@ -8,7 +8,7 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, Uri, header};
 use serde_json::{Value, json};
-use tamga_ledger::kinds::{Constituency, CustodyEvent, Phase, ProtocolBasis, RecordKind, Stage, Station};
+use tamga_ledger::kinds::{CustodyEvent, Phase, ProtocolBasis, RecordKind, Stage, Station};
 use tamga_ledger::tally::{margins, shares};
 use tamga_ledger::verdict::{FlagKind, Refusal};
 use tamga_site::record_index::{self, Line, Lists};
@@ -87,6 +87,8 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
     let published = site.latest_published()?;
     let trust = site.core.trust();
     let election = trust.election();
+    let definition = Arc::clone(site.record_index.now().definition());
+    let parts = site.record_index.now().kind(RecordKind::DefinitionPart as u16).len() as u64;
     let organisations: Vec<Value> = election
         .organisations
         .iter()
@@ -100,6 +102,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
         "origin": trust.origin().to_string(),
         "decree": election.decree,
         "rules_version": election.rules_version,
+        "features": tamga_site::json::features(&definition),
         "official_hours": election.official_hours,
         "embargo": iso_utc(election.embargo_ms),
         "embargo_ms": election.embargo_ms,
@@ -109,7 +112,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
         "trust_policy": election.trust_policy,
         "log_keys": site.core.log_keys(published.checkpoint.size).iter().map(ToString::to_string).collect::<Vec<_>>(),
     });
-    Ok(figures(&headers, &published, "election", answer))
+    Ok(listed(&headers, &published, "election", parts, answer))
 }
 
 /// `GET /api/v1/constituencies?from=&limit=`.
@@ -118,7 +121,8 @@ pub(super) async fn constituencies(State(site): SiteState, uri: Uri, headers: He
     let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let mut rest = definition.constituencies().iter().filter(|one| u64::from(one.number) >= range.from);
-    let items: Vec<&Constituency> = rest.by_ref().take(range.limit).collect();
+    let items: Vec<Value> =
+        rest.by_ref().take(range.limit).map(|one| tamga_site::json::constituency(&definition, one)).collect();
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "items": items,
@@ -144,7 +148,7 @@ pub(super) async fn constituency(
     let stations = definition.stations().values().filter(|station| station.constituency == wanted);
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
-        "constituency": found,
+        "constituency": tamga_site::json::constituency(&definition, found),
         "turnout": view.turnout.constituencies.iter().find(|row| row.constituency == wanted),
         "result": result,
         "certain": site.pages.supplement(&published).certain_result(wanted),
@@ -157,20 +161,23 @@ pub(super) async fn constituency(
     Ok(listed(&headers, &published, &format!("constituency-{wanted}"), known, answer))
 }
 
-/// `GET /api/v1/stations?constituency=&territory=&from=&limit=`.
+/// `GET /api/v1/stations?constituency=&territory=&code=&from=&limit=`.
 pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
-    let (range, given) = range(&uri, &["constituency", "territory"])?;
+    let (range, given) = range(&uri, &["constituency", "territory", "code"])?;
     let territory = given.get("territory").map(|text| small("territory", text)).transpose()?;
     let only = given.get("constituency").map(|text| small("constituency", text)).transpose()?;
     let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
+    let coded = given.get("code").map(|code| definition.find_stations(code));
     let belongs = |station: &&Station| {
-        only.is_none_or(|only| station.constituency == only)
+        coded.as_ref().is_none_or(|coded| coded.binary_search(&station.number).is_ok())
+            && only.is_none_or(|only| station.constituency == only)
             && territory.is_none_or(|territory| definition.territory_contains(territory, station.number))
     };
     let mut rest = definition.stations().range(from..).map(|(_, station)| station).filter(belongs);
-    let items: Vec<&Station> = rest.by_ref().take(range.limit).collect();
+    let items: Vec<Value> =
+        rest.by_ref().take(range.limit).map(|one| tamga_site::json::station(&definition, one)).collect();
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "items": items,
@@ -197,7 +204,7 @@ pub(super) async fn station(
     let supplement = site.pages.supplement(&published);
     let mut answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
-        "station": station,
+        "station": tamga_site::json::station(&definition, station),
         "territory": definition.territory_of(wanted).map(|territory| territory.number),
         "units": units,
         "details": supplement.units_of(wanted),
@@ -267,6 +274,9 @@ pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: He
     let published = site.latest_published()?;
     let (mut answer, covered) = build_list(&site, &published, range, Lists::irregular);
     answer["differences"] = tamga_site::json::differences(&published.view, &site.pages.supplement(&published));
+    if let Some(balances) = tamga_site::json::balances(&site.pages.supplement(&published)) {
+        answer["balances"] = balances;
+    }
     Ok(listed(&headers, &published, "irregularities", covered, answer))
 }
 

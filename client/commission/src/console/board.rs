@@ -4,6 +4,7 @@
 use crate::service::{Board, Contact, StationStatus};
 use crate::warnings::seated_signers;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::publication::StationTurnout;
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes_of};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
@@ -171,6 +172,9 @@ struct Survey<'a> {
 impl Survey<'_> {
     fn row<'a>(&self, station: &'a Station, live: Option<&'a StationStatus>) -> BoardRow<'a> {
         let state = self.state;
+        if state.definition().is_protocols_only() {
+            return self.published_row(station);
+        }
         let all_units = || station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit });
         let units = || all_units().filter(|unit| !self.legal.is_annulled(*unit));
         let room = state.unit(UnitId { station: station.number, unit: 1 });
@@ -196,6 +200,34 @@ impl Survey<'_> {
         }
         let voters = all_units().filter_map(|unit| state.unit(unit)).map(|unit| unit.identified()).sum();
         BoardRow { station, problems, status, is_counted, is_annulled, voters, live }
+    }
+
+    /// Builds a row of a ledger of protocols, where a station's protocol is all that is known about it.
+    fn published_row<'a>(&self, station: &'a Station) -> BoardRow<'a> {
+        let state = self.state;
+        let id = UnitId { station: station.number, unit: 1 };
+        let protocol = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand));
+        let is_annulled = self.legal.is_annulled(id);
+        let is_over = protocol.is_some() || self.now_ms >= state.closing_hour_ms(id, &self.legal);
+        let counted = protocol.filter(|one| !one.blocked);
+        let found = [
+            (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
+            (StationProblem::ProtocolMissing, (is_over && protocol.is_none()) || state.awaits_recount(id, &self.legal)),
+            (StationProblem::ProtocolFlagged, counted.is_some_and(|one| self.irregular.contains_key(&one.leaf))),
+        ];
+        let problems = found.into_iter().filter_map(|(problem, applies)| (applies && !is_annulled).then_some(problem));
+        let voters = counted
+            .filter(|_| !is_annulled)
+            .and_then(|one| StationTurnout::new(state.definition(), id.station, &one.lines, &one.counts).voters);
+        BoardRow {
+            station,
+            problems: problems.collect(),
+            status: if is_over { UnitStatus::Closed } else { UnitStatus::NotOpened },
+            is_counted: counted.is_some(),
+            is_annulled,
+            voters: voters.unwrap_or(0),
+            live: None,
+        }
     }
 
     fn contact_problems(&self, contact: Option<&Contact>, status: UnitStatus, has_begun: bool) -> Vec<StationProblem> {

@@ -2,7 +2,9 @@
 //! because a console without a connection has no definition.
 
 use crate::service::{Party, fingerprint};
-use tamga_author::author::{place_in_words, time_in_words};
+use tamga_author::author::place_in_words;
+use tamga_labels::places::{distinct_title, has_codes, unit_code};
+use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, Title};
@@ -18,12 +20,13 @@ pub(super) fn title(title: &Title, language: Language) -> &str {
 }
 
 /// Formats an instant in Bishkek time.
-pub(super) fn time(time_ms: u64) -> String {
-    time_in_words(time_ms).trim_end_matches(" (UTC+6)").to_owned()
+pub(super) fn time(definition: &Definition, time_ms: u64) -> String {
+    Zone::new(definition).format_time(time_ms).trim_end_matches(" (UTC+6)").to_owned()
 }
 
 pub(super) fn station(definition: &Definition, number: u32) -> String {
-    definition.station(number).map_or_else(|| number.to_string(), |known| format!("{number} · {}", known.title))
+    let code = definition.station_code(number);
+    distinct_title(definition, number).map_or_else(|| code.clone(), |title| format!("{code} · {title}"))
 }
 
 pub(super) fn territory(definition: &Definition, number: u32, language: Language) -> String {
@@ -40,7 +43,10 @@ pub(super) fn place(definition: &Definition, scope: Scope, language: Language) -
             definition.constituency(number).map(|one| title(&one.title, language).to_owned())
         }
         Scope::Station(number) => definition.station(number).map(|_| station(definition, number)),
-        Scope::Unit(unit) => definition.station(unit.station).map(|one| format!("{unit} · {}", one.title)),
+        Scope::Unit(unit) if has_codes(definition) && !unit.is_mobile() => Some(station(definition, unit.station)),
+        Scope::Unit(unit) => {
+            definition.station(unit.station).map(|one| format!("{} · {}", unit_code(definition, unit), one.title))
+        }
     };
     known.unwrap_or_else(|| place_in_words(scope, language))
 }

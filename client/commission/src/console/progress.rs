@@ -1,6 +1,7 @@
 //! Adds up the stations' turnout and progress by district.
 
 use super::board::BoardRow;
+use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{State, UnitStatus};
 
@@ -33,7 +34,7 @@ impl Progress {
             sum.closed += u64::from(row.status == UnitStatus::Closed);
             sum.counted += u64::from(row.is_counted);
             sum.with_problems += u64::from(!row.problems.is_empty());
-            sum.roll += state.roll(number).map_or(0, |roll| u64::from(roll.total()));
+            sum.roll += count_electorate(state, number);
             sum.voters += row.voters;
             for unit in state.units_of(Scope::Station(number)) {
                 for (voters, end) in sum.by_hour.iter_mut().zip(hour_ends) {
@@ -60,7 +61,8 @@ fn count_admissions(state: &State, unit: UnitId, before_leaf: u64) -> u64 {
 /// The state counts admissions by hour only for whole constituencies. But admissions are in the order of time, so the
 /// national count at an hour determines the leaf, and the districts always add up to the published figure.
 pub(super) fn find_hour_ends(state: &State, now_ms: u64) -> Vec<u64> {
-    let hours = state.election().map_or(&[][..], |election| &election.official_hours);
+    let hours =
+        state.election().filter(|_| state.definition().has_roll()).map_or(&[][..], |election| &election.official_hours);
     let admitted_before = |leaf| state.units().keys().map(|unit| count_admissions(state, *unit, leaf)).sum::<u64>();
     let mut national = 0;
     let mut low = 0;
@@ -75,4 +77,15 @@ pub(super) fn find_hour_ends(state: &State, now_ms: u64) -> Vec<u64> {
         low
     };
     (0..hours.partition_point(|hour| hour.at_ms <= now_ms)).map(find_end).collect()
+}
+
+/// Returns the size of a station's roll, or else the electorate that its protocol or its label states.
+fn count_electorate(state: &State, station: u32) -> u64 {
+    let definition = state.definition();
+    if definition.has_roll() {
+        return state.roll(station).map_or(0, |roll| u64::from(roll.total()));
+    }
+    let protocol = state.unit(UnitId { station, unit: 1 }).and_then(|unit| unit.protocol(Basis::Hand));
+    let stated = protocol.filter(|one| !one.blocked).and_then(|one| definition.stated_electorate(&one.lines));
+    stated.unwrap_or_else(|| definition.electorate(station))
 }

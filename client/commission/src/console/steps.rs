@@ -6,6 +6,7 @@ use super::servers::{Health, ServerKind, ServerStatus};
 use crate::warnings::describe_unconfirmed_audit;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
+use tamga_labels::places::{has_codes, unit_codes};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -66,7 +67,7 @@ pub(super) const fn seal_path(stage: Stage) -> &'static str {
 pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
     let mut blockers: Vec<String> =
-        lacks.iter().filter(|lack| lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect();
+        lacks.iter().filter(|lack| lack.refuses()).map(|lack| describe_lack(state, lack, language)).collect();
     if stage == Stage::Roll {
         blockers.extend(check_seal_allowed(state, stage, &[], &[], now_ms).err().map(|error| error.message(language)));
     }
@@ -79,7 +80,7 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
 /// Describes the outstanding tasks that can no longer be done once `stage` is sealed. They do not block the seal.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
-    lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_prerequisite(lack, language)).collect()
+    lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_lack(state, lack, language)).collect()
 }
 
 /// Lists the election's steps in order, as far as the ledger shows them.
@@ -92,7 +93,9 @@ pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<
         Step::new("founding", language.say("Found the election"), founding).with_command("tamga office"),
         Step::new("definition", language.say("Submit the definition"), definition).with_command("tamga office"),
     ];
-    if state.is_defined() {
+    if state.is_defined() && state.definition().is_protocols_only() {
+        steps.extend(planner.publication());
+    } else if state.is_defined() {
         steps.extend(planner.before_voting());
         steps.extend(planner.voting());
         steps.extend(planner.after_voting());
@@ -138,6 +141,37 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
+    /// Returns the steps of a ledger of protocols, which has no roll, holders or station keys.
+    fn publication(self) -> Vec<Step> {
+        let Self { state, language, .. } = self;
+        let mut missing = self.missing_protocols();
+        let mut constituencies = state.definition().constituencies().iter().map(|one| one.number);
+        if constituencies
+            .any(|one| state.definition().remote_ballots_max(one) > 0 && state.remote_total(Basis::Hand, one).is_none())
+        {
+            missing.push(language.say("Waiting for the total of remote votes").to_owned());
+        }
+        let mut steps = vec![
+            Step::new("protocols", language.say("Publish the protocols"), missing).with_page("/import"),
+            self.seal("seal-voting", Stage::Voting),
+            self.cases(),
+            self.appeals(),
+            self.seal("seal-results", Stage::Results),
+        ];
+        steps.extend(self.second_round().map(|step| step.with_command("tamga protocols define")));
+        steps.push(self.seal("seal-archive", Stage::Archive));
+        steps
+    }
+
+    fn cases(self) -> Step {
+        let Self { state, language, .. } = self;
+        let open = state.cases().values().filter(|case| case.is_open()).count() as u64;
+        let blocker = (open > 0).then(|| describe_prerequisite(&Lack::Cases { open }, language));
+        let step = Step::new("cases", language.say("Decide the complaints"), blocker).with_page("/cases");
+        // Complaints can be decided at any time, but more are to be expected until the voting has ended.
+        Step { is_done: step.is_done && state.seal(Stage::Voting).is_some(), ..step }
+    }
+
     fn before_voting(self) -> Vec<Step> {
         let Self { state, now_ms, language } = self;
         let mut keys = state.keys().filter_map(|(id, _)| state.key(id));
@@ -196,14 +230,10 @@ impl Planner<'_> {
         let Self { state, language, .. } = self;
         let protocols = self.missing_protocols();
         let totals = self.totals(protocols.is_empty());
-        let open = state.cases().values().filter(|case| case.is_open()).count() as u64;
-        let cases = (open > 0).then(|| describe_prerequisite(&Lack::Cases { open }, language));
-        let cases = Step::new("cases", language.say("Decide the complaints"), cases).with_page("/cases");
         let mut steps = vec![
             Step::new("protocols", language.say("Stations send their protocols"), protocols).with_page(""),
             totals,
-            // Complaints can be decided at any time, but more are to be expected until the voting has ended.
-            Step { is_done: cases.is_done && state.seal(Stage::Voting).is_some(), ..cases },
+            self.cases(),
         ];
         if !state.definition().territories().is_empty() {
             steps
@@ -287,7 +317,7 @@ impl Planner<'_> {
         let units: Vec<UnitId> = state.definition().units().filter(is_due).filter(is_missing).collect();
         let missing = (!units.is_empty()).then_some(Lack::Protocols { units });
         let recounts = (!tally.awaiting_recount.is_empty()).then_some(Lack::Recounts { units: tally.awaiting_recount });
-        missing.iter().chain(&recounts).map(|lack| describe_prerequisite(lack, language)).collect()
+        missing.iter().chain(&recounts).map(|lack| describe_lack(state, lack, language)).collect()
     }
 
     /// Describes the unmet prerequisites for sealing `stage`, filtered by `select`. A missing seal for an earlier stage
@@ -341,4 +371,14 @@ pub(super) fn has_current_table(state: &State, checker: &TableChecker<'_>, terri
         let check = checker.check_territorial(&table.body);
         check.void_sources.is_empty() && check.lines.is_empty() && check.counts.is_empty() && check.uncovered.is_empty()
     })
+}
+
+/// Describes what a seal lacks, naming stations by their codes if they have any.
+fn describe_lack(state: &State, lack: &Lack, language: Language) -> String {
+    let (title, units) = match lack {
+        Lack::Protocols { units } if has_codes(state.definition()) => (language.say("No hand protocol"), units),
+        Lack::Recounts { units } if has_codes(state.definition()) => (language.say("Awaiting a recount"), units),
+        _ => return describe_prerequisite(lack, language),
+    };
+    format!("{title}: {}", abbreviate(&unit_codes(state.definition(), units)))
 }

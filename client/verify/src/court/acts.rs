@@ -3,7 +3,8 @@
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{is_single_office, issuer_word};
-use crate::words::place_in_words;
+use crate::words::{name_place, place_in_words};
+use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
@@ -31,13 +32,16 @@ pub(super) fn describe_act(
     let place = match scope {
         Scope::Election => String::new(),
         Scope::Constituency(_) if is_single_office(definition) => String::new(),
-        _ => format!(", {}", place_in_words(scope, language)),
+        _ => format!(", {}", name_place(definition, scope, language)),
     };
     let effect = describe_effect(&act.effect, scope, known, definition, language);
     let name = say!(language, "Act {number} of {date}", number = act.number, date = dotted(&act.date));
     let mut text = format!("{name} ({issuer}; {finality}){place}: {effect}.");
     if act.effective_ms != 0 {
-        text += &format!(" {}", say!(language, "Effective from {time}.", time = local_time(act.effective_ms)));
+        text += &format!(
+            " {}",
+            say!(language, "Effective from {time}.", time = local_time(Zone::new(definition), act.effective_ms))
+        );
     }
     text
 }
@@ -75,7 +79,9 @@ fn describe_effect(
         ActEffect::Withdraw { position } => say!(language, "a candidate withdraws ({name})", name = name(position)),
         ActEffect::Recount => language.say("orders a recount").to_owned(),
         ActEffect::Lot { order } => say!(language, "breaks a tie by lot, in this order: {names}", names = names(order)),
-        ActEffect::Extend { until_ms } => say!(language, "extends voting until {time}", time = local_time(*until_ms)),
+        ActEffect::Extend { until_ms } => {
+            say!(language, "extends voting until {time}", time = local_time(Zone::new(definition), *until_ms))
+        }
         ActEffect::Elect { positions } => say!(language, "declares elected: {names}", names = names(positions)),
         ActEffect::Succeed { vacated, successor } => {
             say!(language, "transfers a mandate ({from} → {to})", from = name(vacated), to = name(successor))

@@ -2,12 +2,14 @@
 
 use super::figures::{describe_location, describe_record};
 use crate::evidence::Language;
-use crate::report::sheet::{clock, details, head, list, local_time, rows, signers_table, verify_command, without_ids};
-use crate::words::{TextOptions, class_word, record_in_wording, rotation_word};
+use crate::report::sheet::{details, head, list, local_time, rows, signers_table, verify_command, without_ids};
+use crate::words::{TextOptions, class_word, name_place, record_in_wording, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_labels::parallel::words as parallel;
+use tamga_labels::zone::Zone;
+use tamga_labels::{places, publication};
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
@@ -32,10 +34,9 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
     }
     let _ = writeln!(text, "\n{}", heading(Heading::Entries, language));
     for item in verified.items.iter().filter(|item| item.asked) {
-        let _ =
-            writeln!(text, "  {}", row(item, TextOptions::for_election(&verified.definition, language)).join(" · "));
+        let _ = writeln!(text, "  {}", row(item, &verified.definition, language).join(" · "));
     }
-    for (title, beside) in background_sections(verified, iso_utc, language) {
+    for (title, beside) in background_sections(verified, &iso_utc, language) {
         let _ = writeln!(text, "\n{}", heading(title, language));
         beside.iter().for_each(|row| text += &format!("  {}\n", row.join(" · ")));
     }
@@ -57,6 +58,7 @@ pub(super) fn section(
     language: Language,
 ) -> Markup {
     let election = verified.trust.election();
+    let zone = Zone::new(&verified.definition);
     let signers = Signers::new(verified);
     // A station has hundreds of identifications, so count them here and list them at the end.
     let is_voter = |item: &&VerifiedItem| {
@@ -66,7 +68,7 @@ pub(super) fn section(
     let few = asked().filter(is_voter).count() <= VOTERS_IN_TABLE;
     let claims: Vec<Vec<String>> =
         asked().filter(|item| few || !is_voter(item)).map(|item| claim(item, verified, &signers, language)).collect();
-    let voters = if few { BTreeMap::new() } else { voters(asked().filter(is_voter), language) };
+    let voters = if few { BTreeMap::new() } else { voters(asked().filter(is_voter), zone, language) };
     let names = [
         language.say("Entry, time"),
         language.say("What is claimed"),
@@ -83,14 +85,14 @@ pub(super) fn section(
         }
         (continuation)
         h2 { (language.say("What is claimed")) }
-        p { (clock(language)) }
+        p { (zone.describe(language)) }
         (rows(&names, &claims))
         @if !voters.is_empty() {
             p { (language.say("Identifications")) ": "
                 (voters.iter().map(|(verdict, places)| format!("{verdict} – {}", places.len())).collect::<Vec<_>>().join("; "))
                 ". " (language.say("They are listed at the end of the page.")) }
         }
-        @for (title, beside) in background_sections(verified, local_time, language) {
+        @for (title, beside) in background_sections(verified, &|ms| local_time(zone, ms), language) {
             h2 { (heading(title, language)) }
             (rows(&[
                 language.say_as("court", "Entry"),
@@ -101,7 +103,7 @@ pub(super) fn section(
         h2 { (heading(Heading::Proven, language)) }
         (list(&proven_statements(bundle, verified, language)))
         h2 { (language.say("Who signed")) }
-        @if let Some(last) = verified.checkpoints.last() { (signers_table(last, &verified.trust, language)) }
+        @if let Some(last) = verified.checkpoints.last() { (signers_table(last, &verified.trust, zone, language)) }
         h2 { (heading(Heading::NotProven, language)) }
         (list(&unproven_statements(bundle, verified, language)))
         h2 { (language.say("Technical details")) }
@@ -119,11 +121,18 @@ pub(super) fn section(
 const VOTERS_IN_TABLE: usize = 20;
 
 /// Lists the entry number and time of each identification, grouped by verdict.
-fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language) -> BTreeMap<String, Vec<String>> {
+fn voters<'a>(
+    items: impl Iterator<Item = &'a VerifiedItem>,
+    zone: Zone,
+    language: Language,
+) -> BTreeMap<String, Vec<String>> {
     let mut voters: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for item in items {
-        let place =
-            format!("№\u{a0}{}, {}", item.leaf, local_time(item.entry.time_ms).split(", ").last().unwrap_or_default());
+        let place = format!(
+            "№\u{a0}{}, {}",
+            item.leaf,
+            local_time(zone, item.entry.time_ms).split(", ").last().unwrap_or_default()
+        );
         voters.entry(verdict_in_words(&item.entry.verdict, language)).or_default().push(place);
     }
     voters
@@ -204,11 +213,7 @@ impl<'a> Signers<'a> {
             return format!("{}, {}", self.organisation_title(name, language), language.say("delegated key"));
         }
         match self.granted.get(key) {
-            Some(&(class, scope)) => describe_role(
-                HolderClass::from_number(class),
-                scope,
-                TextOptions::for_election(self.definition, language),
-            ),
+            Some(&(class, scope)) => describe_role(HolderClass::from_number(class), scope, self.definition, language),
             None => format!("{} {key}", language.say("key")),
         }
     }
@@ -216,13 +221,12 @@ impl<'a> Signers<'a> {
 
 /// Describes the role of a key's owner and where they serve. A territorial key's scope holds a territory's number, not
 /// a constituency's.
-fn describe_role(class: Option<HolderClass>, scope: Scope, wording: TextOptions) -> String {
-    let language = wording.language;
+fn describe_role(class: Option<HolderClass>, scope: Scope, definition: &Definition, language: Language) -> String {
     let place = match (class, scope) {
         (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
             say!(language, "territory {territory}", territory)
         }
-        _ => wording.describe_place(scope),
+        _ => name_place(definition, scope, language),
     };
     format!("{}, {place}", class_word(class, language))
 }
@@ -233,8 +237,7 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
     let what = words.map_or_else(
         || {
-            let wording = TextOptions::for_election(&verified.definition, language);
-            let place = item.record.as_ref().map(|record| wording.describe_place(record.scope));
+            let place = item.record.as_ref().map(|record| name_place(&verified.definition, record.scope, language));
             place.map_or_else(
                 || record_kind_name(kind, language).to_owned(),
                 |place| format!("{place}: {}", record_kind_name(kind, language)),
@@ -244,7 +247,7 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
     );
     let body = describe_body(item, language).map(|body| format!("; {body}")).unwrap_or_default();
     vec![
-        format!("№ {}, {}", item.leaf, local_time(item.entry.time_ms)),
+        format!("№ {}, {}", item.leaf, local_time(Zone::new(&verified.definition), item.entry.time_ms)),
         what + &body,
         item.record.as_ref().map_or_else(|| "–".to_owned(), |record| signers.describe(record, language)),
         verdict_in_words(&item.entry.verdict, language),
@@ -275,7 +278,9 @@ pub(super) fn subject(subject: &Subject, definition: &Definition, language: Lang
         Subject::Constituency(number) if TextOptions::for_election(definition, language).omits(*number) => {
             language.say("Court bundle: the whole election").to_owned()
         }
-        Subject::Station(number) => say!(language, "Court bundle: station {number}", number),
+        Subject::Station(number) => {
+            say!(language, "Court bundle: station {number}", number = definition.station_code(*number))
+        }
         Subject::Constituency(number) => say!(language, "Court bundle: constituency {number}", number),
         Subject::Records(ids) => say!(language, "Court bundle: records {ids}", ids = ids.len()),
     }
@@ -318,9 +323,9 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
 /// Returns the court report's background sections: equipment history and revoked keys. Empty sections are omitted.
 fn background_sections(
     verified: &VerifiedCourt,
-    time: fn(u64) -> String,
+    time: &dyn Fn(u64) -> String,
     language: Language,
-) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> {
+) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> + use<> {
     let equipment = equipment(verified, time, language);
     let revoked = revocation_rows(verified, time, language);
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
@@ -341,7 +346,7 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
 
 /// Returns one table row for each key revocation. The columns are the leaf, the time (formatted by `time`), and a
 /// description that gives the keys' owners and the reason.
-fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
+fn revocation_rows(verified: &VerifiedCourt, time: &dyn Fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
@@ -354,7 +359,7 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
 
 /// Returns the rows of the court report's equipment history, one per custody event. Events that are among the bundle's
 /// requested records are left out. Each row has the leaf, the time (formatted by `time`) and a description.
-fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
+fn equipment(verified: &VerifiedCourt, time: &dyn Fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
         let words = record_in_wording(record, TextOptions::for_election(&verified.definition, language)).ok()??;
@@ -364,12 +369,12 @@ fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Langua
 }
 
 /// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
-fn row(item: &VerifiedItem, wording: TextOptions) -> Vec<String> {
-    let language = wording.language;
+fn row(item: &VerifiedItem, definition: &Definition, language: Language) -> Vec<String> {
+    let wording = TextOptions::for_election(definition, language);
     let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let place = match item.record.as_ref().map(|record| record.scope) {
-        Some(Scope::Unit(unit)) => format!("{} {}/{}", language.say("station"), unit.station, unit.unit),
-        Some(Scope::Station(station)) => format!("{} {station}", language.say("station")),
+        Some(Scope::Unit(unit)) => format!("{} {}", language.say("station"), places::unit_code(definition, unit)),
+        Some(Scope::Station(station)) => format!("{} {}", language.say("station"), definition.station_code(station)),
         Some(Scope::Constituency(number)) if !wording.omits(number) => {
             format!("{} {number}", language.say("constituency"))
         }
@@ -461,6 +466,7 @@ fn proven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language: L
              checkpoint that covers it.",
         ),
     ];
+    lines.extend(publication::notice(&verified.definition, language));
     if !bundle.order.is_empty() {
         lines.push(language.say("The disclosed confidential bodies are exactly those that were signed."));
     }
@@ -486,7 +492,7 @@ fn unproven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language:
                 .say("That a revoked key was used by its owner: someone else may have had it before it was revoked."),
         );
     }
-    if bundle.order.is_empty() {
+    if bundle.order.is_empty() && !verified.definition.is_protocols_only() {
         lines
             .push(language.say("Anything about confidential bodies: without a court order they are not in this file."));
     }
@@ -500,7 +506,7 @@ mod tests {
     #[test]
     fn a_territorial_signer_is_not_placed_in_the_constituency_of_that_number() {
         let role =
-            describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), TextOptions::new(Language::En));
+            describe_role(Some(HolderClass::Territorial), Scope::Constituency(7), &Definition::default(), Language::En);
         assert_eq!(role, "territorial commission, territory 7");
     }
 }

@@ -5,6 +5,7 @@ use super::acts::describe_act;
 use crate::evidence::Language;
 use crate::report::is_single_office;
 use crate::words::{TextOptions, is_figure, record_in_wording};
+use tamga_labels::{ballot, places};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{
@@ -19,7 +20,11 @@ pub(super) fn describe_record(record: &Record, definition: &Definition, language
     if record.kind == RecordKind::LegalAct as u16 {
         return Some(describe_act(&LegalAct::from_record(record).ok()?, record.scope, &[], definition, language));
     }
-    let words = record_in_wording(record, TextOptions::for_election(definition, language)).ok().flatten()?;
+    let wording = TextOptions::for_election(definition, language);
+    let mut words = record_in_wording(record, wording).ok().flatten()?;
+    if let Some(place) = places::coded_place(definition, record.scope, language) {
+        words = words.replacen(&wording.describe_place(record.scope), &place, 1);
+    }
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
     };
@@ -53,7 +58,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
             let Scope::Constituency(constituency) = record.scope else { return None };
             (constituency, RemoteTotal::from_bytes(&record.body).ok()?.counts, Vec::new())
         }
-        RecordKind::Countersign | RecordKind::OfficialFigures if definition.is_parallel() => {
+        RecordKind::Countersign | RecordKind::OfficialFigures if !definition.has_roll() => {
             let constituency = definition.shown_constituency(record.scope.station()?);
             match Countersign::from_bytes(&record.body) {
                 Ok(copy) => {
@@ -70,7 +75,10 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
         // attribute votes to the wrong candidates.
         let constituency = definition.constituency(constituency).filter(|one| one.positions() == counts.len())?;
         let labels = tamga_labels::positions(constituency, language);
-        figures.extend(labels.iter().zip(&counts).map(|(name, count)| format!("{name}: {count}")));
+        let rows = labels.iter().zip(&counts).enumerate();
+        let rows =
+            rows.filter(|(place, (_, count))| **count > 0 || ballot::is_listed(definition, constituency, *place));
+        figures.extend(rows.map(|(_, (name, count))| format!("{name}: {count}")));
     }
     Some(figures)
 }
@@ -88,7 +96,7 @@ pub(super) fn describe_location(subject: &Subject, definition: &Definition, lang
     match subject {
         Subject::Station(number) => {
             let station = definition.station(*number)?;
-            let title = Some(station.title.clone()).filter(|title| !title.is_empty());
+            let title = places::distinct_title(definition, *number).map(str::to_owned);
             Some(title.into_iter().chain(constituency(station.constituency)).collect::<Vec<_>>().join("; "))
         }
         Subject::Constituency(number) => constituency(*number),

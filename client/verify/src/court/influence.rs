@@ -6,6 +6,7 @@ use serde::Serialize;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{Legal, State};
+use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results_under};
 
 /// Whether a station can change the outcome.
@@ -62,9 +63,10 @@ impl Influence {
         let has_ballots = |constituency: u32| {
             let mut protocols = units.iter().map(|unit| state.unit(*unit)?.protocol(Basis::Hand));
             // Without a protocol, a unit may have ballots for any constituency.
-            protocols.any(|protocol| {
-                protocol.is_none_or(|protocol| protocol.cells.get(&constituency).is_some_and(|cell| cell.0 > 0))
-            })
+            state.definition().has_roll()
+                && protocols.any(|protocol| {
+                    protocol.is_none_or(|protocol| protocol.cells.get(&constituency).is_some_and(|cell| cell.0 > 0))
+                })
         };
         let may_depend = |present: &&CertainResult| {
             let mut others = scenarios.iter().flatten().filter_map(|results| find(results, present.constituency));
@@ -115,7 +117,13 @@ pub(super) fn has_same_outcome(first: &CertainResult, second: &CertainResult) ->
         positions.sort_unstable();
         positions
     };
+    let list_seats = |result: &CertainResult| match &result.calculation {
+        Some(RuleCalculation::ClosedLists(allocation)) => allocation.lists.iter().map(|list| list.seats).collect(),
+        _ => Vec::new(),
+    };
     first.outcome == second.outcome
+        && first.winners() == second.winners()
+        && list_seats(first) == list_seats(second)
         && first.contenders == second.contenders
         && positions(&first.elected) == positions(&second.elected)
         && positions(&first.advancing) == positions(&second.advancing)

@@ -11,6 +11,7 @@ use crate::report::notes::{ScannerHold, hides_large_cell};
 use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::ballot::BallotKind;
 use tamga_labels::parallel::{Contest, ParallelReport};
 use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
 use tamga_ledger::definition::Definition;
@@ -123,6 +124,8 @@ impl LedgerFindings {
         let result = constituency.map(|constituency| certain_result(state, constituency, &legal));
         let parallel =
             ParallelReport::new(state, result.as_slice()).and_then(|mut report| report.overview.contests.pop());
+        let has_outcome = !definition.is_parallel()
+            && constituency.is_none_or(|one| BallotKind::new(definition, one.number) != BallotKind::Other);
         Ok(Self {
             size: state.size().get(),
             time_ms: state.time_ms(),
@@ -133,7 +136,7 @@ impl LedgerFindings {
             parallel,
             is_advisory: state.rules() < 4,
             influence: match subject {
-                Subject::Station(number) if !definition.is_parallel() => Some(Influence::new(state, *number)),
+                Subject::Station(number) if has_outcome => Some(Influence::new(state, *number)),
                 _ => None,
             },
             acts,

@@ -8,14 +8,15 @@
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
-use crate::report::{WORKBOOK_FILE, doubt_lines, majority_in_words, outcome_lines};
+use crate::report::{WORKBOOK_FILE, describe_outcome, doubt_lines, majority_in_words};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use tamga_labels::zone::Zone;
+use tamga_labels::{ballot, places, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Title};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tally::{ConstituencyResult, Coverage, Seats};
-use tamga_platform::calendar::BishkekTime;
 
 /// The election and checkpoint that every page cites.
 #[derive(Debug, Clone, Copy)]
@@ -119,6 +120,7 @@ impl PlainPage<'_> {
                 p { strong { (self.say("Rehearsal. This is not a real election.")) } }
             }
             @if election.is_unofficial() { p { strong { (tamga_labels::parallel::words::notice(self.language)) } } }
+            @if let Some(notice) = publication::notice(self.definition, self.language) { p { (notice) } }
             h1 { (title) }
             @if !self.results.sealed {
                 p { strong { (self.say("Preliminary: the Results stage has not been sealed yet.")) } }
@@ -132,12 +134,14 @@ impl PlainPage<'_> {
     fn overview(&self) -> Markup {
         let results = self.results;
         let tally = &self.results.tally;
-        let rows: [(&str, String); 4] = [
-            (self.say("Voters on the roll"), results.roll.to_string()),
+        let mut rows = vec![
+            (publication::electorate(self.definition, self.language), results.roll.to_string()),
             (self.say("Hand count protocols"), coverage(tally.hand_protocols)),
             (self.say("Machine counts"), coverage(tally.machine_protocols)),
-            (self.say("Attempts to vote again (rejected)"), results.second_attempts.to_string()),
         ];
+        if self.definition.has_roll() {
+            rows.push((self.say("Attempts to vote again (rejected)"), results.second_attempts.to_string()));
+        }
         let main = html! {
             table { @for (what, value) in rows { tr { th scope="row" { (what) } td.n { (value) } } } }
             h2 { (self.say("Turnout")) }
@@ -175,8 +179,13 @@ impl PlainPage<'_> {
             table {
                 tr {
                     th scope="col" { (self.say("Hour")) }
-                    th scope="col" { (self.say("Identified")) }
-                    th scope="col" { (self.say("Share of the voters on the roll")) }
+                    @if self.definition.has_roll() {
+                        th scope="col" { (self.say("Identified")) }
+                        th scope="col" { (self.say("Share of the voters on the roll")) }
+                    } @else {
+                        th scope="col" { (self.say("Voters who took part")) }
+                        th scope="col" { (self.say("Turnout")) }
+                    }
                 }
                 @for hour in self.results.turnout.iter().filter(|hour| !hour.to_come) {
                     tr {
@@ -192,7 +201,7 @@ impl PlainPage<'_> {
     /// Returns a sentence that lists the elected candidates, or explains why there are none yet.
     fn seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
         if let Some(result) = self.certain.and_then(|certain| certain.official(row.constituency)) {
-            let lines = outcome_lines(known, result, self.language);
+            let lines = describe_outcome(self.definition, known, result, self.language);
             return lines.iter().map(|line| line.trim_matches([' ', '-', '.', ':'])).collect::<Vec<_>>().join(". ");
         }
         let advisory = self.certain.and_then(|certain| certain.constituency(row.constituency));
@@ -222,13 +231,24 @@ impl PlainPage<'_> {
 
     fn constituency(&self, known: &Constituency, row: &ConstituencyResult) -> Markup {
         let against = [self.say("Against all"), self.say("Invalid")];
-        let names = known.candidates.iter().map(|candidate| (candidate.position.to_string(), self.name(candidate)));
+        let names = known.candidates.iter().map(|candidate| {
+            (self.definition.ballot_number(known.number, candidate.position).to_string(), self.name(candidate))
+        });
         let names = names.chain(against.map(|name| (String::new(), name)));
+        let is_listed = |place: usize| ballot::is_listed(self.definition, known, place);
         let figure = |counts: &[u64], place: usize| counts.get(place).map_or_else(|| "–".to_owned(), u64::to_string);
         let shown = |counts: &Option<Vec<u64>>| {
             counts.as_ref().map_or_else(
                 || "–".to_owned(),
-                |counts| counts.iter().map(u64::to_string).collect::<Vec<_>>().join(" · "),
+                |counts| {
+                    counts
+                        .iter()
+                        .enumerate()
+                        .filter(|(place, _)| is_listed(*place))
+                        .map(|(_, count)| count.to_string())
+                        .collect::<Vec<_>>()
+                        .join(" · ")
+                },
             )
         };
         let main = html! {
@@ -244,7 +264,7 @@ impl PlainPage<'_> {
                     th scope="col" { (self.say("By hand")) }
                     th scope="col" { (self.say("Machine")) }
                 }
-                @for (place, (position, name)) in names.enumerate() {
+                @for (place, (position, name)) in names.enumerate().filter(|(place, _)| is_listed(*place)) {
                     tr {
                         td { (position) }
                         th scope="row" { (name) }
@@ -257,14 +277,14 @@ impl PlainPage<'_> {
             div.wide { table {
                 tr {
                     th scope="col" { (self.say("Unit")) }
-                    th scope="col" { (self.say("Identified")) }
+                    @if self.definition.has_roll() { th scope="col" { (self.say("Identified")) } }
                     th scope="col" { (self.say("By hand")) }
                     th scope="col" { (self.say("Machine")) }
                 }
                 @for unit in self.results.units.iter().filter(|unit| unit.constituency == row.constituency) {
                     tr {
-                        th scope="row" { (unit.unit) }
-                        td.n { (unit.identified) }
+                        th scope="row" { (places::unit_code(self.definition, unit.unit)) }
+                        @if self.definition.has_roll() { td.n { (unit.identified) } }
                         td { (shown(&unit.hand)) }
                         td { (shown(&unit.machine)) }
                     }
@@ -283,7 +303,10 @@ impl PlainPage<'_> {
         let signed: Vec<String> = about.checkpoint.organisations().iter().map(ToString::to_string).collect();
         let rows: [(&str, String); 5] = [
             (self.language.say_as("number", "Entries"), head.size.to_string()),
-            (self.say("Last entry (Bishkek time)"), clock(about.sequenced_ms)),
+            match Zone::new(self.definition) {
+                zone if zone.is_bishkek() => (self.say("Last entry (Bishkek time)"), clock(about.sequenced_ms)),
+                zone => (self.say("Last entry"), zone.format_time(about.sequenced_ms)),
+            },
             (
                 self.say("Signed by organisations"),
                 format!("{} / {}: {}", signed.len(), about.organisations_of, signed.join(", ")),
@@ -310,7 +333,7 @@ fn coverage(coverage: Coverage) -> String {
 
 /// Formats a timestamp in Bishkek time, for example `2025-11-30 20:15:00`.
 fn clock(ms: u64) -> String {
-    let local = BishkekTime::new(ms);
+    let local = Zone::default().local(ms);
     format!("{} {}", local.date(), local.hour_minute_second())
 }
 

@@ -260,10 +260,10 @@ pub fn anomalies<E: AsRef<[u8]>>(
     };
     Anomalies {
         groups: groups.into_values().collect(),
-        // The stations of a parallel count file no reports.
+        // Without a roll, stations file no reports.
         never_opened: state
             .never_opened()
-            .filter(|_| !state.definition().is_parallel())
+            .filter(|_| state.definition().has_roll())
             .map(|unit| unit.to_string())
             .collect(),
         never_closed: units(&|unit| {
@@ -352,7 +352,8 @@ fn record_anomaly(
                 _ => None,
             }
         }
-        RecordKind::Protocol => {
+        // The time at which a commission publishes a protocol says nothing about when the station finished it.
+        RecordKind::Protocol if state.definition().has_roll() => {
             let Scope::Unit(unit) = record.scope else { return None };
             let basis = ProtocolBasis::from_number(Protocol::from_bytes(&record.body).ok()?.basis)?;
             let closes_ms = state.closing_hour_ms(unit, legal);

@@ -44,8 +44,10 @@ struct WantedProtocol {
 /// expected id needs no inclusion proof.
 pub(super) fn find_other_signers(state: &State, ledger: &VerifiedSource<'_>) -> Option<Vec<OtherSigners>> {
     let mut found = Vec::new();
-    // Every correction is flagged.
-    if state.counts().by_kind.get(&Kind::Protocol).is_none_or(|[_, flagged, _]| *flagged == 0) {
+    // Every correction is flagged. Without station keys, there are no members to compare.
+    if !state.definition().has_roll()
+        || state.counts().by_kind.get(&Kind::Protocol).is_none_or(|[_, flagged, _]| *flagged == 0)
+    {
         return Some(found);
     }
     let in_force = state.definition().units().filter_map(|unit| {

@@ -5,11 +5,15 @@ mod certain;
 mod paper_audit;
 mod remote;
 
-use super::labels::{describe_act_subject, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
+use super::labels::{describe_act_subject, effect_word, explain_withheld, issuer_word, outcome};
 use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
+use tamga_labels::ballot::{self, BallotKind};
 use tamga_labels::parallel::{ParallelReport, tables as parallel};
+use tamga_labels::places::{has_codes, station_cell};
+use tamga_labels::zone::Zone;
+use tamga_labels::{causes, counting, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{
@@ -143,6 +147,11 @@ fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
     ]
 }
 
+/// Hides a column from people unless it applies to this election. Programs always get the same columns.
+fn shown_if(applies: bool, column: Column) -> Column {
+    if applies { column } else { column.for_programs() }
+}
+
 impl TableBuilder<'_> {
     fn tables(&self) -> Vec<(&'static str, Sheet)> {
         let mut tables = vec![
@@ -155,6 +164,13 @@ impl TableBuilder<'_> {
         ];
         tables.extend(self.certain.into_iter().flat_map(|certain| self.certain_tables(certain)));
         tables.extend(self.certain.into_iter().flat_map(|certain| self.paper_audit_tables(certain)));
+        if let Some(balances) = self.certain.and_then(|certain| certain.balances.as_ref()) {
+            let stamp: Vec<_> = self.stamp_columns().into_iter().zip(self.stamp_cells()).collect();
+            tables.push((
+                "balances.csv",
+                publication::build_balance_table(self.definition, balances, &stamp, self.language),
+            ));
+        }
         tables
     }
 
@@ -210,6 +226,25 @@ impl TableBuilder<'_> {
         self.unless_single_office(Column::new("constituency", self.language.say("Constituency")))
     }
 
+    /// Returns the cell for the count at the zero-based `place`: its position for programs, its ballot number for people.
+    fn position(&self, constituency: u32, place: usize) -> Cell {
+        let position = place as u32 + 1;
+        match self.definition.constituency(constituency).map(|known| ballot::number(self.definition, known, place)) {
+            Some(number) if number != Some(position) => {
+                Cell::Code(position.to_string(), number.map(|number| number.to_string()).unwrap_or_default())
+            }
+            _ => position.into(),
+        }
+    }
+
+    fn is_listed(&self, constituency: u32, place: usize) -> bool {
+        self.definition.constituency(constituency).is_none_or(|known| ballot::is_listed(self.definition, known, place))
+    }
+
+    fn elects_candidates(&self, constituency: u32) -> bool {
+        BallotKind::new(self.definition, constituency) == BallotKind::Candidates
+    }
+
     fn constituency_name_column(&self) -> Column {
         self.unless_single_office(Column::from(self.language.say("Constituency name")).name().for_people())
     }
@@ -236,6 +271,10 @@ impl TableBuilder<'_> {
     fn candidates(&self) -> Sheet {
         let language = self.language;
         let is_official = self.is_official();
+        let constituencies = self.definition.constituencies();
+        let elects = constituencies.is_empty() || constituencies.iter().any(|one| self.elects_candidates(one.number));
+        let has_numbers = has_codes(self.definition)
+            || constituencies.iter().any(|one| ballot::has_own_numbers(self.definition, one));
         let share =
             if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
         let mut columns = vec![
@@ -245,7 +284,10 @@ impl TableBuilder<'_> {
             Column::new("name_ky", language.say("Name in Kyrgyz")).name(),
             Column::new("name_ru", language.say("Name in Russian")).name(),
             Column::new("hand", language.say("Votes counted by hand")),
-            Column::new("hand_elsewhere", language.say("Of which remote")),
+            shown_if(
+                self.definition.has_remote_votes(),
+                Column::new("hand_elsewhere", language.say("Of which remote")),
+            ),
             Column::new("machine", language.say("Votes counted by machine")),
             Column::new("share_hundredths", share),
             // Without coverage, readers would take partial counts for the result. Programs find it in the constituency
@@ -254,9 +296,9 @@ impl TableBuilder<'_> {
             Column::from(language.say("Units counted by machine")).for_people(),
             Column::from(language.say("Total units")).for_people(),
             Column::new("struck", language.say("Struck out")),
-            Column::new("elected", language.say("Elected")),
-            self.unless_single_office(Column::new("seated", language.say("Holds the seat"))),
-            Column::new("second_round", language.say("In the second round")),
+            shown_if(elects, Column::new("elected", language.say("Elected"))),
+            self.unless_single_office(shown_if(elects, Column::new("seated", language.say("Holds the seat")))),
+            shown_if(elects, Column::new("second_round", language.say("In the second round"))),
         ];
         let needs_majority = self.definition.needs_majority();
         if needs_majority {
@@ -266,6 +308,9 @@ impl TableBuilder<'_> {
             columns.push(if is_official { column.for_programs() } else { column });
         }
         columns.extend(self.doubt_column());
+        columns.extend(has_numbers.then(|| Column::new("ballot_number", "").for_programs()));
+        let rule_columns = ballot::rule_columns(self.definition, language);
+        columns.extend(rule_columns.iter().map(|(key, title)| Column::new(key, *title)));
         let mut rows = Vec::new();
         for (row, view) in self.results.tally.constituencies.iter().zip(&self.results.constituencies) {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
@@ -280,7 +325,7 @@ impl TableBuilder<'_> {
                 let mut cells = vec![
                     self.constituency(row.constituency),
                     row.constituency.into(),
-                    position.into(),
+                    self.position(row.constituency, place),
                     Cell::from(&candidate.name_ky),
                     Cell::from(&candidate.name_ru),
                     votes(&row.hand, place),
@@ -293,11 +338,16 @@ impl TableBuilder<'_> {
                     row.standing.struck.contains(&position).into(),
                 ];
                 cells.extend(match official {
+                    _ if !self.elects_candidates(row.constituency) => [Cell::Empty, Cell::Empty, Cell::Empty],
                     Some(result) => certain_standing(result, row, position),
                     None => tally_standing(row, position),
                 });
                 cells.extend(deciding_shares.as_ref().map(|shares| share_cell(shares, place)));
                 cells.extend(self.doubt_cell(row.constituency));
+                cells
+                    .extend(has_numbers.then(|| Cell::from(self.definition.ballot_number(row.constituency, position))));
+                let by_rule = official.map(|result| counting::export_cells(result, position)).unwrap_or_default();
+                cells.extend(by_rule.into_iter().take(rule_columns.len()).map(Cell::from));
                 rows.push(cells);
             }
         }
@@ -317,10 +367,19 @@ impl TableBuilder<'_> {
             Column::new("hand_units", language.say("Units counted by hand")),
             Column::new("machine_units", language.say("Units counted by machine")),
             Column::new("units", language.say("Total units")),
-            Column::new("hand_elsewhere_opened", language.say("Hand count includes remote votes")),
-            Column::new("machine_elsewhere_opened", language.say("Machine count includes remote votes")),
+            shown_if(
+                self.definition.has_remote_votes(),
+                Column::new("hand_elsewhere_opened", language.say("Hand count includes remote votes")),
+            ),
+            shown_if(
+                self.definition.has_remote_votes(),
+                Column::new("machine_elsewhere_opened", language.say("Machine count includes remote votes")),
+            ),
             Column::new("hand_elsewhere_uncertain", uncertain),
-            Column::new("against_all", language.say("Against all")),
+            shown_if(
+                !ballot::omits_against_all(self.definition),
+                Column::new("against_all", language.say("Against all")),
+            ),
             Column::new("invalid", language.say("Invalid ballots")),
             Column::new("outcome", language.say("Outcome")),
             Column::new("annulled_units", language.say("Annulled units")),
@@ -330,10 +389,12 @@ impl TableBuilder<'_> {
         let rows = self.results.tally.constituencies.iter().map(|row| {
             let mut last = row.hand.counts.iter().rev().copied();
             let invalid = last.next();
-            let against_all = last.next();
+            let against_all = last.next().filter(|_| !ballot::omits_against_all(self.definition));
             let (code, words) = outcome(row, language);
             let official = self.official(row.constituency);
-            let words = official.map_or(words, |result| tamga_words::results::outcome(result.outcome.slug(), language));
+            let words = official.map_or(words, |result| causes::outcome(self.definition, result.outcome, language));
+            let by_rule = official.filter(|_| !self.elects_candidates(row.constituency));
+            let code = by_rule.map_or(code, |result| result.outcome.slug());
             let mut cells = vec![
                 self.constituency(row.constituency),
                 row.constituency.into(),
@@ -365,21 +426,22 @@ impl TableBuilder<'_> {
             Column::from(language.say("Station name")).name().for_people(),
             Column::from(language.say("Choice on the ballot")).name().for_people(),
             Column::new("station", language.say("Station")),
-            Column::new("unit", language.say("Unit")),
+            shown_if(self.definition.has_roll(), Column::new("unit", language.say("Unit"))),
             self.constituency_column(),
-            Column::new("identified", language.say("Voters identified")),
-            Column::new("papers", language.say("Ballots scanned")),
+            shown_if(self.definition.has_roll(), Column::new("identified", language.say("Voters identified"))),
+            shown_if(self.definition.has_roll(), Column::new("papers", language.say("Ballots scanned"))),
             Column::new("position", language.say("Ballot position")),
             Column::new("machine", language.say("Votes counted by machine")),
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("withheld", language.say("Why no counts are shown")),
             Column::new("annulled", language.say("Annulled")),
         ];
-        // Since rules version 4, these units' hand counts are not in the totals.
-        let recounted = if self.is_official() { &self.results.tally.awaiting_recount[..] } else { &[] };
+        // These units' hand counts are not in the totals.
+        let are_excluded =
+            self.certain.and_then(|certain| certain.constituencies.first()).is_some_and(causes::excludes_recounts);
+        let recounted = if are_excluded { &self.results.tally.awaiting_recount[..] } else { &[] };
         let has_recounts = !recounted.is_empty();
         columns.extend(has_recounts.then(|| Column::new("awaiting_recount", language.say("Awaiting a recount"))));
-        let explain = if self.is_official() { withheld_word_v4 } else { withheld_word };
         let mut rows = Vec::new();
         for unit in &self.results.units {
             let known = self.definition.constituency(unit.constituency);
@@ -387,15 +449,15 @@ impl TableBuilder<'_> {
                 let mut cells = vec![
                     self.station(unit.unit.station),
                     place.map(|place| self.choice(known, place)).into(),
-                    unit.unit.station.into(),
+                    station_cell(self.definition, unit.unit.station),
                     unit.unit.unit.into(),
                     unit.constituency.into(),
-                    unit.identified.into(),
-                    unit.papers.into(),
-                    place.map(|place| place + 1).into(),
+                    self.definition.has_roll().then_some(unit.identified).into(),
+                    self.definition.has_roll().then_some(unit.papers).into(),
+                    place.map(|place| self.position(unit.constituency, place)).into(),
                     machine.into(),
                     hand.into(),
-                    code(unit.withheld, |why| explain(why, language)),
+                    code(unit.withheld, |why| explain_withheld(self.definition, self.is_official(), why, language)),
                     (!unit.annulled_by.is_empty()).into(),
                 ];
                 cells.extend(has_recounts.then(|| Cell::from(recounted.contains(&unit.unit))));
@@ -407,7 +469,7 @@ impl TableBuilder<'_> {
             if positions == 0 {
                 rows.push(row(None, None, None));
             }
-            for place in 0..positions {
+            for place in (0..positions).filter(|place| self.is_listed(unit.constituency, *place)) {
                 rows.push(row(Some(place), machine.get(place).copied(), hand.get(place).copied()));
             }
         }
@@ -415,7 +477,7 @@ impl TableBuilder<'_> {
         for remote in self.remote_votes() {
             let names =
                 [self.remote_label().into(), remote.choice, Cell::Empty, Cell::Empty, remote.constituency.into()];
-            let figures = [Cell::Empty, Cell::Empty, remote.position.into(), remote.machine.into(), remote.hand.into()];
+            let figures = [Cell::Empty, Cell::Empty, remote.position, remote.machine.into(), remote.hand.into()];
             let status =
                 [Cell::Empty, remote.is_annulled.into()].into_iter().chain(has_recounts.then_some(Cell::Empty));
             sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(figures).chain(status));
@@ -428,7 +490,7 @@ impl TableBuilder<'_> {
         let columns = vec![
             Column::from(language.say("Station name")).name().for_people(),
             Column::new("station", language.say("Station")),
-            Column::new("unit", language.say("Unit")),
+            shown_if(self.definition.has_roll(), Column::new("unit", language.say("Unit"))),
             self.constituency_column(),
             Column::new("votes", "").for_programs(),
             Column::from(language.say("Ballots counted differently")).for_people(),
@@ -437,7 +499,7 @@ impl TableBuilder<'_> {
         let rows = self.results.differences.iter().map(|one| {
             vec![
                 self.station(one.unit.station),
-                one.unit.station.into(),
+                station_cell(self.definition, one.unit.station),
                 one.unit.unit.into(),
                 one.constituency.into(),
                 one.votes.into(),
@@ -472,10 +534,17 @@ impl TableBuilder<'_> {
                 Cell::from(&act.date),
                 code(act.issuer, |issuer| issuer_word(issuer, language)),
                 Cell::Code(act.effect.to_owned(), effect_word(act.effect, language).to_owned()),
-                Cell::Code(act.about.to_string(), describe_act_subject(act.about, self.definition, language)),
+                Cell::Code(
+                    if has_codes(self.definition) {
+                        describe_act_subject(act.about, self.definition, Language::En)
+                    } else {
+                        act.about.to_string()
+                    },
+                    describe_act_subject(act.about, self.definition, language),
+                ),
                 act.effective_ms.into(),
                 // 0 means that the act took effect when it was recorded.
-                Cell::Time(if act.effective_ms == 0 { act.recorded_ms } else { act.effective_ms }),
+                Zone::new(self.definition).cell(if act.effective_ms == 0 { act.recorded_ms } else { act.effective_ms }),
                 act.final_act.into(),
                 act.in_force.into(),
                 Cell::from(&act.document),
@@ -486,7 +555,10 @@ impl TableBuilder<'_> {
 
     fn turnout(&self) -> Sheet {
         let language = self.language;
-        let local = if is_single_office(self.definition) {
+        let has_roll = self.definition.has_roll();
+        let remote = if has_roll { language.say("Identified elsewhere") } else { publication::remote_label(language) };
+        let share = if has_roll { language.say("Share of the voters on the roll") } else { language.say("Turnout") };
+        let local = if is_single_office(self.definition) || !has_roll {
             language.say("Voted at their own polling station")
         } else {
             language.say("Identified in their own constituency")
@@ -494,9 +566,9 @@ impl TableBuilder<'_> {
         let columns = vec![
             Column::new("hour", language.say("Hour")).name(),
             Column::new("local", local),
-            Column::new("remote", language.say("Identified elsewhere")),
+            shown_if(self.definition.has_remote_votes(), Column::new("remote", remote)),
             Column::new("permille_of_roll", "").for_programs(),
-            Column::new("share_hundredths", language.say("Share of the voters on the roll")),
+            Column::new("share_hundredths", share),
         ];
         let rows = self.results.turnout.iter().filter(|hour| !hour.to_come).map(|hour| {
             let label = if hour.label == "final" { language.say("total") } else { &hour.label };

@@ -3,7 +3,7 @@
 
 use crate::evidence::Language;
 use crate::verify::ActSubject;
-use crate::words::TextOptions;
+use crate::words::name_place;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::Scope;
@@ -40,7 +40,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
 #[must_use]
 pub fn describe_act_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
     match about {
-        ActSubject::Place(scope) => TextOptions::for_election(definition, language).describe_place(scope),
+        ActSubject::Place(scope) => name_place(definition, scope, language),
         ActSubject::Act(_) => about_word(about, language),
     }
 }
@@ -92,5 +92,21 @@ pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'
         Seats::Uncertain { .. } => ("uncertain", language.say("ballots of annulled units could change the outcome")),
         Seats::NeedsLot { .. } => ("needs-lot", language.say("decided by lot")),
         Seats::Filled { .. } => ("filled", language.say("the seats are allocated")),
+    }
+}
+
+/// Says why a unit's counts are not shown, in the terms of its ledger.
+#[doc(hidden)]
+#[must_use]
+pub const fn explain_withheld(
+    definition: &Definition,
+    is_official: bool,
+    why: UnitWithheld,
+    language: Language,
+) -> &'static str {
+    match why {
+        UnitWithheld::TooFewPapers if !definition.has_roll() => tamga_labels::publication::explain_withheld(language),
+        _ if is_official => withheld_word_v4(why, language),
+        _ => withheld_word(why, language),
     }
 }

@@ -38,13 +38,15 @@ pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copi
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
+#[doc(hidden)]
+pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
-#[doc(hidden)]
-pub use outcome::doubt_lines;
 pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
+#[doc(hidden)]
+pub use outcome::{describe_doubts, describe_outcome, doubt_lines, step_lines};
 pub use programs::{Program, programs};
 pub use receipt::{receipt_page, render_receipt};
 pub use sheet::text_page;

@@ -8,9 +8,16 @@
 //! - A unit whose counts are withheld is marked `IsSuppressedForPrivacy`, and its count is a placeholder.
 //! - A unit's count is omitted if it is not part of its constituency's total, so that the parts add up.
 
+mod rules;
+
 use super::{Stamp, summary_lines};
 use crate::verify::{CertainView, ResultsView};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use tamga_labels::ballot::{BallotKind, omits_against_all};
+use tamga_labels::causes::excludes_recounts;
+use tamga_labels::places::unit_code;
+use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{Definition, Round};
 use tamga_ledger::kinds::{Constituency, Election, Title};
 use tamga_ledger::record::UnitId;
@@ -131,6 +138,7 @@ fn build_report(
         .constituencies()
         .iter()
         .zip(&results.tally.constituencies)
+        .filter(|(one, _)| BallotKind::new(definition, one.number) == BallotKind::Candidates)
         .flat_map(|(one, row)| candidates(one, row, official(row)))
         .collect();
     let mut notes = vec![format!(
@@ -138,7 +146,7 @@ fn build_report(
         stamp.size, stamp.sha256, stamp.election
     )];
     notes.extend(explained.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
-    typed_object(
+    let mut report = typed_object(
         "ElectionReport",
         json!({
             "Format": "precinct-level",
@@ -168,7 +176,12 @@ fn build_report(
                 "Contest": contests,
             }))],
         }),
-    )
+    );
+    let parties = rules::parties(definition);
+    if !parties.is_empty() {
+        report["Party"] = parties.into();
+    }
+    report
 }
 
 fn is_runoff(definition: &Definition) -> bool {
@@ -189,7 +202,8 @@ fn voting_day(definition: &Definition) -> String {
         let stations = definition.stations().values();
         stations.filter(|one| !ordinary || one.station_kind == 0).map(|one| one.opens_ms).min()
     };
-    instant(opens(true).or_else(|| opens(false)).unwrap_or(0)).chars().take(10).collect()
+    let opens_ms = opens(true).or_else(|| opens(false)).unwrap_or(0);
+    Zone::new(definition).local(opens_ms).date().to_owned()
 }
 
 /// Formats a time as ISO 8601 in UTC, truncated to seconds.
@@ -210,10 +224,15 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
         fields
     };
     let numbers = definition.constituencies().iter().map(|one| district(one.number));
-    let stations_of = |constituency: u32| {
-        let numbers = definition.stations().keys().copied();
-        numbers.filter(move |number| definition.shown_constituency(*number) == constituency).map(station)
-    };
+    let mut stations: BTreeMap<u32, Vec<String>> = BTreeMap::new();
+    for number in definition.stations().keys() {
+        stations.entry(definition.shown_constituency(*number)).or_default().push(station(*number));
+    }
+    let mut stations_of = |constituency: u32| stations.remove(&constituency).unwrap_or_default();
+    let mut station_units: BTreeMap<u32, Vec<String>> = BTreeMap::new();
+    for one in &results.units {
+        station_units.entry(one.unit.station).or_default().push(unit(one));
+    }
     let mut parts: Vec<String> = numbers.chain(stations_of(0)).collect();
     let regions = territories.iter().filter_map(|result| definition.territory(result.territory));
     parts.extend(regions.filter(|known| known.is_region()).map(|region| territory(region.number)));
@@ -222,7 +241,7 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
     nation["VotersRegistered"] = json!(results.roll);
     let mut units = vec![typed_object("ReportingUnit", nation)];
     for (one, row) in definition.constituencies().iter().zip(&results.tally.constituencies) {
-        let mut fields = part("other", district(one.number), title(&one.title), stations_of(one.number).collect());
+        let mut fields = part("other", district(one.number), title(&one.title), stations_of(one.number));
         fields["OtherType"] = json!("constituency");
         fields["Number"] = json!(one.number.to_string());
         fields["IsDistricted"] = json!(true);
@@ -231,14 +250,16 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
         units.push(typed_object("ReportingUnit", fields));
     }
     for one in definition.stations().values() {
-        let own: Vec<String> = results.units.iter().filter(|unit| unit.unit.station == one.number).map(unit).collect();
+        let own = station_units.remove(&one.number).unwrap_or_default();
         let mut fields = part("polling-place", station(one.number), plain(&one.title), own);
-        fields["Number"] = json!(one.number.to_string());
+        fields["Number"] = json!(definition.station_code(one.number));
         units.push(typed_object("ReportingUnit", fields));
     }
     for one in &results.units {
-        let mut fields = part("precinct", unit(one), plain(&one.unit.to_string()), Vec::new());
-        fields["VotersParticipated"] = json!(one.identified);
+        let mut fields = part("precinct", unit(one), plain(&unit_code(definition, one.unit)), Vec::new());
+        if definition.has_roll() {
+            fields["VotersParticipated"] = json!(one.identified);
+        }
         units.push(typed_object("ReportingUnit", fields));
     }
     units.extend(territories.iter().filter_map(|result| territory_unit(result, definition)));
@@ -279,7 +300,10 @@ fn ballot_counts(results: &ResultsView, definition: &Definition) -> Vec<Value> {
     };
     let of_unit = |one: &UnitResult| json!({ "Type": "total", "GpUnitId": unit(one), "BallotsCast": one.papers, "DeviceClass": scanner() });
     let constituencies = results.tally.constituencies.iter().map(of_constituency);
-    let scanned = results.units.iter().filter(|one| one.papers > 0 || definition.has_scanner(one.unit));
+    let scanned = results
+        .units
+        .iter()
+        .filter(|one| one.papers > 0 || (definition.has_roll() && definition.has_scanner(one.unit)));
     constituencies.chain(scanned.map(of_unit)).map(|fields| typed_object("BallotCounts", fields)).collect()
 }
 
@@ -328,54 +352,51 @@ fn contest(
     definition: &Definition,
 ) -> Value {
     let number = constituency.number;
-    let majority = definition.needs_majority();
+    let kind = BallotKind::new(definition, number);
+    let has_machine = definition.has_roll() || row.machine.coverage.n > 0;
     let is_counted = |one: &&UnitResult| one.constituency == number && !results.tally.annulled.contains(&one.unit);
     let units: Vec<&UnitResult> = results.units.iter().filter(is_counted).collect();
-    // Since rules version 4, a hand count leaves the total as soon as a recount is ordered.
-    let recounted = if official.is_some() { &results.tally.awaiting_recount[..] } else { &[] };
+    let recounted = if official.is_some_and(excludes_recounts) { &results.tally.awaiting_recount[..] } else { &[] };
     let counts_at = |place| {
-        [vote_counts(number, place, row, &units, recounted), territory_counts(number, place, territories)].concat()
+        [vote_counts(number, place, row, &units, recounted, has_machine), territory_counts(number, place, territories)]
+            .concat()
     };
     let mut selections: Vec<Value> = Vec::new();
     for candidate in &constituency.candidates {
         let place = candidate.position as usize - 1;
         let fields = json!({
             "@id": format!("selection-{number}-{}", candidate.position),
-            "CandidateIds": [candidate_id(number, candidate.position)],
-            "SequenceOrder": candidate.position,
+            "SequenceOrder": definition.ballot_number(number, candidate.position),
             "VoteCounts": counts_at(place),
         });
-        selections.push(typed_object("CandidateSelection", fields));
+        selections.push(rules::build_selection(kind, number, candidate, fields));
     }
     let against = constituency.candidates.len();
+    let last = constituency.candidates.iter().map(|one| definition.ballot_number(number, one.position)).max();
     let fields = json!({
         "@id": format!("selection-{number}-against-all"),
         "Selection": in_each_language(|language| language.say("Against all")),
-        "SequenceOrder": against + 1,
+        "SequenceOrder": last.map_or(1, |last| u64::from(last) + 1),
         "VoteCounts": counts_at(against),
     });
-    selections.push(typed_object("BallotMeasureSelection", fields));
+    if !omits_against_all(definition) {
+        selections.push(typed_object("BallotMeasureSelection", fields));
+    }
     let done = if is_complete(row, official) { "completed" } else { "in-process" };
-    let mut contest = typed_object(
-        "CandidateContest",
+    rules::build_contest(
+        definition,
+        constituency,
         json!({
             "@id": format!("contest-{number}"),
             "Name": constituency.title.en,
             "BallotTitle": title(&constituency.title),
             "ElectionDistrictId": district(number),
-            "NumberElected": constituency.seats,
-            "VotesAllowed": 1,
-            "VoteVariation": if majority { "majority" } else { "plurality" },
             "SubUnitsReported": row.hand.coverage.n,
             "TotalSubUnits": row.hand.coverage.of,
             "CountStatus": [typed_object("CountStatus", json!({ "Type": "total", "Status": done }))],
             "ContestSelection": selections,
         }),
-    );
-    if majority && !is_runoff(definition) {
-        contest["NumberRunoff"] = json!(2);
-    }
-    contest
+    )
 }
 
 /// Returns each territory's published hand count for one ballot position.
@@ -397,12 +418,13 @@ fn vote_counts(
     row: &ConstituencyResult,
     units: &[&UnitResult],
     recounted: &[UnitId],
+    has_machine: bool,
 ) -> Vec<Value> {
     let count = |fields: Value| typed_object("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();
     let mut all = Vec::new();
     let sums = [(&row.hand, false), (&row.machine, true)];
-    for (basis, machine) in sums {
+    for (basis, machine) in sums.into_iter().filter(|(_, machine)| has_machine || !machine) {
         let figures = [("total", at(&basis.counts), None), ("other", at(&basis.remote_counts), Some("cast-elsewhere"))];
         for (class, figure, other) in figures {
             let Some(figure) = figure else { continue };

@@ -5,12 +5,17 @@
 use super::corrections::{OtherSigners, find_other_signers};
 use crate::verify::VerifiedSource;
 use serde::Serialize;
+use tamga_labels::causes::reason;
+use tamga_labels::{places, publication};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{
-    KeyIrregularity, KeyNote, UnitNote, has_changed_since_results_seal, key_notes, notes_of, unit_notes,
+    BallotBalances, KeyIrregularity, KeyNote, UnitNote, ballot_balances, has_changed_since_results_seal, key_notes,
+    notes_of, unit_notes,
 };
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
+use tamga_ledger::tally::Reason;
 use tamga_ledger::tally::statements::{CheckedStatement, StatementStatus};
 use tamga_words::{Language, results as words, say};
 
@@ -30,6 +35,11 @@ pub struct LedgerNotes {
     /// The corrections that have no signer in common with the protocol that they replace, or `None` if the protocols
     /// were not read.
     corrections: Option<Vec<OtherSigners>>,
+    /// The stations whose ballots differ from their voters, on a ledger of protocols.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    balances: Option<BallotBalances>,
+    #[serde(skip)]
+    definition: Definition,
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -49,6 +59,8 @@ impl LedgerNotes {
             keys: key_notes(state),
             stated_outcomes: state.stated_outcomes(),
             corrections: find_other_signers(state, ledger),
+            balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),
+            definition: Definition::clone(state.definition()),
         }
     }
 
@@ -62,8 +74,14 @@ impl LedgerNotes {
         }
         let outcomes = self.stated_outcomes.iter().filter_map(|one| describe_statement(one, language));
         lines.extend(abbreviate(outcomes.collect(), language));
-        let unit = language.say("Unit");
-        let units = self.units.iter().map(|one| format!("{unit} {}. {}", one.unit, describe_note(one.note, language)));
+        let definition = &self.definition;
+        lines.extend(
+            self.balances.iter().flat_map(|all| publication::balance_lines(definition, all, LINES_MAX, language)),
+        );
+        let unit = |unit| places::unit_title(definition, unit, language);
+        let is_balance = |note| matches!(note, UnitNote::SurplusBallots { .. } | UnitNote::AboveCeiling { .. });
+        let units = self.units.iter().filter(|one| self.balances.is_none() || !is_balance(one.note));
+        let units = units.map(|one| format!("{}. {}", unit(one.unit), describe_note(definition, one.note, language)));
         lines.extend(abbreviate(units.collect(), language));
         let records = self.keys.chunk_by(|one, next| {
             (one.station, one.leaf, one.irregularity) == (next.station, next.leaf, next.irregularity)
@@ -73,7 +91,7 @@ impl LedgerNotes {
         let text = language.say("A correction has no signer in common with the protocol that it replaces");
         let entry = language.say("entry");
         let corrections = self.corrections.iter().flatten();
-        let corrections = corrections.map(|one| format!("{unit} {}. {text} ({entry} {})", one.unit, one.leaf));
+        let corrections = corrections.map(|one| format!("{}. {text} ({entry} {})", unit(one.unit), one.leaf));
         lines.extend(abbreviate(corrections.collect(), language));
         if self.corrections.is_none() {
             lines.push(language.say("The signers of corrections could not be compared.").to_owned());
@@ -114,7 +132,7 @@ fn abbreviate(mut lines: Vec<String>, language: Language) -> Vec<String> {
 
 /// Describes a note about a unit, with its figures.
 #[must_use]
-pub fn describe_note(note: UnitNote, language: Language) -> String {
+pub fn describe_note(definition: &Definition, note: UnitNote, language: Language) -> String {
     let (title, detail) = match note {
         UnitNote::CountsHidden { ballots } => {
             (words::reason("counts-hidden", language), format!("{}: {ballots}", language.say("hidden ballots")))
@@ -124,10 +142,10 @@ pub fn describe_note(note: UnitNote, language: Language) -> String {
             say!(language, "stated: {line}; admitted: {voters}; ballots: {ballots}", line, voters, ballots),
         ),
         UnitNote::AboveCeiling { voters, ceiling } => {
-            (language.say("The number of admitted voters is above the ceiling"), format!("{voters} > {ceiling}"))
+            (reason(definition, Reason::AboveCeiling, language), format!("{voters} > {ceiling}"))
         }
         UnitNote::SurplusBallots { ballots, voters } => {
-            (words::reason("surplus-ballots", language), format!("{ballots} > {voters}"))
+            (reason(definition, Reason::SurplusBallots, language), format!("{ballots} > {voters}"))
         }
         UnitNote::EarlierCopyDiffers { leaf } => (
             language.say("A copy differs from a protocol that was filed later"),

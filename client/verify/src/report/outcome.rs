@@ -3,10 +3,11 @@
 use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_labels::parallel::words as parallel;
+use tamga_labels::{ballot, causes, counting, places, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome, Remedy};
-use tamga_words::{results as words, say};
+use tamga_words::say;
 
 /// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
 const UNITS_NAMED_MAX: usize = 10;
@@ -14,32 +15,49 @@ const UNITS_NAMED_MAX: usize = 10;
 /// Returns whether the whole election fills one office, so that no text should mention constituencies or seats.
 #[must_use]
 pub fn is_single_office(definition: &Definition) -> bool {
-    matches!(definition.constituencies(), [only] if only.seats == 1)
+    ballot::is_single_contest(definition)
 }
 
 /// Describes one constituency's outcome and its uncounted ballots, one statement per line.
 #[must_use]
 pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
-    let mut lines = winner_lines(known, result, language);
-    lines.extend(doubt_lines(result, language));
-    if result.remote_unproven {
+    describe_outcome(&Definition::default(), known, result, language)
+}
+
+/// Like [`outcome_lines`], with the station codes and the counting rule of `definition`.
+#[doc(hidden)]
+#[must_use]
+pub fn describe_outcome(
+    definition: &Definition,
+    known: &Constituency,
+    result: &CertainResult,
+    language: Language,
+) -> Vec<String> {
+    let mut lines = winner_lines(definition, known, result, language);
+    lines.extend(describe_doubts(definition, result, language));
+    if result.remote_unproven && !result.advisory {
+        lines.push(publication::explain_remote(language).to_owned());
+    } else if result.remote_unproven {
         let warning = language.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers");
         lines.push(warning.to_owned());
     }
     if result.is_decided() && only_needs_confirmation(result) {
         lines.push(language.say("Unconfirmed figures cannot change this outcome:").to_owned());
-    } else if result.is_decided() && !result.bound.causes.is_empty() {
+    } else if result.is_decided() && result.outcome != Outcome::TotalsOnly && !result.bound.causes.is_empty() {
         lines.push(language.say("Uncounted ballots cannot change this outcome:").to_owned());
     }
     for cause in &result.bound.causes {
-        lines.push(format!("- {}", describe_cause(cause, language)));
-        if cause.reason == tamga_ledger::tally::Reason::RecountAwaited {
+        lines.push(format!("- {}", describe_cause(definition, cause, language)));
+        if cause.reason == tamga_ledger::tally::Reason::RecountAwaited
+            && definition.has_roll()
+            && cause.effect == tamga_ledger::tally::Effect::Missing
+        {
             let note =
                 language.say("This is an upper limit: it includes every voter who could have been admitted offline.");
             lines.push(format!("  {note}"));
         }
         if !result.is_decided() {
-            lines.push(format!("  {}", words::remedy(cause.remedy.slug(), language)));
+            lines.push(format!("  {}", causes::remedy(definition, cause.remedy, language)));
         }
     }
     lines
@@ -50,12 +68,19 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
 #[doc(hidden)]
 #[must_use]
 pub fn doubt_lines(result: &CertainResult, language: Language) -> Vec<String> {
+    describe_doubts(&Definition::default(), result, language)
+}
+
+/// Like [`doubt_lines`], with the station codes of `definition`.
+#[doc(hidden)]
+#[must_use]
+pub fn describe_doubts(definition: &Definition, result: &CertainResult, language: Language) -> Vec<String> {
     if result.doubts.is_empty() {
         return Vec::new();
     }
     let warning = language
         .say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate");
-    let causes = result.doubts.iter().map(|cause| format!("- {}", describe_cause(cause, language)));
+    let causes = result.doubts.iter().map(|cause| format!("- {}", describe_cause(definition, cause, language)));
     std::iter::once(format!("{warning}:")).chain(causes).collect()
 }
 
@@ -77,26 +102,31 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
         return [parallel::notice(language).to_owned()].into_iter().chain(contests).collect();
     }
     let results = &certain.constituencies;
+    let mut lines = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
     if results.iter().all(|result| matches!(result.outcome, Outcome::Voting | Outcome::NoVote)) {
-        return Vec::new();
+        return lines;
     }
-    let mut lines = Vec::new();
     if results.iter().any(|result| result.advisory) {
         lines.push(advisory_note(language).to_owned());
     }
     for result in results {
         let Some(known) = definition.constituency(result.constituency) else { continue };
         if definition.constituencies().len() == 1 {
-            lines.extend(outcome_lines(known, result, language));
+            lines.extend(describe_outcome(definition, known, result, language));
             continue;
         }
-        let label = format!("{} {}", language.say("Constituency"), result.constituency);
+        let label = match places::has_codes(definition) {
+            true => language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned(),
+            false => format!("{} {}", language.say("Constituency"), result.constituency),
+        };
         let is_brief = result.is_decided() && !result.remote_unproven && result.doubts.is_empty();
-        let describe = if is_brief { winner_lines } else { outcome_lines };
-        let mut own = describe(known, result, language).into_iter();
+        let describe = if is_brief { winner_lines } else { describe_outcome };
+        let mut own = describe(definition, known, result, language).into_iter();
         lines.extend(own.next().map(|first| format!("{label}. {first}")));
         lines.extend(own.map(|line| format!("  {line}")));
     }
+    lines.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
+    lines.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
     lines
 }
 
@@ -109,9 +139,21 @@ pub const fn advisory_note(language: Language) -> &'static str {
 
 /// Returns lines of text that state a constituency's outcome, then list the winners and the candidates who could still
 /// win.
-pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
+pub(crate) fn winner_lines(
+    definition: &Definition,
+    known: &Constituency,
+    result: &CertainResult,
+    language: Language,
+) -> Vec<String> {
+    // A rule that elects people is worded like any other election, with those who are already certain.
+    let has_own_words = ballot::BallotKind::new(definition, known.number) != ballot::BallotKind::Candidates;
+    if let Some(headline) =
+        counting::headline(definition, result, language).filter(|_| has_own_words && result.outcome != Outcome::Tied)
+    {
+        return vec![headline];
+    }
     let names = |named: &[ElectedCandidate]| candidate_names(known, named.iter().map(|one| one.position), language);
-    let outcome = words::outcome(result.outcome.slug(), language);
+    let outcome = causes::outcome(definition, result.outcome, language);
     let named = if result.second_round { &result.advancing } else { &result.elected };
     let mut lines = Vec::new();
     match result.outcome {
@@ -154,13 +196,35 @@ pub(super) fn candidate_names(
     names.join(", ")
 }
 
-fn describe_cause(cause: &Cause, language: Language) -> String {
-    let named: Vec<String> = cause.units.iter().take(UNITS_NAMED_MAX).map(|one| one.unit.to_string()).collect();
+fn describe_cause(definition: &Definition, cause: &Cause, language: Language) -> String {
+    let named: Vec<String> =
+        cause.units.iter().take(UNITS_NAMED_MAX).map(|one| places::unit_code(definition, one.unit)).collect();
     let mut units = named.join(", ");
     if cause.unit_count > named.len() as u64 {
         units += &format!(", … ({})", cause.unit_count);
     }
-    let reason = words::reason(cause.reason.slug(), language);
+    let reason = causes::reason(definition, cause.reason, language);
     let effect = tamga_labels::uncertain_ballots(cause, language);
-    format!("{reason}: {units} ({effect}: {})", cause.ballots)
+    let separator = if units.is_empty() { "" } else { ": " };
+    format!("{reason}{separator}{units} ({effect}: {})", cause.ballots)
+}
+
+/// Formats the steps of a counting rule as plain text. A table's names come last, so that its figures line up.
+#[doc(hidden)]
+#[must_use]
+pub fn step_lines(steps: &[counting::Step]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in steps {
+        lines.push(step.text.clone());
+        let Some(table) = &step.table else { continue };
+        let rows = || std::iter::once(&table.headings).chain(&table.rows);
+        let width = |column| rows().filter_map(|row| row.get(column)).map(|cell: &String| cell.chars().count()).max();
+        let widths: Vec<usize> = (1..table.headings.len()).filter_map(width).collect();
+        for (name, figures) in rows().filter_map(|row| row.split_first()) {
+            let figures: Vec<String> =
+                figures.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
+            lines.push(format!("  {}  {name}", figures.join("  ")));
+        }
+    }
+    lines
 }

@@ -1,11 +1,12 @@
 //! Renders a verified receipt as a human-readable page.
 
-use super::sheet::{clock, details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
+use super::sheet::{details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
 use crate::court::{record_kind_name, verdict_in_words};
 use crate::evidence::Language;
 use crate::words::{TextOptions, record_in_wording};
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
+use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
@@ -32,7 +33,7 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Ma
         p.yes { (language.say("Verified: the record is in the published ledger.")) }
         h2 { (language.say("What is claimed")) }
         (facts(&claim_rows(receipt, wording)))
-        p { (clock(language)) }
+        p { (Zone::default().describe(language)) }
         h2 { (language.say("What was checked")) }
         (list(&[
             language.say("The record is in the ledger under the stated entry number, as computed from the signed checkpoint."),
@@ -41,7 +42,7 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Ma
                           their decision."),
         ]))
         h2 { (language.say("Who signed")) }
-        (signers_table(receipt.checkpoint(), trust, language))
+        (signers_table(receipt.checkpoint(), trust, Zone::default(), language))
         h2 { (language.say("What is not proven")) }
         (list(&[
             language.say("That what the record says is true."),
@@ -65,7 +66,7 @@ fn claim_rows(receipt: &VerifiedReceipt, wording: TextOptions) -> Vec<(&'static 
             claimed.push((language.say("Record content"), without_ids(&said.replace("\n  ", "; "))));
         }
     }
-    claimed.push((language.say("Recorded at"), local_time(entry.time_ms)));
+    claimed.push((language.say("Recorded at"), local_time(Zone::default(), entry.time_ms)));
     claimed.push((language.say_as("court", "Verdict"), verdict_in_words(&entry.verdict, language)));
     claimed.push((language.say("Entry number"), receipt.leaf().to_string()));
     claimed

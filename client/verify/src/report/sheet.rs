@@ -6,10 +6,10 @@
 
 use crate::evidence::Language;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
-use tamga_platform::calendar::BishkekTime;
 
 /// The inline stylesheet, for print and for screens of any size. It loads no external resources.
 pub const STYLE: &str = "\
@@ -145,18 +145,13 @@ pub(crate) fn without_ids(text: &str) -> String {
 }
 
 /// Formats a time in Bishkek local time, such as `30.11.2025, 14:05:12`.
-pub(crate) fn local_time(ms: u64) -> String {
-    let local = BishkekTime::new(ms);
+pub(crate) fn local_time(zone: Zone, ms: u64) -> String {
+    let local = zone.local(ms);
     format!("{}, {}", local.dotted_date(), local.hour_minute_second())
 }
 
-/// Returns the translated sentence "All times are Bishkek time."
-pub(crate) const fn clock(language: Language) -> &'static str {
-    language.say("All times are Bishkek time.")
-}
-
 /// Renders the full names of the organisations that signed a checkpoint, and when each did.
-pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: Language) -> Markup {
+pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, zone: Zone, language: Language) -> Markup {
     let head = checkpoint.checkpoint();
     let organisations = checkpoint.organisations();
     let all = trust.policy_at(head.size).organisations().len();
@@ -165,7 +160,7 @@ pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, lang
         let known = trust.election().organisations.iter().find(|one| one.name == name);
         let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en).to_owned());
         let times = checkpoint.cosignatures().iter().filter(|one| one.organisation.as_ref() == Some(organisation));
-        let time = times.map(|one| one.time_s).min().map(|time_s| local_time(time_s.saturating_mul(1_000)));
+        let time = times.map(|one| one.time_s).min().map(|time_s| local_time(zone, time_s.saturating_mul(1_000)));
         let title = title.filter(|title| !title.is_empty() && *title != name);
         vec![title.map_or_else(|| name.clone(), |title| format!("{title} ({name})")), time.unwrap_or_default()]
     };
@@ -189,7 +184,7 @@ mod tests {
 
     #[test]
     fn report_sheets_show_bishkek_time() {
-        assert_eq!(local_time(1_764_500_712_345), "30.11.2025, 17:05:12");
+        assert_eq!(local_time(Zone::default(), 1_764_500_712_345), "30.11.2025, 17:05:12");
     }
 
     #[test]

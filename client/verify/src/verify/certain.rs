@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use tamga_labels::parallel::ParallelReport;
+use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under, territory_results};
 use tamga_paper_audit::{AuditStatus, status_from_certain};
@@ -22,6 +23,10 @@ pub struct CertainView {
     #[doc(hidden)]
     #[serde(skip)]
     pub parallel: Option<ParallelReport>,
+    /// The stations whose ballots differ from their voters, on a ledger of protocols.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub balances: Option<BallotBalances>,
 }
 
 impl CertainView {
@@ -36,10 +41,17 @@ impl CertainView {
                 territories: Vec::new(),
                 paper_audit: None,
                 parallel: Some(report),
+                balances: None,
             };
         }
         let paper_audit = status_from_certain(state, &constituencies);
-        Self { constituencies, territories: territory_results(state, &legal), paper_audit, parallel: None }
+        Self {
+            constituencies,
+            territories: territory_results(state, &legal),
+            paper_audit,
+            parallel: None,
+            balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),
+        }
     }
 
     /// Returns whether the certain results are official rather than advisory. They are official from rules version 4

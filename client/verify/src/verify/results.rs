@@ -193,13 +193,18 @@ pub fn results(state: &State) -> ResultsView {
         tamga_labels::parallel::remove_winners(&mut tally);
     }
     let (differences, compared) = differences(state);
+    let (roll, turnout) = if state.definition().is_protocols_only() {
+        turnout_from_protocols(state)
+    } else {
+        (counts.roll, turnout(state))
+    };
     ResultsView {
-        roll: counts.roll,
+        roll,
         second_attempts: counts.second_attempts,
         wrong_station: counts.wrong_station,
         conflicts: counts.conflicts,
         papers: counts.papers,
-        turnout: turnout(state),
+        turnout,
         sealed: state.seal(Stage::Results).is_some(),
         constituencies: constituencies(state, &tally),
         units: unit_results(state, &state.legal()),
@@ -252,6 +257,16 @@ fn cumulative_turnout(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, 
         HourTurnout { label, to_come, local, remote, permille, hundredths }
     };
     counts.iter().enumerate().map(at).collect()
+}
+
+/// Returns the electorate of a ledger of protocols, and its turnout as a single final row.
+fn turnout_from_protocols(state: &State) -> (u64, Vec<HourTurnout>) {
+    let results = certain_results_under(state, &state.legal());
+    let electorate = results.iter().map(|result| result.turnout.roll).fold(0, u64::saturating_add);
+    let voters = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
+    let remote =
+        results.iter().flat_map(|result| &result.remote_counts).copied().fold(0, u64::saturating_add).min(voters);
+    (electorate, cumulative_turnout(&[], &[(voters - remote, remote)], electorate, state.time_ms()))
 }
 
 #[cfg(test)]

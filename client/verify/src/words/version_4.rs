@@ -53,7 +53,7 @@ pub(super) fn describe(record: &Record, wording: TextOptions) -> Result<Option<S
         }
         _ if OfficialFigures::are_in(record) => {
             let OfficialFigures { as_of_ms, source, counts, .. } = OfficialFigures::from_bytes(body)?;
-            let date = tamga_labels::parallel::words::date(as_of_ms, language);
+            let date = tamga_labels::parallel::words::date(tamga_labels::zone::Zone::default(), as_of_ms, language);
             let what = say!(language, "official figures of {date}, imported from: {source}", date, source);
             what + &figures(&[], &counts, language)
         }

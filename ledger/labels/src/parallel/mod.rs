@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::parallel::{ConstituencyEstimate, SampleStatus, sample_status};
 use tamga_ledger::state::State;
+use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
     BaseKind, CertainResult, Coverage, ElectedCandidate, Outcome, Seats, Shares, Tally, shares_of,
 };
@@ -82,6 +83,9 @@ pub struct Contest {
     pub uncounted_ballots_max: Option<u64>,
     /// The estimate from the sample, if one was drawn in advance.
     pub estimate: Option<ConstituencyEstimate>,
+    /// What the counting rule makes of the copies, if the lead is [`Lead::ByRule`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by_rule: Option<CertainResult>,
 }
 
 /// The order of the leading candidates, as far as it holds whatever the uncounted ballots show.
@@ -102,6 +106,8 @@ pub enum Lead {
     Tied,
     /// "Against all" has the most votes.
     AgainstAll,
+    /// A counting rule decides, under which the most votes do not mean a win.
+    ByRule,
 }
 
 /// The sums of the counted copies in one territory.
@@ -234,6 +240,7 @@ impl Contest {
             totals,
             lead,
             leaders,
+            by_rule: (lead == Lead::ByRule).then(|| result.clone()),
             uncounted_ballots_max: (result.outcome != Outcome::Voting).then(|| result.bound.total()),
             estimate: estimates.iter().find(|one| one.constituency == constituency).cloned(),
         }
@@ -258,7 +265,12 @@ fn list_shares(shares: &Shares) -> Vec<u32> {
 
 fn find_lead(result: &CertainResult, definition: &Definition) -> (Lead, Vec<u32>) {
     let positions = |named: &[ElectedCandidate]| -> Vec<u32> { named.iter().map(|one| one.position).collect() };
-    let needs_majority = definition.needs_majority() && !definition.is_second_round();
+    let needs_majority = match result.calculation {
+        None => definition.needs_majority() && !definition.is_second_round(),
+        Some(RuleCalculation::Majority { .. }) => true,
+        Some(RuleCalculation::Plurality) => false,
+        Some(_) => return (if result.coverage.n == 0 { Lead::Open } else { Lead::ByRule }, Vec::new()),
+    };
     match result.outcome {
         _ if result.coverage.n == 0 => (Lead::Open, Vec::new()),
         Outcome::Voting => (Lead::Open, Vec::new()),

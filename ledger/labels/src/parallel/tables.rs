@@ -5,6 +5,7 @@ use tamga_tables::write::{Cell, Column, Table};
 use tamga_words::Language;
 
 use super::{Baseline, OfficialReport, ParallelReport, StationReport, Totals, words};
+use crate::zone::Zone;
 
 /// The names of the tables.
 pub const NAMES: [&str; 5] = ["candidates", "stations", "official", "differences", "territories"];
@@ -93,7 +94,7 @@ impl TableBuilder<'_> {
         let figures = vec![
             totals.counts.get(place).copied().filter(|_| totals.stations.n > 0).into(),
             totals.shares.get(place).copied().map(Cell::Share).into(),
-            Cell::Code(base.to_owned(), tamga_words::results::base(base, self.language).to_owned()),
+            Cell::Code(base.to_owned(), crate::ballot::base(self.definition, totals.base, self.language).to_owned()),
             totals.stations.n.into(),
             totals.stations.of.into(),
         ];
@@ -110,7 +111,7 @@ impl TableBuilder<'_> {
         let number = station.station;
         let name = self.definition.station(number).map(|station| &station.title);
         let choice = self.choice_cells(self.definition.shown_constituency(number), place);
-        [vec![name.into(), number.into()], choice, more].concat()
+        [vec![name.into(), crate::places::station_cell(self.definition, number)], choice, more].concat()
     }
 
     fn candidates(&self) -> (Vec<Column>, Vec<Vec<Cell>>) {
@@ -212,7 +213,9 @@ impl TableBuilder<'_> {
         for station in &self.report.stations {
             for (index, official) in station.official.iter().enumerate() {
                 if station.official[index + 1..].iter().all(|later| later.organisation != official.organisation) {
-                    let row = |(place, votes)| self.station_cells(station, place, official_cells(official, votes));
+                    let row = |(place, votes)| {
+                        self.station_cells(station, place, official_cells(self.definition, official, votes))
+                    };
                     rows.extend(list_votes(&official.counts).into_iter().map(row));
                 }
             }
@@ -247,8 +250,13 @@ impl TableBuilder<'_> {
                 }
                 for (place, before, after) in figures {
                     let kind = Cell::Code(code.to_owned(), text.to_owned());
-                    let baseline = vec![kind, before.into(), as_of_ms.map(Cell::Time).into(), leaf.into()];
-                    let cells = [baseline, official_cells(difference.official, after)].concat();
+                    let baseline = vec![
+                        kind,
+                        before.into(),
+                        as_of_ms.map(|ms| Zone::new(self.definition).cell(ms)).into(),
+                        leaf.into(),
+                    ];
+                    let cells = [baseline, official_cells(self.definition, difference.official, after)].concat();
                     rows.push(self.station_cells(station, place, cells));
                 }
             }
@@ -257,8 +265,13 @@ impl TableBuilder<'_> {
     }
 }
 
-fn official_cells(official: &OfficialReport, votes: Option<u64>) -> Vec<Cell> {
-    vec![votes.into(), Cell::Time(official.as_of_ms), Cell::from(&official.organisation), official.leaf.into()]
+fn official_cells(definition: &Definition, official: &OfficialReport, votes: Option<u64>) -> Vec<Cell> {
+    vec![
+        votes.into(),
+        Zone::new(definition).cell(official.as_of_ms),
+        Cell::from(&official.organisation),
+        official.leaf.into(),
+    ]
 }
 
 /// Pairs each count with its zero-based ballot position. Withheld counts give one pair without either.

@@ -1,10 +1,10 @@
 //! The sentences about a parallel count. They report leads and differences, and never name a winner or a culprit.
 
+use crate::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Election, Title};
 use tamga_ledger::parallel::CopyStatus;
 use tamga_ledger::tally::Coverage;
-use tamga_platform::calendar::BishkekTime;
 use tamga_words::{Language, say};
 
 use super::{Baseline, Contest, CopyFigures, Difference, Lead, Overview, Sample, StationReport, Version};
@@ -40,10 +40,10 @@ pub fn title(election: &Election) -> Title {
     Title { ky: mark(ky, Language::Ky), ru: mark(ru, Language::Ru), en: mark(en, Language::En) }
 }
 
-/// Formats the date of a version of the official figures, in Bishkek time.
+/// Formats the date of a version of the official figures.
 #[must_use]
-pub fn date(ms: u64, language: Language) -> String {
-    let time = BishkekTime::new(ms);
+pub fn date(zone: Zone, ms: u64, language: Language) -> String {
+    let time = zone.local(ms);
     let day = if language == Language::En { time.date().to_owned() } else { time.dotted_date() };
     format!("{day} {}", time.hour_minute())
 }
@@ -65,7 +65,7 @@ fn name(candidate: &Candidate, language: Language) -> &str {
 
 /// Says who leads. `names` lists the contest's leaders.
 #[must_use]
-pub fn lead(contest: &Contest, names: &str, language: Language) -> String {
+pub fn lead(contest: &Contest, definition: &Definition, names: &str, language: Language) -> String {
     match contest.lead {
         Lead::Open if contest.totals.stations.n == 0 => language.say("No copy has been counted yet").to_owned(),
         Lead::Open => language.say("Too early to say who leads").to_owned(),
@@ -74,6 +74,11 @@ pub fn lead(contest: &Contest, names: &str, language: Language) -> String {
         Lead::NoMajority if names.is_empty() => language.say("Nobody has more than half of the votes").to_owned(),
         Lead::NoMajority => {
             say!(language, "Nobody has more than half of the votes. Among the first two: {names}", names)
+        }
+        Lead::ByRule => {
+            let outcome =
+                contest.by_rule.as_ref().and_then(|result| crate::counting::headline(definition, result, language));
+            say!(language, "According to the observers' copies. {outcome}", outcome = outcome.unwrap_or_default())
         }
         Lead::Tied => say!(language, "Level on votes: {names}", names),
         Lead::AgainstAll => language.say("\"Against all\" has the most votes").to_owned(),
@@ -90,6 +95,9 @@ pub fn bound(contest: &Contest, format: impl Fn(u64) -> String, language: Langua
     };
     let effect = match contest.lead {
         Lead::Open => language.say("They could change who leads."),
+        Lead::ByRule if contest.by_rule.as_ref().is_none_or(|result| result.winners().is_none()) => {
+            language.say("They could change the result.")
+        }
         Lead::MajorityOpen => language.say("They cannot change who leads, but could decide whether it is a majority."),
         _ => language.say("They cannot change this, provided that the copies are true."),
     };
@@ -166,9 +174,9 @@ pub const fn comparison_counts(overview: &Overview, language: Language) -> [(&'s
 
 /// Describes a version of the official figures. `organisation` is the importer's display name.
 #[must_use]
-pub fn version(version: &Version, organisation: &str, language: Language) -> String {
+pub fn version(zone: Zone, version: &Version, organisation: &str, language: Language) -> String {
     let Version { as_of_ms, source, stations, .. } = version;
-    let date = date(*as_of_ms, language);
+    let date = date(zone, *as_of_ms, language);
     say!(
         language,
         "{date}. Source: {source}. Imported by: {organisation}. Stations: {stations}.",
@@ -187,6 +195,7 @@ fn cite_copy(copy: &CopyFigures, language: Language) -> String {
 #[must_use]
 pub fn copy(station: u32, copy: &CopyFigures, definition: &Definition, language: Language) -> String {
     let constituency = definition.shown_constituency(station);
+    let station = definition.station_code(station);
     let figure = |(place, votes)| format!("{} {votes}", choice(definition, constituency, place, language));
     let figures: Vec<String> = copy.counts.iter().enumerate().map(figure).collect();
     let figures = if figures.is_empty() { language.say("withheld").to_owned() } else { figures.join("; ") };
@@ -197,7 +206,7 @@ pub fn copy(station: u32, copy: &CopyFigures, definition: &Definition, language:
 #[must_use]
 pub fn difference(station: u32, difference: &Difference<'_>, definition: &Definition, language: Language) -> String {
     let version = |as_of_ms, organisation: &str, leaf: u64| {
-        let date = date(as_of_ms, language);
+        let date = date(Zone::new(definition), as_of_ms, language);
         say!(
             language,
             "official figures of {date} (imported by {organisation}, entry {leaf})",
@@ -213,6 +222,7 @@ pub fn difference(station: u32, difference: &Difference<'_>, definition: &Defini
     let official = difference.official;
     let official = version(official.as_of_ms, &official.organisation, official.leaf);
     let constituency = definition.shown_constituency(station);
+    let station = definition.station_code(station);
     let figure =
         |(place, before, after)| format!("{} {before} → {after}", choice(definition, constituency, place, language));
     let figures: Vec<String> = difference.figures().map(figure).collect();
@@ -227,7 +237,11 @@ pub fn summarise(contest: &Contest, definition: &Definition, language: Language)
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
     let names = leaders.map(|one| name(one, language)).collect::<Vec<_>>().join(", ");
     let bound = bound(contest, |ballots| ballots.to_string(), language);
-    let text = format!("{} {}. {bound}", coverage(contest.totals.stations, language), lead(contest, &names, language));
+    let text = format!(
+        "{} {}. {bound}",
+        coverage(contest.totals.stations, language),
+        lead(contest, definition, &names, language)
+    );
     match definition.constituencies() {
         [_] => text,
         _ => format!("{} {}. {text}", language.say("Constituency"), contest.totals.constituency),

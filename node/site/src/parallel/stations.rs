@@ -73,9 +73,10 @@ fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Mar
     });
     let has_several_importers = report.official.windows(2).any(|pair| pair[0].organisation != pair[1].organisation);
     let describe = |one: &OfficialReport| {
-        let until = (one.until_ms != one.as_of_ms).then(|| format!("– {}", sentences::date(one.until_ms, language)));
+        let until = (one.until_ms != one.as_of_ms)
+            .then(|| format!("– {}", sentences::date(scene.zone(), one.until_ms, language)));
         let importer = has_several_importers.then(|| name(&one.organisation));
-        [Some(sentences::date(one.as_of_ms, language)), until, importer].into_iter().flatten().collect()
+        [Some(sentences::date(scene.zone(), one.as_of_ms, language)), until, importer].into_iter().flatten().collect()
     };
     let official = report.official.iter().map(|one| FigureColumn {
         title: scene.say("Official figures"),
@@ -152,7 +153,7 @@ fn render_versions(scene: &Scene) -> Markup {
             ul #versions {
                 @for version in versions {
                     @let importer = organisation(&scene.site, scene.lang, &version.organisation);
-                    li { (sentences::version(version, &importer, scene.lang.language())) }
+                    li { (sentences::version(scene.zone(), version, &importer, scene.lang.language())) }
                 }
             }
         }

@@ -10,7 +10,7 @@ use tamga_ledger::tally::{BaseKind, Coverage};
 use super::contest_path;
 use crate::frame::{PageContent, not_found};
 use crate::rounds::colour_class;
-use crate::{Response, Scene, embargo, find, overview, territories, words};
+use crate::{Response, Scene, counting, embargo, find, overview, territories, words};
 
 /// Serves `GET /{lang}/`, the home page.
 pub(crate) fn home(scene: Scene) -> Response {
@@ -23,11 +23,14 @@ pub(crate) fn home(scene: Scene) -> Response {
         div.lead.spaced { (key_figures(&scene, stations, overview.contests.iter().map(|one| one.totals.ballots()).sum())) (find::field(&scene, "")) }
         (embargo::until_last(&scene))
         (official_section(&scene))
+        @if overview.contests.iter().all(|contest| contest.by_rule.is_some()) {
+            (counting::national(&scene, overview.contests.iter().filter_map(|contest| contest.by_rule.as_ref())))
+        }
         ol.races {
             @for contest in &overview.contests {
                 @if let Some(constituency) = scene.definition.constituency(contest.totals.constituency) {
                     li.race {
-                        h2 { a href=(scene.link(&contest_path(&scene.definition, constituency.number))) { (scene.lang.constituency(constituency)) } }
+                        h2 { a href=(scene.link(&contest_path(&scene.definition, constituency.number))) { (scene.constituency_name(constituency)) } }
                         p { strong { (describe_lead(&scene, contest)) } }
                         p.aside { (sentences::coverage(contest.totals.stations, scene.lang.language())) }
                     }
@@ -72,6 +75,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
             }
             div {
                 (official_section(scene))
+                @if let Some(result) = &contest.by_rule { (counting::section(scene, constituency, result)) }
                 (estimate_section(scene, constituency, contest))
                 @if path.is_empty() { (territory_section(scene, 0)) }
             }
@@ -80,7 +84,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
     let lead = describe_lead(scene, contest);
     let about = format!("{lead}. {}", sentences::coverage(totals.stations, language));
     let place =
-        if path.is_empty() { sentences::label(language).to_owned() } else { scene.lang.constituency(constituency) };
+        if path.is_empty() { sentences::label(language).to_owned() } else { scene.constituency_name(constituency) };
     PageContent::new(&path, &place, main).headline(Some(&lead)).about(about).json("/api/v1/results").answer(scene)
 }
 
@@ -98,7 +102,7 @@ pub(crate) fn territory(scene: Scene) -> Response {
             section.panel {
                 @for one in totals {
                     @if let Some(constituency) = scene.definition.constituency(one.constituency) {
-                        @if !scene.is_single_office() { h2 { (scene.lang.constituency(constituency)) } }
+                        @if !scene.is_single_office() { h2 { (scene.constituency_name(constituency)) } }
                         (ranking(&scene, constituency, one))
                     }
                 }
@@ -120,7 +124,7 @@ fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     let candidates = scene.definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
     let names: Vec<_> = leaders.map(|one| scene.lang.candidate(one)).collect();
-    sentences::lead(contest, &names.join(", "), scene.lang.language())
+    sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang.language())
 }
 
 fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Markup {
@@ -138,7 +142,7 @@ fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Markup {
 /// Returns the zero-based ballot positions with their labels: the candidates in order of votes, and then the rest.
 fn rank(scene: &Scene, constituency: &Constituency, counts: &[u64]) -> Vec<(usize, Option<u32>, String)> {
     let against_all = constituency.candidates.len();
-    let labels = scene.lang.count_labels(&constituency.candidates).enumerate();
+    let labels = scene.count_rows(constituency);
     let labels = labels.filter(|(place, _)| *place != against_all || scene.definition.offers_against_all());
     let mut rows: Vec<_> = labels.map(|(place, (position, label))| (place, position, label)).collect();
     rows.sort_by_key(|(place, position, _)| Reverse(position.map(|_| counts.get(*place))));
@@ -154,7 +158,7 @@ fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Marku
         table.ranking {
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::CANDIDATE)) }
+                    th scope="col" { (scene.choice_column()) }
                     th.n scope="col" { (scene.t(words::VOTES)) }
                     th.n scope="col" { (scene.hyphenate(heading)) }
                 }
@@ -188,7 +192,7 @@ fn estimate_section(scene: &Scene, constituency: &Constituency, contest: &Contes
                 table {
                     thead {
                         tr {
-                            th scope="col" { (scene.t(words::CANDIDATE)) }
+                            th scope="col" { (scene.choice_column()) }
                             th.n scope="col" { (scene.say("Estimate")) }
                             th.n scope="col" { (scene.hyphenate(scene.say("Margin of error"))) }
                         }

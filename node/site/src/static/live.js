@@ -113,7 +113,8 @@
     const words = news.dataset;
     const link = document.createElement("a");
     link.href = `/${document.documentElement.lang}/stations/${line.station}`;
-    link.textContent = `${words.station} ${line.station}/${line.unit}`;
+    // Where stations have codes, the number in the event means nothing to a reader.
+    link.textContent = "coded" in words ? words.station : `${words.station} ${line.station}/${line.unit}`;
     news.replaceChildren(`${words.protocol} (${words[line.what] ?? line.what}): `, link);
     words.leaf = line.leaf;
     unspoken += 1;

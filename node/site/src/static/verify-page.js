@@ -13,10 +13,9 @@
 
   // ---- what is said
   const REFUSED = 2;
-  const BISHKEK_MS = 6 * 3600 * 1000;
-  /** A time of Bishkek, as the pages write it. */
+  /** Formats a time in the election's zone, as the pages do. */
   function clock(ms) {
-    const [date, time] = new Date(Number(ms) + BISHKEK_MS).toISOString().split("T");
+    const [date, time] = new Date(Number(ms) + (SAID.offsetMs ?? 6 * 3600 * 1000)).toISOString().split("T");
     return `${document.documentElement.lang === "en" ? date : date.split("-").reverse().join(".")} ${time.slice(0, 8)}`;
   }
   const PROTOCOL = 12;

@@ -31,9 +31,9 @@ fn territory_cells(scene: &Scene, territory: &Territory) -> [Cell; 3] {
 pub(super) fn turnout(scene: &Scene) -> Table {
     let columns = [
         ("stations", scene.t(words::STATIONS)),
-        ("roll", scene.t(words::ON_ROLL)),
+        ("roll", scene.t(scene.electorate_word())),
         ("voters", scene.say("Voters who took part")),
-        ("share", scene.t(words::SHARE_OF_ROLL)),
+        ("share", scene.t(scene.turnout_word())),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("protocols", scene.say("Total protocols")),
         ("hidden_ballots", scene.say("Hidden ballots")),
@@ -61,7 +61,7 @@ pub(super) fn votes(scene: &Scene) -> Table {
     let heading = first.map(|shown| ShareColumn::new(shown.base, &shown.shares).heading(scene));
     let columns = [
         ("constituency", scene.t(words::CONSTITUENCY)),
-        ("name", scene.t(words::CANDIDATE)),
+        ("name", scene.choice_column()),
         ("hand", scene.say("Votes counted by hand")),
         ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
         ("hand_protocols", scene.say("Hand count protocols")),
@@ -75,7 +75,7 @@ pub(super) fn votes(scene: &Scene) -> Table {
             let shares = ShareColumn::new(shown.base, &shown.shares);
             let struck = race::struck_positions(scene.view(), constituency.number);
             let is_counted = shown.counts.iter().any(|count| *count > 0);
-            for (place, (position, name)) in scene.lang.count_labels(&constituency.candidates).enumerate() {
+            for (place, (position, name)) in scene.count_rows(constituency) {
                 let figures = [
                     Cell::Text(scene.constituency_name(constituency)),
                     Cell::Text(name),
@@ -92,8 +92,8 @@ pub(super) fn votes(scene: &Scene) -> Table {
     }
     for row in scene.view().results.constituencies.iter().filter(|_| first.is_some()) {
         let Some(constituency) = scene.definition.constituency(row.constituency) else { continue };
-        for ((position, name), votes) in scene.lang.count_labels(&constituency.candidates).zip(&row.hand.remote_counts)
-        {
+        for (place, (position, name)) in scene.count_rows(constituency) {
+            let Some(votes) = row.hand.remote_counts.get(place) else { continue };
             let place = [Cell::Empty, remote_label(scene).into(), Cell::Empty];
             let figures = [
                 Cell::Text(scene.constituency_name(constituency)),

@@ -10,7 +10,7 @@ use tamga_labels::parallel::remove_winners;
 use tamga_ledger::documents::DocumentFilter;
 use tamga_ledger::kinds::{Basis, CountersignFinding, HolderClass, Kind, Stage};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{HourCount, ProtocolInForce, State, UnitState, in_force};
+use tamga_ledger::state::{HourCount, ProtocolInForce, State, UnitState, UnitStatus, in_force};
 use tamga_ledger::summary::{paper_code, paper_qr};
 use tamga_ledger::tally::{CertainResult, Tally, tally_from_certain};
 use tamga_ledger::tree::TreeSize;
@@ -145,8 +145,9 @@ impl ViewCache {
         let (results, decisions) = self.results(state, &certain);
         let equipment = self.pieces.follow(state);
         let units = self.units(state);
-        let view =
-            View { turnout: turnout(state), results, decisions, equipment, units, ..view_without_figures(state) };
+        let turnout =
+            if state.definition().is_protocols_only() { turnout_from_protocols(&certain) } else { turnout(state) };
+        let view = View { turnout, results, decisions, equipment, units, ..view_without_figures(state) };
         // This comes last, so that a panic leaves the supplement of the previous figures in place.
         self.supplement = Arc::new(Supplement::compute(state, &view.results, certain, &self.supplement));
         view
@@ -182,7 +183,12 @@ impl ViewCache {
                 remove_winners(&mut tally);
                 (Arc::new(tally), Arc::default())
             }
-            Some((before, standing, results)) if *before == entries && *standing == acts => results.clone(),
+            // Without a roll, remote totals and the closing of the polls change the tally too.
+            Some((before, standing, results))
+                if state.definition().has_roll() && *before == entries && *standing == acts =>
+            {
+                results.clone()
+            }
             _ => {
                 let tally = tally_from_certain(state, state.legal(), certain);
                 let computed = (Arc::new(tally), Arc::new(decisions(state, &state.legal())));
@@ -214,7 +220,9 @@ impl ViewCache {
 fn roll_due_ms(state: &State) -> Option<u64> {
     let has_deadline =
         state.election().is_some_and(|election| election.rules_version >= 2 && !election.is_unofficial());
-    let due = has_deadline && state.seal(Stage::Roll).is_none();
+    // Any part of the definition may still say that there is no roll.
+    let has_roll = state.definition().has_roll() && state.is_defined();
+    let due = has_deadline && has_roll && state.seal(Stage::Roll).is_none();
     state.definition().stations().values().map(|station| station.opens_ms).min().filter(|_| due)
 }
 
@@ -223,12 +231,20 @@ fn roll_of(state: &State, station: u32) -> u64 {
 }
 
 fn unit_view(state: &State, id: UnitId, unit: &UnitState, pieces: &Pieces, last: Option<&UnitView>) -> UnitView {
+    let is_published = state.definition().is_protocols_only();
+    let hand = unit.protocol(Basis::Hand).filter(|protocol| !protocol.blocked);
+    let stated = hand.and_then(|protocol| state.definition().stated_electorate(&protocol.lines));
+    let has_protocol = unit.protocol(Basis::Hand).or(unit.protocol(Basis::Machine)).is_some();
     UnitView {
         unit: id,
         constituency: state.definition().station(id.station).map_or(0, |station| station.constituency),
-        status: unit.status,
+        status: if is_published && has_protocol { UnitStatus::Closed } else { unit.status },
         offline: unit.offline,
-        roll: roll_of(state, id.station),
+        roll: if is_published {
+            stated.unwrap_or_else(|| state.definition().electorate(id.station))
+        } else {
+            roll_of(state, id.station)
+        },
         identified_local: unit.identified_local,
         identified_remote: unit.identified_remote,
         refused: unit.refused,
@@ -328,6 +344,22 @@ fn turnout(state: &State) -> Turnout {
         }
     }
     Turnout { roll: state.counts().roll, hours: hours.iter().map(Into::into).collect(), nation, constituencies }
+}
+
+/// Returns the turnout of a ledger of protocols. It has no hours, so its one interval holds all voters.
+fn turnout_from_protocols(certain: &[CertainResult]) -> Turnout {
+    let interval = |voters: u64| vec![HourCount { local: u32::try_from(voters).unwrap_or(u32::MAX), remote: 0 }];
+    let row = |result: &CertainResult| ConstituencyTurnout {
+        constituency: result.constituency,
+        roll: result.turnout.roll,
+        hours: interval(result.turnout.voters),
+    };
+    Turnout {
+        roll: certain.iter().map(|result| result.turnout.roll).fold(0, u64::saturating_add),
+        hours: Vec::new(),
+        nation: interval(certain.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add)),
+        constituencies: certain.iter().map(row).collect(),
+    }
 }
 
 #[cfg(test)]

@@ -28,6 +28,10 @@ pub(crate) enum Note {
     EarlierCopyDiffers {
         leaf: u64,
     },
+    SurplusBallots {
+        ballots: u64,
+        voters: u64,
+    },
     SurplusKeys {
         leaf: u64,
     },
@@ -94,14 +98,12 @@ impl Notes {
 }
 
 fn describe_unit(state: &State, unit: UnitId) -> impl Iterator<Item = StationNote> {
-    let notes = notes_of(state, unit).into_iter().filter_map(|note| {
-        Some(match note {
-            UnitNote::CountsHidden { ballots } => Note::CountsHidden { ballots },
-            UnitNote::LineImplausible { line, voters, ballots } => Note::LineImplausible { line, voters, ballots },
-            UnitNote::AboveCeiling { voters, ceiling } => Note::AboveCeiling { voters, ceiling },
-            UnitNote::EarlierCopyDiffers { leaf } => Note::EarlierCopyDiffers { leaf },
-            UnitNote::SurplusBallots { .. } => return None,
-        })
+    let notes = notes_of(state, unit).into_iter().map(|note| match note {
+        UnitNote::CountsHidden { ballots } => Note::CountsHidden { ballots },
+        UnitNote::LineImplausible { line, voters, ballots } => Note::LineImplausible { line, voters, ballots },
+        UnitNote::AboveCeiling { voters, ceiling } => Note::AboveCeiling { voters, ceiling },
+        UnitNote::SurplusBallots { ballots, voters } => Note::SurplusBallots { ballots, voters },
+        UnitNote::EarlierCopyDiffers { leaf } => Note::EarlierCopyDiffers { leaf },
     });
     let notes = notes.chain(describe_scanner(state, unit));
     notes.map(move |note| StationNote { station: unit.station, unit: Some(unit.unit), note })

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use tamga_labels::parallel::ParallelReport;
+use tamga_labels::zone::Zone;
+use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
@@ -64,6 +66,12 @@ pub struct Supplement {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parallel: Option<Arc<ParallelReport>>,
+    /// The stations whose ballots differ from their voters, on a ledger of protocols.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) balances: Option<BallotBalances>,
+    /// The zone in which a reader names a snapshot by its time of day.
+    #[serde(skip_serializing_if = "Zone::is_bishkek")]
+    pub(crate) zone: Zone,
 }
 
 /// The turnout among the voters on one constituency's roll.
@@ -151,6 +159,7 @@ impl Supplement {
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
                 parallel: Some(Arc::new(report)),
+                zone: Zone::new(state.definition()),
                 last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
                 units: describe_units(state, legal, previous),
                 ..Self::default()
@@ -183,6 +192,8 @@ impl Supplement {
             notes,
             openings,
             parallel: None,
+            balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),
+            zone: Zone::new(state.definition()),
             territories: territory_results(state, legal),
             territorial_tables: check_territorial_tables(state, legal),
             holders: describe_holders(state),
@@ -251,7 +262,7 @@ pub(super) fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult
 }
 
 fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout> {
-    if state.seal(Stage::Voting).is_none() {
+    if state.seal(Stage::Voting).is_none() || !state.definition().has_roll() {
         return Vec::new();
     }
     // Nobody is admitted after the seal.

@@ -212,7 +212,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
                         (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
                     }
                     @if kind != ActKind::Confirm {
-                        (time_field("effective", language.say("Takes effect at, if not at once"), form, language))
+                        (time_field("effective", language.say("Takes effect at, if not at once"), form, page))
                     }
                     (FormField::checkbox("final", language.say("The act is final and cannot be appealed")).state(form))
                 }
@@ -242,7 +242,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
             (FormField::select(&format!("candidate{index}"), label, candidates.clone()).state(form))
         }
         @match kind {
-            ActKind::Extend => { (time_field("until", language.say("New closing time"), form, language)) }
+            ActKind::Extend => { (time_field("until", language.say("New closing time"), form, page)) }
             ActKind::Cancel | ActKind::Suspend => {
                 (FormField::select("act", language.say("Earlier act"), with_blank(act_groups::options(page)))
                     .state(form))
@@ -301,7 +301,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
     };
     let effect = match kind {
         ActKind::Extend => {
-            let until_ms = extension_end_ms(page.definition(), scope.station()?, read_time(form, "until", language)?);
+            let until_ms = extension_end_ms(page.definition(), scope.station()?, read_time(form, "until", page)?);
             ActEffect::Extend {
                 until_ms: until_ms.map_err(|error| form.reject("until", error.message(language))).ok()?,
             }
@@ -350,7 +350,7 @@ fn read_effects(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<(
 /// not extend, such as those abroad that close later anyway.
 fn read_territory(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<(Scope, ActEffect)>> {
     let stations = act_groups::read_territory(page, form)?;
-    let until = if kind == ActKind::Extend { Some(read_time(form, "until", page.language)?) } else { None };
+    let until = if kind == ActKind::Extend { Some(read_time(form, "until", page)?) } else { None };
     let mut effects = Vec::new();
     let mut refusal = None;
     for station in stations {
@@ -372,7 +372,7 @@ fn read_effective_ms(page: &Page, form: &mut FormData) -> Option<u64> {
     if form.text("effective").is_empty() {
         return Some(0);
     }
-    let time = read_time(form, "effective", page.language)?;
+    let time = read_time(form, "effective", page)?;
     let effective_ms = act_effective_ms(page.state().election()?, time, page.now_ms);
     effective_ms.map_err(|error| form.reject("effective", error.message(page.language))).ok()
 }

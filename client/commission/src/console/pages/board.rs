@@ -107,7 +107,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
         }
     };
     let courier = html! { p { a href=(page.url("/station-file")) { (language.say("Deliver a courier file")) } } };
-    page.render(&path, language.say("Stations"), &html! { (main) (courier) })
+    page.render(&path, language.say("Stations"), &html! { (main) @if definition.has_roll() { (courier) } })
 }
 
 /// Renders the number of stations with each problem, as links that filter the board. `area` is appended to each link's
@@ -140,9 +140,13 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                 th { (language.say("Station")) }
                 th { (language.say("Territory")) }
                 th { (language.say("Status")) }
-                th.n { (language.say("Voters admitted")) }
-                th { (language.say("Last contact")) }
-                th { (language.say("Chair")) }
+                @if definition.has_roll() {
+                    th.n { (language.say("Voters admitted")) }
+                    th { (language.say("Last contact")) }
+                    th { (language.say("Chair")) }
+                } @else {
+                    th.n { (language.say("Voters who took part")) }
+                }
             } }
             tbody { @for row in rows {
                 @let number = row.station.number;
@@ -157,10 +161,12 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                     }
                     td { (render_status(row, language)) }
                     td.n { (row.voters) }
-                    td { (describe_contact(row, service_ms, language)) }
-                    td {
-                        @if let Some(chair) = row.live.and_then(|live| live.chair.as_ref()) {
-                            (chair.name) " " (render_phone(chair))
+                    @if definition.has_roll() {
+                        td { (describe_contact(state, row, service_ms, language)) }
+                        td {
+                            @if let Some(chair) = row.live.and_then(|live| live.chair.as_ref()) {
+                                (chair.name) " " (render_phone(chair))
+                            }
                         }
                     }
                 }
@@ -186,12 +192,12 @@ pub(super) fn render_status(row: &BoardRow<'_>, language: Language) -> Markup {
     }
 }
 
-pub(super) fn describe_contact(row: &BoardRow<'_>, service_ms: u64, language: Language) -> String {
+pub(super) fn describe_contact(state: &State, row: &BoardRow<'_>, service_ms: u64, language: Language) -> String {
     let Some(contact) = row.live.and_then(|live| live.contact.as_ref()) else { return "—".to_owned() };
     let age = match service_ms.saturating_sub(contact.at_ms) / 60_000 {
         0 => language.say("just now").to_owned(),
         minutes @ 1..120 => say!(language, "{minutes} min ago", minutes),
-        _ => names::time(contact.at_ms),
+        _ => names::time(state.definition(), contact.at_ms),
     };
     match contact.heartbeat.not_sent {
         0 => age,

@@ -69,7 +69,7 @@ fn render_deadline(page: &Page, case: &RecordedCase) -> Markup {
     let language = page.language;
     html! {
         @if case.deadline_ms == 0 || !case.is_open() { "—" } @else {
-            (names::time(case.deadline_ms)) " "
+            (names::time(page.definition(), case.deadline_ms)) " "
             @match case.deadline_ms.checked_sub(page.now_ms).map(|left_ms| left_ms / 3_600_000) {
                 None => { span.waits { (language.say("overdue")) } }
                 Some(hours) => { span.waits[hours < 24] { (say!(language, "({hours} h left)", hours)) } }
@@ -102,7 +102,7 @@ fn render_filing(page: &Page, form: &FormData) -> Response {
                 div {
                     (FormField::radios("category", language.say("Category"), categories.into()).value(1).state(form))
                     (fields::render_place(page, form, &places(page)))
-                    (time_field("deadline", language.say("Decide by, if the law sets no deadline"), form, language))
+                    (time_field("deadline", language.say("Decide by, if the law sets no deadline"), form, page))
                 }
                 div {
                     (render_document_fields(page, form))
@@ -126,7 +126,7 @@ fn read_filing(page: &Page, form: &mut FormData) -> Option<Draft> {
     let scope = fields::read_place(page, form, &places(page));
     let deadline_ms = match form.text("deadline") {
         "" => Some(0),
-        _ => read_time(form, "deadline", language).map(|time| time.on_day_of(page.now_ms)),
+        _ => read_time(form, "deadline", page).map(|time| time.on_day_of(page.now_ms)),
     };
     if deadline_ms.is_some_and(|deadline_ms| deadline_ms != 0 && deadline_ms <= page.now_ms) {
         form.reject("deadline", language.say("This time has already passed."));

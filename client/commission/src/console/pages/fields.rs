@@ -4,10 +4,11 @@ use super::super::names;
 use super::page::Page;
 use maud::{Markup, html};
 use tamga_author::author::TypedTime;
+use tamga_labels::zone::Zone;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 pub(super) type Options = Vec<(String, String)>;
 
@@ -159,12 +160,17 @@ pub(super) fn act_options(page: &Page) -> Options {
     acts.map(|act| (act.id.to_string(), names::act(page.definition(), act, page.language))).collect()
 }
 
-pub(super) fn time_field<'a>(name: &str, label: &str, form: &'a FormData, language: Language) -> FormField<'a> {
-    FormField::text(name, label).hint(language.say("In Bishkek time, such as 20:45 or 24.01.2027 20:45")).state(form)
+pub(super) fn time_field<'a>(name: &str, label: &str, form: &'a FormData, page: &Page) -> FormField<'a> {
+    let hint = match Zone::new(page.definition()) {
+        zone if zone.is_bishkek() => page.language.say("In Bishkek time, such as 20:45 or 24.01.2027 20:45").to_owned(),
+        zone => say!(page.language, "In {zone}, such as 20:45 (today) or 24.01.2027 20:45", zone),
+    };
+    FormField::text(name, label).hint(&hint).state(form)
 }
 
 /// Parses a time, or rejects the field.
-pub(super) fn read_time(form: &mut FormData, name: &str, language: Language) -> Option<TypedTime> {
-    let parsed = form.text(name).parse::<TypedTime>();
+pub(super) fn read_time(form: &mut FormData, name: &str, page: &Page) -> Option<TypedTime> {
+    let language = page.language;
+    let parsed = Zone::new(page.definition()).complete_time(form.text(name), page.now_ms).parse::<TypedTime>();
     parsed.map_err(|error| form.reject(name, language.translate_error(&error))).ok()
 }

@@ -13,6 +13,8 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use tamga_labels::publication;
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {
@@ -34,10 +36,11 @@ pub(super) fn render(page: &Page, live: Option<&Board>) -> Markup {
     let total = Progress::from_rows(state, &hour_ends, rows.iter());
     html! {
         div id="overview" data-live {
+            @if let Some(notice) = publication::notice(page.definition(), page.language) { p.hint { (notice) } }
             (paper_audit::render_failure(page))
             (render_tiles(page, &total))
             div.columns.cards {
-                div { (result::render_current(page)) (render_hours(page, &total)) }
+                div { (result::render_current(page)) @if page.definition().has_roll() { (render_hours(page, &total)) } }
                 (render_servers(page))
             }
             (render_districts(page, &rows, &hour_ends, &total))
@@ -67,7 +70,7 @@ fn render_tiles(page: &Page, total: &Progress) -> Markup {
                 span { (language.say("Turnout")) } strong { (format_turnout(page, total, total.voters)) }
                 span { (part(total.voters, total.roll)) }
             }
-            (stations("opened", language.say("Stations opened"), total.opened))
+            @if page.definition().has_roll() { (stations("opened", language.say("Stations opened"), total.opened)) }
             (stations("counted", language.say("Protocols received"), total.counted))
             li id="attention" .bad[total.with_problems > 0] {
                 span { (language.say("Need attention")) } strong { (total.with_problems) }
@@ -111,7 +114,7 @@ fn render_servers(page: &Page) -> Markup {
                     td.n { span.badge.bad[server.health != Health::Working] { (server.health.title(language)) } }
                 }
             } } }
-            @if page.console.plan.service.is_none() {
+            @if page.console.plan.service.is_none() && page.definition().has_roll() {
                 p.hint { (describe_unwatched(language)) }
             }
         } }
@@ -137,30 +140,32 @@ pub(super) fn render_outages(page: &Page) -> Markup {
 /// Renders a row for each territory that has stations of its own. Those with the most problems come first.
 fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total: &Progress) -> Markup {
     let language = page.language;
+    let has_roll = page.definition().has_roll();
+    let by_station: BTreeMap<u32, _> = rows.iter().map(|row| (row.station.number, row)).collect();
     let mut districts = Vec::new();
     for territory in page.definition().territories() {
-        let own = rows.iter().filter(|row| territory.stations.binary_search(&row.station.number).is_ok());
+        let own = territory.stations.iter().filter_map(|station| by_station.get(station).copied());
         districts.push((territory, Progress::from_rows(page.state(), hour_ends, own)));
     }
     districts.retain(|(_, progress)| progress.stations > 0);
     districts.sort_by_key(|(_, progress)| Reverse(progress.with_problems));
     let cells = |progress: &Progress| {
         html! {
-            @for count in [progress.stations, progress.opened, progress.closed, progress.counted] { td.n { (count) } }
+            td.n { (progress.stations) }
+            @if has_roll { td.n { (progress.opened) } td.n { (progress.closed) } }
+            td.n { (progress.counted) }
             td.n.waits[progress.with_problems > 0] { (progress.with_problems) }
             td.n { (progress.voters) }
             @for voters in &progress.by_hour { td.n { (format_turnout(page, progress, *voters)) } }
             td.n { strong { (format_turnout(page, progress, progress.voters)) } }
         }
     };
-    let columns = [
-        language.say("Stations"),
-        language.say_as("progress", "Opened"),
-        language.say_as("progress", "Closed"),
-        language.say("Protocols"),
-        language.say("Need attention"),
-        language.say("Voters admitted"),
-    ];
+    let mut columns = vec![language.say("Stations")];
+    if has_roll {
+        columns.extend([language.say_as("progress", "Opened"), language.say_as("progress", "Closed")]);
+    }
+    let voters = if has_roll { language.say("Voters admitted") } else { language.say("Voters who took part") };
+    columns.extend([language.say("Protocols"), language.say("Need attention"), voters]);
     html! {
         @if !districts.is_empty() {
             h2 id="districts-title" { (language.say("Progress by district")) }
@@ -184,11 +189,13 @@ fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total
                 } }
                 tfoot { tr { th scope="row" { (language.say("Total")) } (cells(total)) } }
             } }
-            p.hint {
-                (language.say(
-                    "Voters are counted where they voted. A district has no percentage if visitors take it beyond its \
-                     roll."
-                ))
+            @if has_roll {
+                p.hint {
+                    (language.say(
+                        "Voters are counted where they voted. A district has no percentage if visitors take it beyond its \
+                         roll."
+                    ))
+                }
             }
         }
     }

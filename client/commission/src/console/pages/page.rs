@@ -192,6 +192,7 @@ impl Page {
     }
 
     fn navigation(&self) -> Vec<(&'static str, String)> {
+        let has_roll = self.definition().has_roll();
         let language = self.language;
         let waiting = self.console.queue.lock().distinct_items(|item| item.is_open(self.state())).len();
         let undecided = self.state().cases().iter().filter(|(id, case)| cases::is_to_decide(self, id, case)).count();
@@ -202,13 +203,13 @@ impl Page {
             ("/overview", language.say("Overview"), true),
             ("", language.say("Stations"), true),
             ("/next", language.say("What is next"), true),
-            ("/enrolment", language.say("Enrolment"), self.is_commission()),
+            ("/enrolment", language.say("Enrolment"), self.is_commission() && has_roll),
             ("/cases", complaints.as_str(), true),
             ("/acts", language.say("Legal acts"), !is_territorial),
             ("/paper", language.say("Paper protocol"), self.is_central() && self.state().seal(Stage::Roll).is_some()),
-            ("/tables", language.say("Summary tables"), self.is_commission()),
-            ("/result", language.say("Result"), self.state().seal(Stage::Voting).is_some()),
-            ("/paper-audit", language.say("Paper audit"), is_counting),
+            ("/tables", language.say("Summary tables"), self.is_commission() && has_roll),
+            ("/result", language.say("Result"), self.state().seal(Stage::Voting).is_some() || !has_roll),
+            ("/paper-audit", language.say("Paper audit"), is_counting && has_roll),
             ("/keys", language.say("Keys"), self.is_commission()),
         ];
         let shown =
@@ -241,7 +242,7 @@ impl Page {
             p.notice.bad {
                 (warning)
                 @if self.view.delay.is_some() && self.view.trust.is_some() {
-                    @let time = names::time(self.view.checked_ms);
+                    @let time = names::time(self.definition(), self.view.checked_ms);
                     br; (say!(language, "This page shows the ledger as of {time}.", time))
                 }
             }

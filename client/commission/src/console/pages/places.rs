@@ -8,6 +8,7 @@ use axum::extract::Query;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Markup, html};
+use tamga_labels::places::has_codes;
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField, script};
 
@@ -23,9 +24,14 @@ pub(super) fn routes() -> Routes {
 
 /// Returns the places that `typed` means: the one with exactly that number, or all whose names contain every word.
 fn search(page: &Page, places: &[Scope], typed: &str) -> Vec<Scope> {
-    let number = typed.replace('/', "-");
-    if let Some(exact) = places.iter().find(|scope| place_value(**scope) == number) {
+    let number = if has_codes(page.definition()) { typed.to_owned() } else { typed.replace('/', "-") };
+    if let Some(exact) = places.iter().find(|scope| to_value(page, **scope) == number) {
         return vec![*exact];
+    }
+    let coded = if has_codes(page.definition()) { page.definition().find_stations(typed) } else { Vec::new() };
+    if !coded.is_empty() {
+        let is_coded = |scope: &Scope| scope.station().is_some_and(|station| coded.binary_search(&station).is_ok());
+        return places.iter().copied().filter(is_coded).collect();
     }
     let typed = typed.to_lowercase();
     let is_match = |scope: &Scope| {
@@ -41,7 +47,10 @@ fn search(page: &Page, places: &[Scope], typed: &str) -> Vec<Scope> {
 }
 
 fn to_options(page: &Page, places: &[Scope]) -> Vec<(String, String)> {
-    places.iter().map(|scope| (place_value(*scope), names::place(page.definition(), *scope, page.language))).collect()
+    places
+        .iter()
+        .map(|scope| (to_value(page, *scope), names::place(page.definition(), *scope, page.language)))
+        .collect()
 }
 
 /// Returns the options that the browser suggests while somebody types.
@@ -80,7 +89,7 @@ pub(super) fn render(page: &Page, form: &FormData, places: &[Scope]) -> Markup {
 pub(super) fn read(page: &Page, form: &mut FormData, places: &[Scope]) -> Option<Scope> {
     let language = page.language;
     let found = search(page, places, form.text("place"));
-    let chosen = found.iter().find(|scope| found.len() == 1 || place_value(**scope) == form.text("found"));
+    let chosen = found.iter().find(|scope| found.len() == 1 || to_value(page, **scope) == form.text("found"));
     if chosen.is_none() {
         let error = match found.len() {
             0 if places.len() <= LISTED_MAX => language.say("Choose one of the options."),
@@ -90,4 +99,23 @@ pub(super) fn read(page: &Page, form: &mut FormData, places: &[Scope]) -> Option
         form.reject("place", error);
     }
     chosen.copied()
+}
+
+/// Returns the text that chooses a place. A station with a code is never chosen by its number, which may be the code of
+/// another station.
+fn to_value(page: &Page, scope: Scope) -> String {
+    let definition = page.definition();
+    let station = scope.station().and_then(|number| definition.station(number)).filter(|_| has_codes(definition));
+    match (station, scope) {
+        (Some(station), Scope::Unit(unit)) if station.units.len() > 1 => {
+            format!("{}/{}", definition.station_code(station.number), unit.unit)
+        }
+        (Some(station), _) => definition.station_code(station.number),
+        (None, _) => place_value(scope),
+    }
+}
+
+/// Returns the value of the query parameter `place` that fills in a form's field.
+pub(super) fn to_query(page: &Page, scope: Scope) -> String {
+    tamga_site::encoded(&to_value(page, scope))
 }

@@ -1,19 +1,20 @@
 //! The certain result, and how a legal act would change it. Both come from public figures only.
 
 use super::super::names;
-use super::fields::place_value;
 use super::page::Page;
+use super::places;
 use crate::warnings::describe_doubt;
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_labels::ballot::{self, BallotKind};
 use tamga_ledger::kinds::{ActEffect, Constituency, Kind, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares, certain_results_under};
-use tamga_verify::report::outcome_lines;
-use tamga_words::{results as words, say};
+use tamga_verify::report::describe_outcome;
+use tamga_words::say;
 
 /// Renders the current election result. Renders nothing until the Voting seal has been recorded.
 pub(super) fn render_current(page: &Page) -> Markup {
@@ -25,6 +26,8 @@ pub(super) fn render_current(page: &Page) -> Markup {
                 h2 { (page.language.say("Result")) }
                 @for result in &results { (render_result(page, result)) }
                 (render_unconfirmed(page, &results))
+                @let revision = results.first().and_then(|result| ballot::describe_revision(result, page.language));
+                @if let Some(revision) = revision { p.hint { (revision) } }
             }
         }
     }
@@ -44,7 +47,7 @@ fn render_unconfirmed(page: &Page, results: &[CertainResult]) -> Markup {
                 @for scope in units.iter().take(LISTED_MAX).copied().map(Scope::Unit) {
                     li {
                         (names::place(page.definition(), scope, language)) ": "
-                        a href=(page.url(&format!("/acts/new/confirm?place={}", place_value(scope)))) {
+                        a href=(page.url(&format!("/acts/new/confirm?place={}", places::to_query(page, scope)))) {
                             (language.say("Confirm a protocol"))
                         }
                     }
@@ -120,9 +123,9 @@ pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
 fn render_outcome(page: &Page, constituency: &Constituency, result: &CertainResult) -> Markup {
     // Doubts get a warning of their own, so they are kept out of the plain lines.
     let mut result = result.clone();
-    let doubts = std::mem::take(&mut result.doubts);
+    let doubts = if page.definition().has_roll() { std::mem::take(&mut result.doubts) } else { Vec::new() };
     html! {
-        @for line in outcome_lines(constituency, &result, page.language) { p.outcome { (line) } }
+        @for line in describe_outcome(page.definition(), constituency, &result, page.language) { p.outcome { (line) } }
         @for doubt in &doubts { p.notice.bad.doubt { (describe_doubt(doubt, page.language)) } }
     }
 }
@@ -144,7 +147,7 @@ fn render_result(page: &Page, result: &CertainResult) -> Markup {
         table.wide.bars {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
-                th colspan="2" { (language.say("Candidate")) } th.n { (language.say("Votes")) } th.n { "%" }
+                th colspan="2" { (BallotKind::new(definition, constituency.number).column(language)) } th.n { (language.say("Votes")) } th.n { "%" }
             } }
             tbody { @for (index, votes) in rows { tr {
                 th scope="row" { (names::ballot_row(definition, result.constituency, index, language)) }
@@ -159,7 +162,7 @@ fn render_result(page: &Page, result: &CertainResult) -> Markup {
                 li.threshold { (say!(language, "50 %: a majority needs {needed} of the votes counted so far", needed)) }
             }
             li {
-                (language.say("Percentage base")) " (" (words::base(result.base.kind.slug(), language)) "): "
+                (language.say("Percentage base")) " (" (ballot::base(definition, result.base.kind, language)) "): "
                 (result.base.value)
             }
             li {
@@ -188,10 +191,11 @@ fn render_comparison(page: &Page, now: &CertainResult, after: &CertainResult) ->
         table.wide {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
-                th { (language.say("Candidate")) } th.n { (language.say("Now")) }
+                th { (BallotKind::new(definition, constituency.number).column(language)) } th.n { (language.say("Now")) }
                 th.n { (language.say("After the act")) }
             } }
-            tbody { @for (index, (count, changed)) in now.counts.iter().zip(&after.counts).enumerate() {
+            tbody { @let rows = now.counts.iter().zip(&after.counts).enumerate();
+            @for (index, (count, changed)) in rows.filter(|row| ballot::is_listed(definition, constituency, row.0)) {
                 tr {
                     th scope="row" { (names::ballot_row(definition, now.constituency, index, language)) }
                     td.n { (count) }

@@ -78,16 +78,21 @@ fn render(
     let rows = rank_stations(page.state(), &page.view.irregular, page.view.paper_audit(), board, page.now_ms);
     let Some(row) = rows.iter().find(|row| row.station.number == station) else { return page.not_found() };
     let path = format!("/stations/{station}");
+    let has_roll = page.definition().has_roll();
+    let place = super::places::to_query(page, Scope::Station(station));
     let link = |path: &str, title: &str| {
-        html! { a.button.quiet href=(page.url(&format!("{path}?place={station}"))) { (title) } }
+        html! { a.button.quiet href=(page.url(&format!("{path}?place={place}"))) { (title) } }
     };
     let is_enrolled = row.live.is_some_and(|live| matches!(live.state, EnrolmentState::Enrolled));
     let main = html! {
         (form.render_errors(language))
         @if let Err(warning) = live { p.notice.bad { (warning) } }
         p {
-            (render_status(row, language)) " · " (language.say("Last contact")) ": "
-            (describe_contact(row, board.map_or(page.now_ms, |board| board.now_ms), language))
+            (render_status(row, language))
+            @if has_roll {
+                @let service_ms = board.map_or(page.now_ms, |board| board.now_ms);
+                " · " (language.say("Last contact")) ": " (describe_contact(page.state(), row, service_ms, language))
+            }
         }
         p {
             (link("/cases/new", language.say("File a complaint")))
@@ -99,7 +104,7 @@ fn render(
         }
         div.columns {
             section {
-                h2 { (language.say("Polling room and mobile boxes")) }
+                @if has_roll { h2 { (language.say("Polling room and mobile boxes")) } }
                 @for unit in page.state().units_of(Scope::Station(station)) { (render_unit(page, unit, form)) }
                 @if !members.is_empty() {
                     h2 { (language.say("Members")) }
@@ -129,6 +134,12 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
     let status_text = tamga_labels::unit_status(status, language);
     let protocol = unit.and_then(|unit| unit.protocol(Basis::Hand));
     let flags = protocol.and_then(|one| page.view.irregular.get(&one.leaf)).map_or(&[][..], |verdict| verdict.flags());
+    if !state.definition().has_roll() {
+        return html! {
+            @if let Some(one) = protocol { p { (say!(language, "Hand protocol: entry {leaf}", leaf = one.leaf)) } }
+            @if !flags.is_empty() { ul.waits { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
+        };
+    }
     let has_scanner = state.has_scanner(id);
     let may_close = unit.is_some_and(|unit| {
         status != UnitStatus::NotOpened && (status != UnitStatus::Closed || !state.last_batch_is_in(unit))

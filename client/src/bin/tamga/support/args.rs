@@ -12,8 +12,8 @@ pub(crate) struct ScopeArgs {
     #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
     pub(crate) constituency: Option<u32>,
     /// The number of the station that the record or key applies to, including all its units.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: Option<u32>,
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: Option<String>,
     /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", requires = "station")]
     pub(crate) unit: Option<u32>,

@@ -2,6 +2,7 @@
 
 use super::args::ScopeArgs;
 use super::error::{CliResult, Failure, draft_error, usage_error};
+use super::labels::abbreviate_list;
 use super::output::{Output, advance};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,12 +20,40 @@ use tamga_ledger::tree::TILE_WIDTH;
 use tamga_platform::entropy::OsEntropy;
 
 /// Returns the scope that `--constituency`, `--station` and `--unit` select.
-pub(crate) const fn scope_from_args(about: &ScopeArgs) -> Scope {
-    match (about.constituency, about.station, about.unit) {
-        (Some(number), _, _) => Scope::Constituency(number),
-        (None, Some(station), Some(unit)) => Scope::Unit(UnitId { station, unit }),
-        (None, Some(station), None) => Scope::Station(station),
-        (None, None, _) => Scope::Election,
+///
+/// Without a ledger in which to look up a code, `--station` must be a number.
+pub(crate) fn scope_from_args(about: &ScopeArgs, opened: Option<&VerifiedSource<'_>>) -> Result<Scope, Failure> {
+    let Some(typed) = &about.station else {
+        return Ok(about.constituency.map_or(Scope::Election, Scope::Constituency));
+    };
+    let station = find_station(&opened.map(read_labels).transpose()?.unwrap_or_default(), typed)?;
+    Ok(about.unit.map_or(Scope::Station(station), |unit| Scope::Unit(UnitId { station, unit })))
+}
+
+/// Reads the definition for its station codes and ballot numbers. Earlier rules have none, which saves the download.
+pub(crate) fn read_labels(opened: &VerifiedSource<'_>) -> Result<Definition, Failure> {
+    if opened.trust.election().rules_version < 6 { Ok(Definition::default()) } else { require_definition(opened) }
+}
+
+/// Returns the station that a user means. Where stations have codes, digits are a code too, and never a number.
+pub(crate) fn find_station(definition: &Definition, typed: &str) -> Result<u32, Failure> {
+    let found = match tamga_labels::places::has_codes(definition) {
+        true => definition.find_stations(typed),
+        false => typed.parse().into_iter().filter(|number| *number > 0).collect(),
+    };
+    match found[..] {
+        [station] => Ok(station),
+        [] => Err(usage_error!("cli.unknown_station_code", "no station has the number or code {typed}", typed)),
+        _ => {
+            let codes: Vec<String> = found.iter().map(|station| definition.station_code(*station)).collect();
+            let codes = abbreviate_list(&codes);
+            Err(usage_error!(
+                "cli.ambiguous_station",
+                "several stations have the code {typed}: write one of {codes}",
+                typed,
+                codes
+            ))
+        }
     }
 }
 

@@ -6,8 +6,10 @@ use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
 use std::cmp::Reverse;
+use tamga_labels::places::{unit_code, unit_title};
+use tamga_labels::zone::Zone;
+use tamga_labels::{ballot, publication};
 use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
-use tamga_ledger::record::UnitId;
 use tamga_paper_audit::words;
 use tamga_words::say;
 
@@ -20,7 +22,8 @@ const UNITS_LISTED_MAX: usize = 4;
 /// Sums the counts of the units that have both a machine and a hand count. If no unit has both, sums only the public
 /// hand counts.
 pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable> {
-    let labels = tamga_labels::positions(facts.constituency()?, language);
+    let constituency = facts.constituency()?;
+    let labels = tamga_labels::positions(constituency, language);
     let latest = facts.latest_counts();
     let (machine, mut hand): (Vec<&CountEntry>, Vec<&CountEntry>) =
         latest.values().filter_map(|unit| unit.comparable()).unzip();
@@ -37,7 +40,8 @@ pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable>
         };
         CountRow { label: label.to_owned(), machine: (!machine.is_empty()).then(|| sum(&machine)), hand: sum(&hand) }
     };
-    let all: Vec<usize> = (0..labels.len()).collect();
+    let all: Vec<usize> =
+        (0..labels.len()).filter(|at| ballot::is_listed(facts.definition, constituency, *at)).collect();
     let mut ranked = all.clone();
     // Keep the largest differences, then the leaders.
     ranked.sort_by_cached_key(|at| {
@@ -51,7 +55,7 @@ pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable>
         rows.push(row(&say!(language, "other lines of the ballot ({count})", count = others.len()), &others));
     }
     rows.push(row(language.say("Total"), &all));
-    let units: Vec<UnitId> = hand.iter().map(|entry| entry.unit).collect();
+    let units: Vec<String> = hand.iter().map(|entry| unit_code(facts.definition, entry.unit)).collect();
     let caption = say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX));
     let leaves = machine.iter().chain(&hand).map(|entry| entry.leaf);
     Some(CountTable { caption: from_entries(facts, caption, leaves), rows })
@@ -63,11 +67,18 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines: Vec<(u64, String)> = Vec::new();
     for (unit, counts) in facts.latest_counts() {
         if let Some(leaf) = facts.unused.get(&unit).filter(|_| counts.hand.is_none()) {
-            let text = format!("{} {unit}: {}.", language.say("Unit"), language.say("was not used and has no ballots"));
+            let text = format!(
+                "{}: {}.",
+                unit_title(facts.definition, unit, language),
+                language.say("was not used and has no ballots")
+            );
             lines.push((0, from_entries(facts, text, [*leaf])));
             continue;
         }
         let (weight, mut text) = compare(facts, counts, language);
+        if !facts.definition.has_roll() && counts.hand.is_some_and(|hand| hand.counts().is_empty()) {
+            text += &format!(" {}", publication::explain_withheld(language));
+        }
         if facts.ledger.is_some_and(|ledger| ledger.blocked.contains(&unit)) {
             let blocked = language.say("The hand protocol fails a check and is left out of the result.");
             text += &format!(" {}", from_ledger(blocked));
@@ -79,7 +90,7 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
         if let Some(hold) = facts.ledger.and_then(|ledger| ledger.scanner_holds.get(&unit)) {
             text += &format!(" {}", from_ledger(hold.describe(language)));
         }
-        lines.push((weight, format!("{} {unit}. {text}", language.say("Unit"))));
+        lines.push((weight, format!("{}. {text}", unit_title(facts.definition, unit, language))));
     }
     lines.sort_by_key(|(weight, _)| Reverse(*weight));
     let lines = lines.into_iter().map(|(_, line)| line).collect();
@@ -132,7 +143,11 @@ pub(super) fn recounts(facts: &Facts<'_>, language: Language) -> Section {
         let Some(order) = facts.latest_act(unit, &ActEffect::Recount) else { continue };
         if counts.hand.is_none_or(|hand| hand.leaf < order.leaf) {
             let text = say!(language, "Act {number} orders a recount. Its protocol:", number = order.act.number);
-            lines.push(format!("{} {unit}. {text} {}", language.say("Unit"), absence(facts, language).to_lowercase()));
+            lines.push(format!(
+                "{}. {text} {}",
+                unit_title(facts.definition, unit, language),
+                absence(facts, language).to_lowercase()
+            ));
         }
     }
     lines.extend(facts.counts.iter().rev().filter_map(|entry| describe_audit_count(facts, entry, language)));
@@ -190,8 +205,15 @@ fn describe_protocol(facts: &Facts<'_>, entry: &CountEntry, language: Language) 
     let protocol = entry.protocol()?;
     let basis = tamga_labels::protocol(entry.basis()?, language);
     let CountEntry { unit, leaf, time_ms, .. } = entry;
-    let what =
-        say!(language, "Unit {unit}, {basis}: entry {leaf} of {time}.", unit, basis, leaf, time = local_time(*time_ms));
+    let unit = unit_code(facts.definition, *unit);
+    let what = say!(
+        language,
+        "Unit {unit}, {basis}: entry {leaf} of {time}.",
+        unit,
+        basis,
+        leaf,
+        time = local_time(Zone::new(facts.definition), *time_ms)
+    );
     let mut sentences = vec![what];
     if entry.basis() != Some(ProtocolBasis::Recount) {
         let reason = correction_reason_word(protocol.explanation, language);

@@ -33,7 +33,7 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
     for one in facts.irregularities.iter().rev() {
         let is_superseded = matches!(one.finding, Finding::Case { opened_by, .. } if !cases.insert(opened_by));
         if !is_superseded {
-            groups.entry(describe(one, language)).or_default().insert(one.leaf);
+            groups.entry(describe(facts, one, language)).or_default().insert(one.leaf);
         }
     }
     let mut differing = 0_u64;
@@ -58,7 +58,7 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
     Section { title: language.say("Irregularities"), lines, first_sheet_max: 5 }
 }
 
-fn describe(one: &Irregularity, language: Language) -> (Rank, String) {
+fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank, String) {
     let kind = record_kind_name(one.kind, language);
     match one.finding {
         Finding::Case { category, state, .. } => {
@@ -77,7 +77,7 @@ fn describe(one: &Irregularity, language: Language) -> (Rank, String) {
             let rank = if code == FlagKind::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
             (rank, format!("{} ({kind})", what.trim_end_matches('.')))
         }
-        Finding::Note(note) => (Rank::Flagged, from_ledger(&describe_note(note, language))),
+        Finding::Note(note) => (Rank::Flagged, from_ledger(&describe_note(facts.definition, note, language))),
         Finding::Rejected(refusal) => {
             let why = language.localize(refusal.text()).trim_end_matches('.');
             (Rank::Rejected, say!(language, "Rejected ({kind}): {why}", kind, why))

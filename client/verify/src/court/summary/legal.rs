@@ -7,6 +7,7 @@ use crate::court::ledger::LedgerFindings;
 use crate::evidence::Language;
 use crate::report::is_single_office;
 use std::cmp::Reverse;
+use tamga_labels::places::unit_code;
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::ActEffect;
 use tamga_ledger::record::{Scope, UnitId};
@@ -45,7 +46,8 @@ fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
         }
     }
     let is_annulled = |unit: &&UnitId| facts.latest_act(**unit, &ActEffect::Annul).is_some();
-    let units: Vec<&UnitId> = facts.units.iter().filter(is_annulled).collect();
+    let units: Vec<String> =
+        facts.units.iter().filter(is_annulled).map(|unit| unit_code(facts.definition, *unit)).collect();
     let is_station_annulled = |number: u32| {
         let names_station =
             |act: &RecordedAct| act.act.effect == ActEffect::Annul && act.scope == Scope::Station(number);
@@ -54,7 +56,7 @@ fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
     };
     match facts.subject {
         Subject::Station(number) if is_station_annulled(*number) => {
-            Some(format!("{} {number}", language.say("station")))
+            Some(format!("{} {}", language.say("station"), facts.definition.station_code(*number)))
         }
         _ if units.is_empty() => None,
         _ => Some(format!("{} {}", language.say("unit"), abbreviate(&units, UNITS_LISTED_MAX))),

@@ -12,6 +12,7 @@
 //! | `parallel` | the whole summary for a parallel count |
 //! | `render` | the summary as HTML and as plain text |
 
+mod calculation;
 mod counts;
 mod irregularities;
 mod legal;
@@ -22,7 +23,8 @@ mod render;
 use super::facts::Facts;
 use super::ledger::LedgerFindings;
 use crate::evidence::Language;
-use crate::report::sheet::{clock, local_time};
+use crate::report::sheet::local_time;
+use tamga_labels::zone::Zone;
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_words::say;
 
@@ -39,6 +41,7 @@ pub(super) struct Summary {
     corrections: Section,
     recounts: Section,
     outcome: Section,
+    calculation: calculation::Calculation,
     sources: Section,
 }
 
@@ -100,6 +103,7 @@ impl Summary {
             corrections: counts::corrections(&facts, language),
             recounts: counts::recounts(&facts, language),
             outcome: outcome::section(&facts, language),
+            calculation: calculation::Calculation::new(&facts, language),
             sources: sources(verified, ledger, language),
         })
     }
@@ -145,7 +149,9 @@ fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: 
         size
     );
     let scope = language.say("Rejected records appear only among the irregularities.");
-    let mut lines = vec![format!("{proven} {scope} {}", clock(language))];
+    let zone = Zone::new(&verified.definition);
+    let mut lines = vec![format!("{proven} {scope} {}", zone.describe(language))];
+    lines.extend(tamga_labels::publication::notice(&verified.definition, language).map(str::to_owned));
     match ledger {
         None => lines.push(
             language
@@ -161,7 +167,7 @@ fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: 
                 "Computed from an audit of the whole ledger (size {size}, last entry {time}). This file alone does \
                  not prove these statements.",
                 size = ledger.size,
-                time = local_time(ledger.time_ms)
+                time = local_time(zone, ledger.time_ms)
             );
             lines.push(format!("{MARK} {computed}"));
             if !ledger.omitted_entries.is_empty() {

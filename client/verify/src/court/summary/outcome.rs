@@ -4,7 +4,8 @@ use super::{Section, abbreviate, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::influence::{Answer, Influence, has_same_outcome};
 use crate::evidence::Language;
-use crate::report::{advisory_note, doubt_lines, winner_lines};
+use crate::report::{advisory_note, describe_doubts, winner_lines};
+use tamga_labels::{ballot, publication};
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{CertainResult, Outcome};
@@ -23,16 +24,25 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
     };
     let mut lines = Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, language).to_owned()));
     if let Some((known, result)) = facts.constituency().zip(ledger.result.as_ref()) {
-        lines.push(say!(language, "As it stands. {result}.", result = describe_result(known, result, language)));
-        let doubts = doubt_lines(result, language);
+        lines.push(say!(language, "As it stands. {result}.", result = describe_result(facts, known, result, language)));
+        let doubts = describe_doubts(facts.definition, result, language);
         lines.extend((!doubts.is_empty()).then(|| doubts.join(" ")));
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
-            lines.extend(scenarios(known, result, influence, language));
+            lines.extend(scenarios(facts, known, result, influence, language));
         }
+        lines.extend(
+            (result.remote_unproven && !result.advisory).then(|| publication::explain_remote(language).to_owned()),
+        );
+        lines.extend(ballot::describe_revision(result, language));
     }
     if let Some(influence) = ledger.influence.as_ref().filter(|one| !one.other_constituencies.is_empty()) {
         let numbers = abbreviate(&influence.other_constituencies, CONSTITUENCIES_LISTED_MAX);
-        lines.push(say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers));
+        lines.push(match facts.definition.has_roll() {
+            true => say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers),
+            false => {
+                say!(language, "Through a threshold, its votes could affect these constituencies: {numbers}.", numbers)
+            }
+        });
     }
     if ledger.is_advisory {
         lines.push(format!("{}.", advisory_note(language)));
@@ -52,10 +62,16 @@ const fn answer(answer: Answer, language: Language) -> &'static str {
 }
 
 /// Describes how annulling, reinstating or recounting the station would affect the result in its constituency.
-fn scenarios(known: &Constituency, present: &CertainResult, influence: &Influence, language: Language) -> Vec<String> {
+fn scenarios(
+    facts: &Facts<'_>,
+    known: &Constituency,
+    present: &CertainResult,
+    influence: &Influence,
+    language: Language,
+) -> Vec<String> {
     let describe = |other: &CertainResult| match has_same_outcome(other, present) {
         true => language.say("No change").to_owned(),
-        false => describe_result(known, other, language),
+        false => describe_result(facts, known, other, language),
     };
     let mut lines = Vec::new();
     if let Some(other) = &influence.if_annulled {
@@ -74,6 +90,6 @@ fn scenarios(known: &Constituency, present: &CertainResult, influence: &Influenc
     lines
 }
 
-fn describe_result(known: &Constituency, result: &CertainResult, language: Language) -> String {
-    winner_lines(known, result, language).join(". ")
+fn describe_result(facts: &Facts<'_>, known: &Constituency, result: &CertainResult, language: Language) -> String {
+    winner_lines(facts.definition, known, result, language).join(". ")
 }

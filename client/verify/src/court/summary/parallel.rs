@@ -55,6 +55,7 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
         },
         irregularities: irregularities::section(facts, language),
         table: None,
+        calculation: super::calculation::Calculation::new(facts, language),
         comparison: Section { title: language.say("Copies by station"), lines: copies, first_sheet_max: 2 },
         corrections: Section::OMITTED,
         recounts: Section::OMITTED,

@@ -32,6 +32,7 @@ impl Summary {
     /// Renders the summary lines that did not fit on the first printed page.
     pub(in crate::court) fn continuation(&self, language: Language) -> Markup {
         html! {
+            (self.calculation.html(language))
             @for section in self.sections().into_iter().filter(|one| one.lines.len() > one.first_sheet_max) {
                 h2 { (say!(language, "{title} (continued)", title = section.title)) }
                 ul { @for line in section.lines.iter().skip(section.first_sheet_max) { li { (line) } } }
@@ -47,6 +48,10 @@ impl Summary {
             for line in &section.lines {
                 let _ = writeln!(text, "  - {line}");
             }
+        }
+        if !self.calculation.steps.is_empty() {
+            let lines = crate::report::step_lines(&self.calculation.steps);
+            let _ = writeln!(text, "\n{}\n  {}", self.calculation.title, lines.join("\n  "));
         }
         text.replace('\u{a0}', " ")
     }

@@ -129,7 +129,8 @@ impl<'a> UnflaggedFinder<'a> {
         }
         let members = signing_members(record);
         let earlier = self.signers.insert(unit, members.clone()).flatten();
-        earlier.zip(members).is_some_and(|(earlier, later)| are_disjoint(&earlier, &later))
+        self.state.definition().has_roll()
+            && earlier.zip(members).is_some_and(|(earlier, later)| are_disjoint(&earlier, &later))
     }
 
     /// Returns the leaf of the hand protocol in force, if it was filed after this copy and has other counts.

@@ -1,15 +1,16 @@
 //! The tables of the certain result: outcomes, the units whose ballots are uncounted, and territories.
 
-use super::{TableBuilder, share_cell};
+use super::{TableBuilder, share_cell, shown_if};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
+use tamga_labels::{ballot, causes as sentences, places, publication};
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
-use tamga_words::{Language, results as words};
+use tamga_words::results as words;
 
 /// Builds a table cell that shows `slug` in machine-readable output, and its translated label in human-readable output.
-fn labelled_cell(slug: &str, word: fn(&str, Language) -> &str, language: Language) -> Cell {
-    Cell::Code(slug.to_owned(), word(slug, language).to_owned())
+fn labelled_cell(slug: &str, words: &str) -> Cell {
+    Cell::Code(slug.to_owned(), words.to_owned())
 }
 
 impl TableBuilder<'_> {
@@ -74,6 +75,8 @@ impl TableBuilder<'_> {
             Column::new("turnout_hundredths", language.say("Turnout")),
         ];
         columns.extend(self.doubt_column());
+        let has_revision = results.iter().any(|result| ballot::describe_revision(result, language).is_some());
+        columns.extend(has_revision.then(|| Column::new("revision", language.say("Revision of the method")).proof()));
         let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
         let rows = results.iter().map(|result| {
             let mut cells = vec![
@@ -81,19 +84,20 @@ impl TableBuilder<'_> {
                 result.constituency.into(),
                 result.advisory.into(),
                 result.remote_unproven.into(),
-                labelled_cell(result.outcome.slug(), words::outcome, language),
+                labelled_cell(result.outcome.slug(), sentences::outcome(self.definition, result.outcome, language)),
                 self.candidates_cell(result.constituency, &positions(&result.elected)),
                 self.candidates_cell(result.constituency, &positions(&result.advancing)),
                 self.candidates_cell(result.constituency, &result.contenders),
                 result.bound.missing.into(),
                 result.bound.excess.into(),
                 result.cancelled.into(),
-                labelled_cell(result.base.kind.slug(), words::base, language),
+                labelled_cell(result.base.kind.slug(), ballot::base(self.definition, result.base.kind, language)),
                 result.base.value.into(),
                 result.turnout.voters.into(),
                 result.turnout.hundredths.map(Cell::Share).into(),
             ];
             cells.extend(self.doubt_cell(result.constituency));
+            cells.extend(has_revision.then(|| Cell::from(result.revision.number())));
             cells
         });
         self.sheet(language.say("Outcomes"), columns, rows)
@@ -114,16 +118,19 @@ impl TableBuilder<'_> {
         let mut rows = Vec::new();
         for result in results {
             for cause in causes(result) {
-                rows.extend(cause.units.iter().map(|one| {
+                // A remote total belongs to no unit.
+                let whole = cause.units.is_empty().then_some((None, cause.ballots));
+                let parts = cause.units.iter().map(|one| (Some(one.unit), one.ballots)).chain(whole);
+                rows.extend(parts.map(|(unit, ballots)| {
                     vec![
-                        self.station(one.unit.station),
+                        unit.map(|unit| self.station(unit.station)).into(),
                         result.constituency.into(),
-                        one.unit.station.into(),
-                        one.unit.unit.into(),
-                        labelled_cell(cause.reason.slug(), words::reason, language),
-                        labelled_cell(cause.effect.slug(), words::effect, language),
-                        one.ballots.into(),
-                        labelled_cell(cause.remedy.slug(), words::remedy, language),
+                        unit.map(|unit| places::station_cell(self.definition, unit.station)).into(),
+                        unit.map(|unit| unit.unit).into(),
+                        labelled_cell(cause.reason.slug(), sentences::reason(self.definition, cause.reason, language)),
+                        labelled_cell(cause.effect.slug(), words::effect(cause.effect.slug(), language)),
+                        ballots.into(),
+                        labelled_cell(cause.remedy.slug(), sentences::remedy(self.definition, cause.remedy, language)),
                     ]
                 }));
             }
@@ -142,10 +149,13 @@ impl TableBuilder<'_> {
             Column::new("parent", language.say("Region")),
             Column::new("hand_units", language.say("Units counted by hand")),
             Column::new("units", language.say("Total units")),
-            Column::new("roll", language.say("Voters on the roll")),
+            Column::new("roll", publication::electorate(self.definition, language)),
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
-            Column::new("hidden_ballots", language.say("Hidden ballots")),
+            shown_if(
+                !self.definition.publishes_every_station(),
+                Column::new("hidden_ballots", language.say("Hidden ballots")),
+            ),
             self.constituency_column(),
             Column::new("position", language.say("Ballot position")),
             Column::new("hand", language.say("Votes counted by hand")),
@@ -173,10 +183,15 @@ impl TableBuilder<'_> {
                 rows.push(row(Cell::Empty, [Cell::Empty, Cell::Empty, Cell::Empty, Cell::Empty]));
             }
             for shown in &result.constituencies {
-                for (place, votes) in shown.counts.iter().enumerate() {
+                for (place, votes) in
+                    shown.counts.iter().enumerate().filter(|(place, _)| self.is_listed(shown.constituency, *place))
+                {
                     let choice = self.choice(self.definition.constituency(shown.constituency), place);
                     let share = share_cell(&shown.shares, place);
-                    rows.push(row(choice, [shown.constituency.into(), (place + 1).into(), (*votes).into(), share]));
+                    rows.push(row(
+                        choice,
+                        [shown.constituency.into(), self.position(shown.constituency, place), (*votes).into(), share],
+                    ));
                 }
             }
         }
@@ -184,7 +199,7 @@ impl TableBuilder<'_> {
         for remote in self.remote_votes().filter(|remote| remote.hand.is_some()) {
             let names = [self.remote_label().into(), remote.choice];
             let territory_figures = std::iter::repeat_n(Cell::Empty, 8);
-            let votes = [remote.constituency.into(), remote.position.into(), remote.hand.into()];
+            let votes = [remote.constituency.into(), remote.position, remote.hand.into()];
             sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(territory_figures).chain(votes));
         }
         sheet

@@ -72,7 +72,7 @@ fn render_plan(page: &Page, form: &FormData) -> Response {
             (form.render_errors(language))
             div.columns {
                 div {
-                    (time_field("roll", language.say("Time of the public dice roll"), form, language))
+                    (time_field("roll", language.say("Time of the public dice roll"), form, page))
                     (FormField::select("risk_limit", language.say("Risk limit"), limits.into())
                         .hint(language.say("The highest chance that the audit confirms a wrong outcome."))
                         .value(DEFAULT_RISK_LIMIT_PPM).state(form))
@@ -138,7 +138,7 @@ pub(super) fn read_plan(page: &Page, form: &mut FormData) -> Option<Draft> {
 
 fn read_roll_ms(page: &Page, form: &mut FormData) -> Option<u64> {
     let language = page.language;
-    let roll_ms = read_time(form, "roll", language)?.on_day_of(page.now_ms);
+    let roll_ms = read_time(form, "roll", page)?.on_day_of(page.now_ms);
     if roll_ms <= page.now_ms {
         form.reject(
             "roll",

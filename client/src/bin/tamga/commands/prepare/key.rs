@@ -124,7 +124,7 @@ impl RequestedGrant {
         (from, until): (Option<TypedTime>, Option<TypedTime>),
     ) -> Result<Self, Failure> {
         let class = HolderClass::from(name);
-        let scope = territory.map_or_else(|| scope_from_args(about), territory_scope);
+        let scope = territory.map_or(scope_from_args(about, None)?, territory_scope);
         let now_ms = SystemClock.now_ms();
         if !place_fits(class, scope) || territory.is_some() != (class == HolderClass::Territorial) {
             return Err(wrong_scope_error(name));

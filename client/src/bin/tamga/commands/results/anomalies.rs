@@ -13,20 +13,29 @@ use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::author::place_in_words;
 use tamga_client::report::{Anomalies, AnomalyFinding, anomalies};
 use tamga_client::verify::VerifiedSource;
-use tamga_ledger::definition::Definition;
+use tamga_labels::zone::Zone;
+use tamga_labels::{places, publication};
+use tamga_ledger::definition::{Definition, StationLabel};
+use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
+use tamga_verify::words::name_place;
 use tamga_words::Language;
 
 #[derive(Serialize)]
 struct AnomaliesOutput {
     checkpoint: CheckpointView,
     anomalies: Anomalies,
+    /// The stations whose ballots differ from their voters, on a ledger of protocols.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    balances: Option<BallotBalances>,
+    /// The code of each station number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stations: Vec<StationLabel>,
 }
 
 pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -39,12 +48,16 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
     let mut anomalies = scan_entries(&opened, output, |entries| anomalies(&state, entries, listed))?;
+    let definition = state.definition();
+    let balances = definition.is_protocols_only().then(|| ballot_balances(&state));
     if let Some(file) = file {
-        file.write(&[build_table(&anomalies, state.definition(), language)], disk)?;
+        let mut tables = vec![build_table(&anomalies, definition, language)];
+        tables.extend(balances.iter().map(|all| publication::build_balance_table(definition, all, &[], language)));
+        file.write(&tables, disk)?;
         anomalies.groups.iter_mut().for_each(|group| group.findings.truncate(arguments.listed));
     }
-    let content = AnomaliesOutput { checkpoint, anomalies };
-    output.print_verified(NAME, &content, || format_anomalies(&content, language));
+    let content = AnomaliesOutput { checkpoint, anomalies, balances, stations: definition.station_labels().to_vec() };
+    output.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));
     Ok(())
 }
 
@@ -71,9 +84,9 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
             sheet.push([
                 title(one.station).into(),
                 anomaly_label(group.anomaly, language).into(),
-                one.station.into(),
+                one.station.map(|station| places::station_cell(definition, station)).into(),
                 one.unit.into(),
-                Cell::Time(one.time_ms),
+                Zone::new(definition).cell(one.time_ms),
                 format!("{}{detail}", one.code).into(),
                 one.leaf.into(),
                 (!leaves.is_empty()).then(|| leaves.join(", ")).into(),
@@ -81,11 +94,13 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
         }
     }
     for (what, units) in incomplete_units(anomalies, language) {
-        for unit in units {
-            let (station, number) = unit.split_once('/').unwrap_or((unit, ""));
-            let station = station.parse::<u32>().ok();
-            let number = number.parse::<u32>().ok();
-            sheet.push([title(station).into(), Cell::from(what), station.into(), number.into()]);
+        for UnitId { station, unit } in parse_units(units) {
+            sheet.push([
+                title(Some(station)).into(),
+                Cell::from(what),
+                places::station_cell(definition, station),
+                unit.into(),
+            ]);
         }
     }
     sheet
@@ -112,9 +127,13 @@ const fn incomplete_units(anomalies: &Anomalies, language: Language) -> [(&'stat
     ]
 }
 
-fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
-    let AnomaliesOutput { checkpoint, anomalies } = content;
+fn format_anomalies(content: &AnomaliesOutput, definition: &Definition, listed: usize, language: Language) -> String {
+    let AnomaliesOutput { checkpoint, anomalies, balances, .. } = content;
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
+    text.extend(publication::notice(definition, language).map(|notice| format!("{notice}\n\n")));
+    for line in balances.iter().flat_map(|all| publication::balance_lines(definition, all, listed, language)) {
+        let _ = writeln!(text, "{line}");
+    }
     for group in &anomalies.groups {
         let _ = writeln!(text, "{}: {}", anomaly_label(group.anomaly, language), group.count);
         for one in &group.findings {
@@ -123,7 +142,7 @@ fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
                 (Some(station), None) => Scope::Station(station),
                 _ => Scope::Election,
             };
-            let place = place_in_words(scope, language);
+            let place = name_place(definition, scope, language);
             let detail = format_detail(one);
             let explained = match one.explained_by.as_slice() {
                 [] => String::new(),
@@ -138,6 +157,7 @@ fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
         }
     }
     for (what, units) in incomplete_units(anomalies, language).iter().filter(|(_, units)| !units.is_empty()) {
+        let units = places::unit_codes(definition, &parse_units(units));
         let _ = writeln!(text, "{} {what}: {} ({})", language.say("Units"), units.len(), units.join(", "));
     }
     if !anomalies.on_two_rolls.is_empty() {
@@ -146,4 +166,12 @@ fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
     }
     text += language.say("\nThis list accuses nobody: each line only points to an entry worth checking.");
     text
+}
+
+/// Parses the report's lists of units, which are written like `7/1`.
+fn parse_units(units: &[String]) -> Vec<UnitId> {
+    let parts = units.iter().filter_map(|unit| unit.split_once('/'));
+    parts
+        .filter_map(|(station, unit)| Some(UnitId { station: station.parse().ok()?, unit: unit.parse().ok()? }))
+        .collect()
 }

@@ -49,8 +49,8 @@ pub(crate) struct UnitArgs {
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
     /// The polling station's number.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: u32,
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: String,
     /// The station's unit: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,

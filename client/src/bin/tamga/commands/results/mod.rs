@@ -6,6 +6,7 @@ pub(super) mod custody;
 pub(super) mod export;
 mod parallel;
 pub(super) mod protocols;
+mod published;
 pub(super) mod tables;
 pub(super) mod tally;
 pub(super) mod unit;

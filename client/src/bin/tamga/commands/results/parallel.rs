@@ -6,7 +6,9 @@ use crate::support::error::{CliResult, unknown_constituency};
 use crate::support::output::{Output, headline};
 use serde::Serialize;
 use std::fmt::Write as _;
+use tamga_labels::ballot;
 use tamga_labels::parallel::{Contest, Overview, ParallelReport, StationReport, Totals, words};
+use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_words::{Language, say};
 
@@ -87,7 +89,8 @@ pub(super) fn print_station(
     let language = output.language();
     output.print_verified("unit", &StationOutput { checkpoint, parallel: station }, || {
         let number = station.station;
-        let mut text = format!("{}\n{} {number}\n", format_heading(checkpoint, language), language.say("Station"));
+        let code = definition.station_code(number);
+        let mut text = format!("{}\n{} {code}\n", format_heading(checkpoint, language), language.say("Station"));
         let _ =
             writeln!(text, "  {}. {}.", words::status(station.status, language), words::comparison(station, language));
         for copy in &station.copies {
@@ -122,7 +125,13 @@ fn format_totals(
     if totals.stations.n == 0 {
         return text;
     }
-    for (place, votes) in totals.counts.iter().enumerate() {
+    let known = definition.constituency(totals.constituency);
+    for (place, votes) in totals
+        .counts
+        .iter()
+        .enumerate()
+        .filter(|(place, _)| known.is_none_or(|one| ballot::is_listed(definition, one, *place)))
+    {
         let name = words::choice(definition, totals.constituency, place, language);
         let share = totals.shares.get(place).map(|share| language.share(*share)).unwrap_or_default();
         let mut line = format!("  {name:<32} {votes:>9}  {share:>8}");
@@ -133,7 +142,7 @@ fn format_totals(
         }
         let _ = writeln!(text, "{}", line.trim_end());
     }
-    let base = tamga_words::results::base(totals.base.slug(), language);
+    let base = ballot::base(definition, totals.base, language);
     let _ = writeln!(text, "  {}: {base}.", language.say("Base of the share"));
     text
 }
@@ -145,7 +154,7 @@ fn format_differences(report: &ParallelReport, most: usize, definition: &Definit
         return format!("{text}  {}\n", language.say("No official figures have been imported yet."));
     }
     for version in &overview.versions {
-        let _ = writeln!(text, "  {}", words::version(version, &version.organisation, language));
+        let _ = writeln!(text, "  {}", words::version(Zone::new(definition), version, &version.organisation, language));
     }
     for (title, count) in words::comparison_counts(overview, language) {
         let _ = writeln!(text, "  {title}: {count}");

@@ -6,7 +6,7 @@ use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::labels::{describe_explanation, term_label};
-use crate::support::ledger::scan_entries;
+use crate::support::ledger::{find_station, scan_entries};
 use crate::support::output::{Output, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -18,10 +18,11 @@ use tamga_client::report::{
     ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
 };
 use tamga_client::verify::VerifiedSource;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{UnitNote, notes_of};
 use tamga_ledger::kinds::CountersignFinding;
 use tamga_ledger::record::UnitId;
-use tamga_ledger::state::Collision;
+use tamga_ledger::state::{Collision, State};
 use tamga_ledger::summary::paper_address;
 use tamga_ledger::verdict::FlagKind;
 use tamga_platform::disk::Disk;
@@ -52,7 +53,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
-    let unit = UnitId { station: arguments.station, unit: arguments.unit };
+    let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };
     let report = scan_entries(&opened, output, |entries| unit_report(&state, unit, entries))?;
     let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
     if checkpoint.unofficial {
@@ -74,7 +75,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
         machine_counts: state.unit(unit).and_then(|unit| Some(unit.machine_counts()?.to_vec())),
         is_single_office: is_single_office(state.definition()),
     };
-    output.print_verified(NAME, &content, || format_unit(&content, language));
+    output.print_verified(NAME, &content, || format_unit(&content, &state, unit, language));
     Ok(())
 }
 
@@ -84,7 +85,8 @@ fn format_flags(flags: &[u16], language: Language) -> String {
     if names.is_empty() { String::new() } else { format!("  {flagged} {}", names.join(", ")) }
 }
 
-fn format_unit(content: &UnitOutput, language: Language) -> String {
+fn format_unit(content: &UnitOutput, state: &State, id: UnitId, language: Language) -> String {
+    let definition = state.definition();
     let UnitOutput { checkpoint, report, details, notes, held_scanner, machine_counts, is_single_office } = content;
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
     let out = match report.box_out {
@@ -92,10 +94,13 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         false => "",
     };
     let offline = if report.offline { language.say(", offline") } else { "" };
-    let unit = language.say("Unit");
-    let _ =
-        writeln!(text, "{unit} {}: {}{offline}{out}", report.unit, tamga_labels::unit_status(report.status, language));
-    let _ = writeln!(text, "  {}", format_identified(report, *is_single_office, language));
+    if definition.has_roll() {
+        let unit = tamga_labels::places::unit_title(definition, id, language);
+        let _ = writeln!(text, "{unit}: {}{offline}{out}", tamga_labels::unit_status(report.status, language));
+        let _ = writeln!(text, "  {}", format_identified(report, *is_single_office, language));
+    } else {
+        text += &super::published::format_station(state, id, language);
+    }
     if let Some(c) = &report.reported {
         let reported = [
             (language.say("identified"), format!("{} + {}", c.identified_local, c.identified_remote)),
@@ -136,13 +141,16 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         }
         let _ = writeln!(text, "{}", format_flags(&phase.flags, language));
     }
-    report.protocols.iter().for_each(|version| text += &format_protocol(version, *is_single_office, language));
-    if let Some(counts) = machine_counts {
+    report.protocols.iter().for_each(|version| text += &format_protocol(version, definition, id, language));
+    if let Some(counts) = machine_counts.as_ref().filter(|_| definition.has_roll()) {
         let counts: Vec<String> = counts.iter().map(u64::to_string).collect();
         let _ = writeln!(text, "  {}: {}", language.say("Votes counted by machine"), counts.join(" "));
     }
-    details.iter().for_each(|details| text += &details.text(*is_single_office, language));
-    let notes = notes.iter().map(|note| describe_note(*note, language));
+    details
+        .iter()
+        .filter(|_| definition.has_roll())
+        .for_each(|details| text += &details.text(*is_single_office, language));
+    let notes = notes.iter().map(|note| describe_note(definition, *note, language));
     for line in notes.chain(held_scanner.map(|hold| hold.describe(language).to_owned())) {
         let _ = writeln!(text, "  {line}");
     }
@@ -210,7 +218,7 @@ fn format_collision(one: &Collision, language: Language) -> String {
     )
 }
 
-fn format_protocol(version: &Version, is_single_office: bool, language: Language) -> String {
+fn format_protocol(version: &Version, definition: &Definition, unit: UnitId, language: Language) -> String {
     let leaf = language.say("entry");
     let basis = version.basis.map(|basis| tamga_labels::protocol(basis, language)).unwrap_or_default();
     let standing = match version.in_force {
@@ -240,7 +248,7 @@ fn format_protocol(version: &Version, is_single_office: bool, language: Language
         let _ = writeln!(
             text,
             "  {}: {} → {}",
-            figure_label(&change.figure, is_single_office, language),
+            figure_label(&change.figure, definition, unit, language),
             figure(change.before),
             figure(change.after)
         );
@@ -249,11 +257,21 @@ fn format_protocol(version: &Version, is_single_office: bool, language: Language
 }
 
 /// Returns the label of a figure in a protocol, such as `line 4` or `position 2`.
-fn figure_label(figure: &ProtocolFigure, is_single_office: bool, language: Language) -> String {
+fn figure_label(figure: &ProtocolFigure, definition: &Definition, unit: UnitId, language: Language) -> String {
     match figure {
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
+        ProtocolFigure::Position(position) if tamga_labels::places::has_codes(definition) => {
+            let place = (*position as usize).saturating_sub(1);
+            tamga_labels::parallel::words::choice(
+                definition,
+                definition.shown_constituency(unit.station),
+                place,
+                language,
+            )
+            .to_owned()
+        }
         ProtocolFigure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
-        ProtocolFigure::Papers(_) if is_single_office => language.say("hidden ballots").to_owned(),
+        ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
         ProtocolFigure::Papers(constituency) => {
             let what = language.say("ballots for constituency");
             format!("{what} {constituency}")

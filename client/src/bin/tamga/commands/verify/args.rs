@@ -110,8 +110,8 @@ pub(crate) struct BundleArgs {
 #[group(required = true, multiple = false)]
 pub(crate) struct BundleSubjectArgs {
     /// Everything about this station and its units.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub(crate) station: Option<u32>,
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: Option<String>,
     /// Everything about this constituency, its stations and their units.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) constituency: Option<u32>,

@@ -6,6 +6,7 @@ use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, write_file};
+use crate::support::ledger::{find_station, read_labels};
 use crate::support::output::{Output, advance, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -52,7 +53,7 @@ pub(crate) fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output)
         disk.read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
     };
     let request = BundleRequest {
-        subject: subject_from_args(arguments),
+        subject: subject_from_args(arguments, &opened)?,
         order,
         body: &read_body,
         tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
@@ -141,16 +142,16 @@ fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
     )
 }
 
-fn subject_from_args(arguments: &BundleArgs) -> Subject {
+fn subject_from_args(arguments: &BundleArgs, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
     let what = &arguments.what;
-    match (what.station, what.constituency) {
-        (Some(station), _) => Subject::Station(station),
+    Ok(match (&what.station, what.constituency) {
+        (Some(station), _) => Subject::Station(find_station(&read_labels(opened)?, station)?),
         (None, Some(constituency)) => Subject::Constituency(constituency),
         (None, None) => {
             let ids: std::collections::BTreeSet<_> = what.record.iter().copied().collect();
             Subject::Records(ids.into_iter().collect())
         }
-    }
+    })
 }
 
 #[derive(Serialize)]

@@ -59,8 +59,13 @@ pub(crate) fn draft_day_record(
     let key = load_reservation_key(&arguments.numbering, disk)?;
     let own_keys = load_signing_keys(&arguments.numbering, disk)?;
     let key = key.as_ref().or(own_keys.first());
-    let drafter =
-        DayDrafter { opened: &opened, scope: scope_from_args(&arguments.about), signers: &keys, disk, output };
+    let drafter = DayDrafter {
+        opened: &opened,
+        scope: scope_from_args(&arguments.about, Some(&opened))?,
+        signers: &keys,
+        disk,
+        output,
+    };
     let mut extras = DraftExtras::default();
     let mut draft = drafter.build(kind, &arguments.roles, key, &mut extras)?;
     if let Some(earlier) = arguments.supersedes {

@@ -13,6 +13,7 @@ use crate::support::audit::require_audit;
 use crate::support::dates::warn_of_distant_date;
 use crate::support::documents::{DocumentFile, find_parties};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
+use crate::support::ledger::read_labels;
 use crate::support::ledger::{
     read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_rules_4, scope_from_args,
 };
@@ -41,22 +42,34 @@ fn build_effect(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<ActEffect, Failure> {
-    let scope = scope_from_args(&arguments.about);
+    let scope = scope_from_args(&arguments.about, Some(opened))?;
+    let definition = read_labels(opened)?;
+    // People name a candidate by the number on the ballot, and records by position.
+    let find = |number: &u32| match scope {
+        Scope::Constituency(constituency) if definition.constituency(constituency).is_some() => {
+            let unknown =
+                || usage_error!("cli.unknown_ballot_number", "nobody on this ballot has the number {number}", number);
+            definition.find_position(constituency, *number).ok_or_else(unknown)
+        }
+        _ => Ok(*number),
+    };
     Ok(match effect {
         ActKind::Annul => ActEffect::Annul,
         ActKind::Cancel { act } => ActEffect::Cancel { act: *act },
         ActKind::Suspend { act } => ActEffect::Suspend { act: *act },
-        ActKind::Strike { position } => ActEffect::Strike { position: *position },
-        ActKind::Withdraw { position } => ActEffect::Withdraw { position: *position },
+        ActKind::Strike { position } => ActEffect::Strike { position: find(position)? },
+        ActKind::Withdraw { position } => ActEffect::Withdraw { position: find(position)? },
         ActKind::Recount => ActEffect::Recount,
-        ActKind::Lot { order } => ActEffect::Lot { order: order.clone() },
+        ActKind::Lot { order } => ActEffect::Lot { order: order.iter().map(find).collect::<Result<_, _>>()? },
         ActKind::Extend { until } => ActEffect::Extend { until_ms: resolve_extension(*until, scope, opened)? },
         ActKind::Elect { positions } => {
-            let mut positions = positions.clone();
+            let mut positions = positions.iter().map(find).collect::<Result<Vec<_>, _>>()?;
             positions.sort_unstable();
             ActEffect::Elect { positions }
         }
-        ActKind::Succeed { vacated, successor } => ActEffect::Succeed { vacated: *vacated, successor: *successor },
+        ActKind::Succeed { vacated, successor } => {
+            ActEffect::Succeed { vacated: find(vacated)?, successor: find(successor)? }
+        }
         ActKind::RaiseCapacity { for_constituency, ballots } => {
             require_rules_4(opened)?;
             ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
@@ -101,7 +114,7 @@ pub(crate) fn draft_act(
             "an act must be signed by the commission alone or by a quorum of organisations: add more signers with --by"
         ));
     }
-    let scope = scope_from_args(&arguments.about);
+    let scope = scope_from_args(&arguments.about, Some(&opened))?;
     let mut document = DocumentFile::read(disk, &arguments.document, false)?;
     if let Some(author) = signers.first().filter(|_| arguments.encrypt) {
         let parties = || find_parties(&opened, &signers, scope, None, output);
@@ -225,7 +238,7 @@ pub(crate) fn draft_case(
         document: document.digest,
     };
     warn_of_distant_date(case.deadline_ms, SystemClock.now_ms(), output);
-    let scope = match (scope_from_args(&arguments.about), arguments.opened_by) {
+    let scope = match (scope_from_args(&arguments.about, Some(&opened))?, arguments.opened_by) {
         // Every step must have the case's scope. If the case is not published yet, the node reports the mismatch.
         (Scope::Election, Some(filed)) => {
             read_published_record(&opened, &filed).ok().flatten().map_or(Scope::Election, |record| record.scope)

@@ -5,15 +5,16 @@ use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 use tamga_client::report::notes::ScannerHold;
-use tamga_client::report::{advisory_note, is_single_office, majority_in_words, outcome_lines};
+use tamga_client::report::{advisory_note, describe_outcome, is_single_office, majority_in_words, step_lines};
 use tamga_client::verify::ConstituencyView;
+use tamga_labels::{ballot, counting, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
 };
-use tamga_words::{Language, results as words, say};
+use tamga_words::{Language, say};
 
 /// Returns the heading for a constituency's results. If the election fills a single office, the heading omits the word
 /// "Constituency" and the number.
@@ -45,7 +46,7 @@ impl ConstituencySection<'_> {
             // Version 4 opens no machine total, and its bound says whether the hand total is outstanding.
             false => format!("{} {}", language.say("units"), format_coverage(result.coverage)),
         };
-        let lacking = format_missing_units(&view.missing_by_hand, "; ", language);
+        let lacking = format_missing_units(definition, &view.missing_by_hand, "; ", language);
         lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), reported(&row.hand)));
         let machine = reported(&row.machine);
         let hold_of = |unit: &UnitId| {
@@ -55,9 +56,11 @@ impl ConstituencySection<'_> {
         let units_with = |hold: Option<ScannerHold>| -> Vec<UnitId> {
             view.missing_by_machine.iter().copied().filter(|unit| hold_of(unit) == hold).collect()
         };
-        let lacking = format_missing_units(&units_with(None), "; ", language);
+        let lacking = format_missing_units(definition, &units_with(None), "; ", language);
         let preliminary = language.say("preliminary");
-        lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
+        if self.has_machine_counts() {
+            lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
+        }
         for hold in [ScannerHold::Withheld, ScannerHold::Waiting] {
             let units = units_with(Some(hold));
             if !units.is_empty() {
@@ -65,7 +68,11 @@ impl ConstituencySection<'_> {
             }
         }
         lines.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
-        format!("{}\n\n{}", lines.join("\n  "), format_seat_holders(row, view, certain, language))
+        format!("{}\n\n{}", lines.join("\n  "), format_seat_holders(definition, row, view, certain, language))
+    }
+
+    const fn has_machine_counts(&self) -> bool {
+        self.definition.has_roll() || self.row.machine.coverage.n > 0
     }
 
     /// Formats the result since rules version 4.
@@ -73,7 +80,7 @@ impl ConstituencySection<'_> {
         let Self { definition, known, certain, language, .. } = *self;
         let mut lines = vec![turnout_line(&certain.turnout, language)];
         if matches!(certain.shares, Shares::Shown { .. }) {
-            let base = words::base(certain.base.kind.slug(), language);
+            let base = ballot::base(definition, certain.base.kind, language);
             lines.push(format!("{} ({base}): {}", language.say("Percentage base"), certain.base.value));
         }
         let rows = self.count_lines(&certain.shares, &certain.elected);
@@ -81,7 +88,8 @@ impl ConstituencySection<'_> {
             true => lines.extend(self.rank_around_half(rows)),
             false => lines.extend(rows),
         }
-        lines.extend(outcome_lines(known, certain, language));
+        lines.extend(step_lines(&counting::explain(definition, certain, language)));
+        lines.extend(describe_outcome(definition, known, certain, language));
         if certain.cancelled > 0 {
             lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
         }
@@ -121,14 +129,14 @@ impl ConstituencySection<'_> {
         let is_uncertain = certain.remote_unproven || !certain.bound.causes.is_empty() || !certain.doubts.is_empty();
         if certain.outcome != Outcome::Voting && is_uncertain {
             lines.push(advisory_note(language).to_owned());
-            lines.extend(outcome_lines(known, certain, language).iter().map(|line| format!("  {line}")));
+            lines.extend(describe_outcome(definition, known, certain, language).iter().map(|line| format!("  {line}")));
         }
         lines
     }
 
     /// Formats one line for each ballot position. An asterisk marks the elected candidates.
     fn count_lines(&self, shares: &Shares, elected: &[ElectedCandidate]) -> Vec<String> {
-        let Self { known, row, language, .. } = *self;
+        let Self { definition, known, row, language, .. } = *self;
         let by_hand = language.say("by hand");
         let by_machine = language.say("by machine");
         let line = |(place, name): (usize, &str)| {
@@ -139,11 +147,17 @@ impl ConstituencySection<'_> {
             let hand = row.hand.counts.get(place).copied().unwrap_or(0);
             let machine = row.machine.counts.get(place).copied().unwrap_or(0);
             let share = format_share(shares, place, language);
-            format!(
-                "{mark} {position:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}  {by_machine} {machine:>8}{struck}"
-            )
+            let number = ballot::number(definition, known, place).map(|number| number.to_string()).unwrap_or_default();
+            let machine =
+                if self.has_machine_counts() { format!("  {by_machine} {machine:>8}") } else { String::new() };
+            format!("{mark} {number:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}{machine}{struck}")
         };
-        tamga_labels::positions(known, language).into_iter().enumerate().map(line).collect()
+        tamga_labels::positions(known, language)
+            .into_iter()
+            .enumerate()
+            .filter(|(place, _)| ballot::is_listed(definition, known, *place))
+            .map(line)
+            .collect()
     }
 }
 
@@ -179,24 +193,28 @@ fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, l
 
 /// Describes the current seat holders, and what could still change the allocation of seats.
 fn format_seat_holders(
+    definition: &Definition,
     row: &ConstituencyResult,
     view: &ConstituencyView,
     certain: &CertainResult,
     language: Language,
 ) -> String {
     let mut text = String::new();
+    let numbers = |positions: &[u32]| {
+        join_list(positions.iter().map(|position| definition.ballot_number(row.constituency, *position)))
+    };
     if let Some(declared) = &row.standing.declared {
         let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
         let what = language.say("declared elected by the act in entry");
-        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, join_list(declared.positions.iter()));
+        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, numbers(&declared.positions));
     }
     if row.elected().is_some_and(|elected| elected != row.standing.seated) {
         let what = language.say("seats are held by");
-        let _ = writeln!(text, "  {what}: {}", join_list(row.standing.seated.iter()));
+        let _ = writeln!(text, "  {what}: {}", numbers(&row.standing.seated));
     }
     if !row.standing.vacant.is_empty() {
         let what = language.say("seat vacated, no successor yet");
-        let _ = writeln!(text, "  {what}: {}", join_list(row.standing.vacant.iter()));
+        let _ = writeln!(text, "  {what}: {}", numbers(&row.standing.vacant));
     }
     if certain.advisory && row.hand.remote_uncertain > 0 {
         let papers = row.hand.remote_uncertain;
@@ -214,9 +232,10 @@ fn format_seat_holders(
         let station = language.say("station");
         let back = language.say("if reinstated");
         let describe_flip = |flip: &Flip| {
-            let place = flip
-                .unit
-                .map_or_else(|| format!("{station} {}", flip.station), |unit| format!("{}/{unit}", flip.station));
+            let place = flip.unit.map_or_else(
+                || format!("{station} {}", definition.station_code(flip.station)),
+                |unit| places::unit_code(definition, UnitId { station: flip.station, unit }),
+            );
             if flip.annulled_now { format!("{place} ({back})") } else { place }
         };
         let what = language.say("the outcome would differ without any one of these");

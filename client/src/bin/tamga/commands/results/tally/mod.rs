@@ -20,11 +20,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::notes::{ScannerHold, hides_large_cell};
 use tamga_client::report::{
-    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, is_single_office, issuer_word,
-    surviving_copies, withheld_word, withheld_word_v4,
+    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, is_single_office,
+    issuer_word, step_lines, surviving_copies,
 };
 use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
-use tamga_ledger::definition::Definition;
+use tamga_labels::places::{unit_code, unit_codes};
+use tamga_labels::{ballot, counting, publication};
+use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Coverage, Shares};
 use tamga_ledger::tree::TreeSize;
@@ -52,6 +54,9 @@ struct ResultsOutput {
     /// The units that hide counts which are large enough to be shown, in ascending order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     counts_hidden: Vec<UnitId>,
+    /// The code of each station number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stations: Vec<StationLabel>,
 }
 
 #[derive(Serialize)]
@@ -162,6 +167,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         surviving_copies,
         held_scanners,
         counts_hidden,
+        stations: state.definition().station_labels().to_vec(),
     };
     output.print_verified("results", &content, || {
         format_results(&content, state.definition(), arguments, output.language())
@@ -199,36 +205,22 @@ fn format_results(
     let ResultsOutput { checkpoint, size, results, certain, surviving_copies, held_scanners, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
     let mut text = format!("{}  {final_or_not}\n  {}\n", headline(true, language), checkpoint.describe(language));
+    let revision = certain.constituencies.first().and_then(|result| ballot::describe_revision(result, language));
+    for note in publication::notice(definition, language).into_iter().chain(revision.as_deref()) {
+        let _ = writeln!(text, "  {note}");
+    }
     if *size != checkpoint.size {
         let _ = writeln!(text, "  {}", say!(language, "AS OF ledger size {size}, before entry {size}", size));
     }
     if let Some(number) = arguments.territory {
         let details = format_territory(&certain.territories, number, definition, language);
-        return format!("{text}\n{details}{}", format_units(content, language));
+        return format!("{text}\n{details}{}", format_units(content, definition, language));
     }
-    let on_roll = language.say("voters on the roll");
-    let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
-    let remotely = language.say("of which remote");
-    for hour in results.turnout.iter().filter(|hour| !hour.to_come) {
-        let voted = hour.local + hour.remote;
-        let share = hour.hundredths.map_or_else(String::new, |share| language.share(share));
-        let label = if hour.label == "final" { language.say("total") } else { &hour.label };
-        let _ = writeln!(text, "  {label:>6}  {voted:>9}  {remotely} {:>8}  {share:>7}", hour.remote);
-    }
-    let again = results.second_attempts;
-    let elsewhere = results.wrong_station;
-    let collided = results.conflicts;
-    let _ = writeln!(
-        text,
-        "  {}",
-        say!(
-            language,
-            "rejected: {again} second attempts, {elsewhere} at the wrong station; {collided} offline conflicts\n",
-            again,
-            elsewhere,
-            collided
-        )
-    );
+    text += &if definition.has_roll() {
+        format_turnout(results, language)
+    } else {
+        super::published::format_turnout(results, language)
+    };
     let tally = &results.tally;
     let blocked = match tally.blocked.len() {
         0 => String::new(),
@@ -242,7 +234,7 @@ fn format_results(
         format_coverage(tally.machine_protocols),
         language.say_as("results", "hand"),
         format_coverage(tally.hand_protocols),
-        format_missing_units(&results.without_hand_protocol, "\n  ", language),
+        format_missing_units(definition, &results.without_hand_protocol, "\n  ", language),
     );
     text += &format_legal(results, surviving_copies, definition, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
@@ -252,12 +244,43 @@ fn format_results(
         }
     }
     if arguments.constituency.is_some() {
-        text += &format_units(content, language);
+        text += &format_units(content, definition, language);
     } else {
+        if let Some(chamber) =
+            counting::national_seats(definition, &certain.constituencies).filter(|_| certain.constituencies.len() > 1)
+        {
+            let _ = writeln!(text, "{}\n", step_lines(&[chamber.summary(language)]).join("\n"));
+        }
         text += &format_territory_overview(&certain.territories, 0, definition, language);
     }
-    text += &format_differences(results, definition, arguments.differences, language);
+    if definition.has_roll() || tally.machine_protocols.n > 0 {
+        text += &format_differences(results, definition, arguments.differences, language);
+    }
+    for balances in certain.balances.iter().filter(|_| arguments.constituency.is_none()) {
+        text += &publication::balance_lines(definition, balances, arguments.differences, language).join("\n");
+    }
     text
+}
+
+/// Formats the identified voters at each official hour, and the rejected identifications.
+fn format_turnout(results: &ResultsView, language: Language) -> String {
+    let mut text =
+        format!("\n{} ({}: {})\n", language.say("Turnout"), language.say("voters on the roll"), results.roll);
+    let remotely = language.say("of which remote");
+    for hour in results.turnout.iter().filter(|hour| !hour.to_come) {
+        let voted = hour.local + hour.remote;
+        let share = hour.hundredths.map_or_else(String::new, |share| language.share(share));
+        let label = if hour.label == "final" { language.say("total") } else { &hour.label };
+        let _ = writeln!(text, "  {label:>6}  {voted:>9}  {remotely} {:>8}  {share:>7}", hour.remote);
+    }
+    let rejected = say!(
+        language,
+        "rejected: {again} second attempts, {elsewhere} at the wrong station; {collided} offline conflicts\n",
+        again = results.second_attempts,
+        elsewhere = results.wrong_station,
+        collided = results.conflicts
+    );
+    format!("{text}  {rejected}\n")
 }
 
 /// Formats the legal acts, and anything pending that could still change the results.
@@ -289,11 +312,11 @@ fn format_legal(
     }
     if !tally.annulled.is_empty() {
         let what = language.say("Annulled units, excluded from all totals");
-        let _ = writeln!(text, "{what}: {}", join_list(tally.annulled.iter()));
+        let _ = writeln!(text, "{what}: {}", unit_codes(definition, &tally.annulled).join(", "));
     }
     if !tally.awaiting_recount.is_empty() {
         let what = language.say("Awaiting a recount");
-        let _ = writeln!(text, "{what}: {}", join_list(tally.awaiting_recount.iter()));
+        let _ = writeln!(text, "{what}: {}", unit_codes(definition, &tally.awaiting_recount).join(", "));
     }
     if tally.open_cases > 0 {
         let what = language.say("Undecided cases");
@@ -310,22 +333,28 @@ fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 }
 
 /// Formats each unit's counts for its own constituency.
-fn format_units(content: &ResultsOutput, language: Language) -> String {
+fn format_units(content: &ResultsOutput, definition: &Definition, language: Language) -> String {
     let ResultsOutput { results, certain, held_scanners, counts_hidden, .. } = content;
-    let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
+    let explain = |why, language| explain_withheld(definition, certain.is_official(), why, language);
     let own = language.say("Units (local ballots)");
     let mut text = format!("{own}\n");
     let by_hand = language.say("hand");
     let by_machine = language.say("machine");
     for unit in &results.units {
+        let known = definition.constituency(unit.constituency);
         let format_counts = |counts: &Option<Vec<u64>>| {
-            counts.as_ref().map_or_else(|| "-".to_owned(), |counts| join_list(counts.iter()))
+            let Some((counts, known)) = counts.as_ref().zip(known) else { return "-".to_owned() };
+            let listed = counts.iter().enumerate().filter(|(place, _)| ballot::is_listed(definition, known, *place));
+            join_list(listed.map(|(_, count)| count))
         };
         let annulled =
             if unit.annulled_by.is_empty() { String::new() } else { format!("  {}", language.say("ANNULLED")) };
         let mut why = unit
             .withheld
             .map_or_else(String::new, |why| format!("  {}: {}", language.say("withheld"), explain(why, language)));
+        if unit.withheld.is_none() && results.tally.blocked.binary_search(&unit.unit).is_ok() {
+            why = format!("  {}: {}", language.say("withheld"), language.say("The hand protocol is blocked"));
+        }
         if counts_hidden.binary_search(&unit.unit).is_ok() {
             let _ = write!(why, "  {}.", tamga_words::results::reason("counts-hidden", language));
         }
@@ -334,8 +363,11 @@ fn format_units(content: &ResultsOutput, language: Language) -> String {
         }
         let hand = format_counts(&unit.hand);
         let machine = format_counts(&unit.machine);
-        let _ =
-            writeln!(text, "  {:<8} {by_hand} {hand}  {by_machine} {machine}{why}{annulled}", unit.unit.to_string());
+        let _ = writeln!(
+            text,
+            "  {:<8} {by_hand} {hand}  {by_machine} {machine}{why}{annulled}",
+            unit_code(definition, unit.unit)
+        );
     }
     text.push('\n');
     text
@@ -362,7 +394,7 @@ fn format_differences(results: &ResultsView, definition: &Definition, most: usiz
             false => "",
         };
         let label = language.say("Ballots counted differently");
-        let _ = writeln!(text, "  {:<8} {label}: {}{swap}", one.unit.to_string(), one.ballots());
+        let _ = writeln!(text, "  {:<8} {label}: {}{swap}", unit_code(definition, one.unit), one.ballots());
     }
     text
 }
@@ -372,10 +404,10 @@ fn format_coverage(coverage: Coverage) -> String {
 }
 
 /// Lists the units that have not reported yet, or returns an empty string if there are none.
-fn format_missing_units(units: &[UnitId], prefix: &str, language: Language) -> String {
+fn format_missing_units(definition: &Definition, units: &[UnitId], prefix: &str, language: Language) -> String {
     if units.is_empty() {
         return String::new();
     }
     let what = language.say("waiting for units");
-    format!("{prefix}{what} {}", abbreviate_list(units))
+    format!("{prefix}{what} {}", abbreviate_list(&unit_codes(definition, units)))
 }

@@ -8,9 +8,9 @@ use crate::support::error::{CliResult, Failure, library_error, unknown_constitue
 use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_client::author::time_in_words;
-use tamga_client::report::{describe_act_subject, doubt_lines, effect_word, issuer_word};
+use tamga_client::report::{describe_act_subject, describe_doubts, effect_word, issuer_word};
 use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
+use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::tally::{CertainResult, ConstituencyResult};
@@ -107,7 +107,7 @@ fn format_doubts(doubtful: &[CertainResult], definition: &Definition, language: 
     for result in doubtful {
         let Some(constituency) = definition.constituency(result.constituency) else { continue };
         let _ = writeln!(text, "\n{}", constituency_heading(constituency, definition, language));
-        for line in doubt_lines(result, language) {
+        for line in describe_doubts(definition, result, language) {
             let _ = writeln!(text, "  {line}");
         }
     }
@@ -115,7 +115,7 @@ fn format_doubts(doubtful: &[CertainResult], definition: &Definition, language: 
 }
 
 fn format_changes(changes: &ChangesOutput, definition: &Definition, language: Language) -> String {
-    let then = time_in_words(changes.since_ms);
+    let then = Zone::new(definition).format_time(changes.since_ms);
     let size = changes.since_size;
     let mut text = say!(language, "Changes since {then}, when the ledger had {size} entries\n", then, size);
     if changes.checkpoint.unofficial {

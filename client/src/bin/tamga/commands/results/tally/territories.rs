@@ -3,9 +3,10 @@
 use super::constituency::{format_share, turnout_line};
 use super::format_coverage;
 use std::fmt::Write as _;
+use tamga_labels::ballot;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::tally::{TerritoryCounts, TerritoryResult};
-use tamga_words::{Language, results as words, say};
+use tamga_words::{Language, say};
 
 /// Formats one line for each territory directly below `parent`. The parent of the regions is 0.
 pub(super) fn format_territory_overview(
@@ -53,7 +54,9 @@ pub(super) fn format_territory(
     for shown in &result.constituencies {
         text += &format_counts(shown, definition, language);
     }
-    if result.hidden_ballots > 0 {
+    if result.hidden_ballots > 0 && !definition.has_roll() {
+        let _ = writeln!(text, "  {}: {}", language.say("Ballots kept secret"), result.hidden_ballots);
+    } else if result.hidden_ballots > 0 {
         let ballots = result.hidden_ballots;
         let note = say!(language, "Hidden ballots, which are counted only in the national total: {ballots}", ballots);
         let _ = writeln!(text, "  {note}");
@@ -67,12 +70,16 @@ fn format_counts(shown: &TerritoryCounts, definition: &Definition, language: Lan
     if definition.constituencies().len() > 1 {
         let _ = writeln!(text, "  {} {}", language.say("Constituency"), shown.constituency);
     }
-    let base = words::base(shown.base.kind.slug(), language);
+    let base = ballot::base(definition, shown.base.kind, language);
     let _ = writeln!(text, "  {} ({base}): {}", language.say("Percentage base"), shown.base.value);
     for (place, (name, votes)) in tamga_labels::positions(defined, language).into_iter().zip(&shown.counts).enumerate()
     {
-        let share = format_share(&shown.shares, place, language);
-        let _ = writeln!(text, "    {:>3}  {name:<32}  {votes:>8} {share:>8}", place + 1);
+        if ballot::is_listed(definition, defined, place) {
+            let share = format_share(&shown.shares, place, language);
+            let number =
+                ballot::number(definition, defined, place).map(|number| number.to_string()).unwrap_or_default();
+            let _ = writeln!(text, "    {number:>3}  {name:<32}  {votes:>8} {share:>8}");
+        }
     }
     text
 }

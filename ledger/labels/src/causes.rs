@@ -1,0 +1,46 @@
+//! Words a result's outcome and its causes of uncertainty for one ledger.
+//!
+//! The general sentences in `tamga_words::results` assume admitted voters, and stations that sign for themselves.
+
+use tamga_ledger::definition::Definition;
+use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Revision};
+use tamga_words::{Language, results};
+
+/// Describes an outcome.
+#[must_use]
+pub fn outcome(definition: &Definition, outcome: Outcome, language: Language) -> &'static str {
+    match outcome {
+        Outcome::Voting if !definition.has_roll() => language.say("There is no outcome until the polls have closed"),
+        _ => results::outcome(outcome.slug(), language),
+    }
+}
+
+/// Says why some ballots are uncertain.
+#[must_use]
+pub fn reason(definition: &Definition, reason: Reason, language: Language) -> &'static str {
+    match reason {
+        Reason::SurplusBallots if !definition.has_roll() => language.say("More ballots than voters who took part"),
+        Reason::AboveCeiling if !definition.has_roll() => language.say("More ballots than the ceiling"),
+        _ => results::reason(reason.slug(), language),
+    }
+}
+
+/// Says who can remove a cause of uncertainty, and how.
+#[must_use]
+pub fn remedy(definition: &Definition, remedy: Remedy, language: Language) -> &'static str {
+    match remedy {
+        _ if !definition.is_protocols_only() => results::remedy(remedy.slug(), language),
+        Remedy::Protocol | Remedy::Recount => language.say("The commission publishes the protocol."),
+        Remedy::Correction => language.say("The commission publishes a correction, or orders a recount."),
+        Remedy::Confirmation => {
+            language.say("The commission publishes a correction, or two organisations check the paper and confirm it.")
+        }
+        _ => results::remedy(remedy.slug(), language),
+    }
+}
+
+/// Returns whether a hand count leaves the totals as soon as a recount is ordered. Otherwise it stays until it is replaced.
+#[must_use]
+pub fn excludes_recounts(result: &CertainResult) -> bool {
+    !result.advisory && result.revision == Revision::FROZEN
+}

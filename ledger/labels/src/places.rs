@@ -1,0 +1,56 @@
+//! Names stations by their official codes. Where a definition has codes, people never see a station's number.
+
+use tamga_ledger::definition::Definition;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_words::Language;
+
+/// Returns whether people know the stations by codes, and not by their numbers in records.
+#[must_use]
+pub fn has_codes(definition: &Definition) -> bool {
+    !definition.station_labels().is_empty()
+}
+
+/// Returns a unit's short name: `7/1`, or its station's code.
+#[must_use]
+pub fn unit_code(definition: &Definition, unit: UnitId) -> String {
+    let station = definition.station_code(unit.station);
+    if has_codes(definition) && !unit.is_mobile() { station } else { format!("{station}/{}", unit.unit) }
+}
+
+/// Returns the [`unit_code`] of each unit.
+#[must_use]
+pub fn unit_codes(definition: &Definition, units: &[UnitId]) -> Vec<String> {
+    units.iter().map(|unit| unit_code(definition, *unit)).collect()
+}
+
+/// Names a unit at the start of a sentence: `Unit 7/1`, or `Station` and its code.
+#[must_use]
+pub fn unit_title(definition: &Definition, unit: UnitId, language: Language) -> String {
+    let word = if has_codes(definition) { language.say("Station") } else { language.say("Unit") };
+    format!("{word} {}", unit_code(definition, unit))
+}
+
+/// Names a station or unit by its code. Returns `None` for a wider scope, and for a station without a code.
+#[must_use]
+pub fn coded_place(definition: &Definition, scope: Scope, language: Language) -> Option<String> {
+    let station = definition.station_label(scope.station()?)?.station;
+    let code =
+        if let Scope::Unit(unit) = scope { unit_code(definition, unit) } else { definition.station_code(station) };
+    Some(format!("{} {code}", language.say("station")))
+}
+
+/// Returns a station's title, unless it is empty or only repeats the station's code.
+#[must_use]
+pub fn distinct_title(definition: &Definition, station: u32) -> Option<&str> {
+    let title = definition.station(station)?.title.as_str();
+    let label = definition.station_label(station);
+    let is_code = label.is_some_and(|label| title == label.code || title == definition.station_code(station));
+    (!title.is_empty() && !is_code).then_some(title)
+}
+
+/// Returns the cell that identifies a station in a table: its code as text, or else its number.
+#[cfg(feature = "tables")]
+#[must_use]
+pub fn station_cell(definition: &Definition, station: u32) -> tamga_tables::write::Cell {
+    if has_codes(definition) { definition.station_code(station).into() } else { station.into() }
+}

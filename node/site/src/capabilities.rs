@@ -1,0 +1,53 @@
+//! What an election has and lacks, so that pages mention only what exists.
+
+use tamga_labels::ballot::BallotKind;
+
+use super::lang::Phrase;
+use super::{Scene, words};
+
+impl Scene {
+    /// Returns whether the ledger identifies voters itself. Only then are there holders, station reports and members.
+    pub(super) fn has_roll(&self) -> bool {
+        self.definition.has_roll() && !self.is_parallel()
+    }
+
+    /// Returns whether there are scanner counts to show or to wait for. Without station keys they are optional.
+    pub(super) fn has_machine_counts(&self) -> bool {
+        self.has_roll() || self.view().results.machine_protocols.n > 0
+    }
+
+    /// Returns whether the totals leave out the units that await a recount.
+    pub(super) fn excludes_recounts(&self) -> bool {
+        self.supplement.certain.first().is_some_and(tamga_labels::causes::excludes_recounts)
+    }
+
+    /// Returns what the whole election's voters choose between.
+    pub(super) fn ballot_kind(&self) -> BallotKind {
+        BallotKind::for_election(&self.definition)
+    }
+
+    /// Returns the heading of a column of candidates, lists or answers.
+    pub(super) fn choice_column(&self) -> &'static str {
+        self.ballot_kind().column(self.lang.language())
+    }
+
+    /// Returns the heading of a list of candidates, lists or answers.
+    pub(super) fn choices_heading(&self) -> &'static str {
+        self.ballot_kind().heading(self.lang.language())
+    }
+
+    /// Returns the heading for the number of people who may vote.
+    pub(super) fn electorate_word(&self) -> Phrase {
+        if self.has_roll() { words::ON_ROLL } else { words::ELECTORATE }
+    }
+
+    /// Returns the heading for the number of people who voted.
+    pub(super) fn voters_word(&self) -> Phrase {
+        if self.has_roll() { words::IDENTIFIED } else { words::TOOK_PART }
+    }
+
+    /// Returns the heading for a share of the people who may vote.
+    pub(super) fn turnout_word(&self) -> Phrase {
+        if self.has_roll() { words::SHARE_OF_ROLL } else { words::SHARE_OF_ELECTORATE }
+    }
+}
