@@ -43,7 +43,7 @@ impl SavedLedger {
         Self { desk, genesis: world.state.election_id().to_string() }
     }
 
-    fn run(&self, command: &str) -> Ran {
+    pub(crate) fn run(&self, command: &str) -> Ran {
         self.desk.tamga(&command.split(' ').chain(["--genesis", &self.genesis]).collect::<Vec<_>>())
     }
 

@@ -37,6 +37,7 @@ mod paper_audit;
 mod parallel_readers;
 mod programs;
 mod protocols;
+mod published_readers;
 mod receipts;
 mod registry;
 mod registry_service;

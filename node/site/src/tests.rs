@@ -7,6 +7,7 @@ mod honest;
 mod national;
 mod paper_audit;
 mod parallel;
+mod publication;
 mod results;
 mod scans;
 mod version_4;

@@ -101,6 +101,11 @@ mod tests {
         let document = described();
         let documented: BTreeSet<String> = document["paths"].as_object().unwrap().keys().cloned().collect();
         assert_eq!(served, documented);
+        // Generated clients name their functions after these ids.
+        let operations =
+            document["paths"].as_object().unwrap().values().map(|item| item.get("get").unwrap_or(&item["post"]));
+        let ids: BTreeSet<&str> = operations.filter_map(|operation| operation["operationId"].as_str()).collect();
+        assert_eq!(ids.len(), served.len());
     }
 
     /// The list of routes at `/api` must be complete, because the response for an unknown URL refers callers to it.

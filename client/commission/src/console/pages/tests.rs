@@ -82,3 +82,20 @@ fn the_second_signer_is_warned_of_surplus_keys_and_of_a_missing_majority() {
     assert!(describe(&plan_with_seats(3), 0, 1).contains("more device keys (2) than desks (1)"));
     assert!(describe(&Plan4::new(), 2, 0).contains("already has member keys"));
 }
+
+#[test]
+fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_code() {
+    let mut world = tamga_test_election::protocols::ProtocolsPlan::new().found();
+    assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
+    let steps = super::super::steps::list_steps(&world.state, world.time_ms, Language::En);
+    let next = steps.iter().find(|step| !step.is_done).unwrap();
+    assert_eq!(next.blockers, ["No hand protocol: D1/02, D2/01, D2/02"]);
+    let (page, _folder) = open_page(&world);
+    let overview = super::overview::render(&page, None).into_string();
+    assert!(overview.contains("92 of 400") && !overview.contains("opened"), "{overview}");
+    let places = super::fields::station_places(&page);
+    for (typed, place) in [("D2/01", Some(Scope::Station(3))), ("01", None), ("3", None)] {
+        let mut form = [("place".to_owned(), typed.to_owned())].into_iter().collect();
+        assert_eq!(super::places::read(&page, &mut form, &places), place, "{typed}");
+    }
+}

@@ -1,0 +1,29 @@
+//! What only a node answers on a ledger of protocols. The client's tests read all its pages from a mirror.
+
+use super::*;
+use tamga_test_election::protocols::ProtocolsPlan;
+
+#[test]
+fn search_finds_stations_by_code_and_never_by_number() {
+    let plan = ProtocolsPlan::new();
+    let (site, latest) = build_site(&plan.election(), &plan.found(), &Views::default());
+    for typed in ["D2/01", "d2 1"] {
+        let answer = ask(&site, Arc::clone(&latest), &format!("find?q={typed}"));
+        assert_eq!(answer.headers()["location"], "/en/stations/3", "{typed}");
+    }
+    let both = read(&site, Arc::clone(&latest), "find?q=02");
+    assert!(both.contains("D1/02") && both.contains("D2/02") && !both.contains("D1/01"), "{both}");
+    assert!(read(&site, latest, "find?q=4").contains("Nothing was found"));
+}
+
+#[test]
+fn a_remote_total_alone_updates_the_cached_result() {
+    let mut plan = ProtocolsPlan::new();
+    plan.settings().remote_ballots_max = vec![50];
+    let mut world = plan.found();
+    assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
+    let views = Views::default();
+    assert_eq!(views.compute(&world.state).results.constituencies[0].hand.counts[0], 50);
+    assert!(world.publish_remote_total(1, Basis::Hand, &[25, 5, 0, 0, 0]).is_accepted());
+    assert_eq!(views.compute(&world.state).results.constituencies[0].hand.counts[0], 75);
+}
