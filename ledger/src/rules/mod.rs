@@ -253,6 +253,8 @@ macro_rules! kinds {
         const fn row(kind: RecordKind) -> KindProperties {
             match kind {
                 $(RecordKind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
+                // The enum is non-exhaustive. Nobody may sign a kind that has no row.
+                _ => KindProperties { about: &[], by: &[], until: NEVER, special: &[] },
             }
         }
 
