@@ -20,7 +20,7 @@ use tamga_client::report::audit::{
 use tamga_client::report::notes::LedgerNotes;
 use tamga_client::report::{Program, programs, summary_lines};
 use tamga_client::verify::{CertainView, VerifiedSource, VerifyError};
-use tamga_ledger::audit::Report;
+use tamga_ledger::audit::{NotProven, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::state::RecordedRelease;
 use tamga_ledger::tally::CertainResult;
@@ -92,7 +92,14 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let cache = AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
-    let (audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
+    let (mut audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
+    if audited.state.definition().is_protocols_only() {
+        // Such a ledger has no devices, hidden counts or confidential bodies.
+        audited
+            .report
+            .not_proven
+            .retain(|what| !matches!(what, NotProven::Devices | NotProven::ClosedCells | NotProven::Withheld));
+    }
     let report = &audited.report;
     let programs = programs(&audited.state);
     let certain = CertainView::new(&audited.state);
@@ -161,7 +168,7 @@ fn report_to_json(report: &Report) -> Value {
         }
     }
     let limits = report.not_proven.iter();
-    let limit = |what: &tamga_ledger::audit::NotProven| {
+    let limit = |what: &NotProven| {
         let sentence = source_english(|_| sentences(&|language| language.localize(what.text()).to_owned()));
         json!({ "what": what, "sentence": sentence })
     };
