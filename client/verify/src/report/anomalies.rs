@@ -15,7 +15,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagCode, FlagKind, Refusal, Verdict};
 use unflagged::UnflaggedFinder;
 
 /// The time allowed for submitting a hand protocol before it is reported as late. It runs from the station's closing
@@ -284,7 +284,7 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
 /// Returns the leaf indexes of the duplicate identifications that explain a flag on a unit. A duplicate arises when two
 /// units identify the same voter.
 fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
-    let possible = [FlagKind::CountersDiffer, FlagKind::PapersAboveIdentified];
+    let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {
         (Some(Scope::Unit(unit)), Some(flag)) => state.flag_explained_by_collisions(unit, flag),
         _ => Vec::new(),
