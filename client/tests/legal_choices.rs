@@ -94,7 +94,7 @@ fn the_reference_page_gives_the_source_of_every_choice() {
 fn each_mistake_gives_one_error_on_its_line() {
     let text = shipped_text(SMALL);
     let on_own_line = [
-        ("version = 4", "version = 6", "must be from 3 to 5"),
+        ("version = 4", "version = 7", "must be from 3 to 6"),
         ("visitors = \"everybody\"", "visitors = \"all\"", "\"other-constituencies\""),
         ("majority_base = \"line 4\"", "majority_base = \"line 44\"", "does not have line 44"),
         ("majority_base = \"line 4\"", "majority_base = \"signatures\"", "a line such as"),

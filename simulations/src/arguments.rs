@@ -127,7 +127,7 @@ mod tests {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
         assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 5, 3));
-        for wrong in ["--rules 2", "--rules 6", "--election mayor", "--readers 10001", "--all-remote-voters"] {
+        for wrong in ["--rules 2", "--rules 7", "--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }
     }

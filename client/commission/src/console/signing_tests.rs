@@ -263,3 +263,15 @@ fn damaged_packets_and_letters_never_panic_or_change_what_was_signed() {
         );
     }
 }
+
+#[test]
+fn console_signs_only_the_true_winner() {
+    let world = tamga_test_election::doubts::counted(6, &[9, 3, 0, 0, 0]);
+    let (console, _folder) = open(&world);
+    for (position, is_signed) in [(2, false), (1, true)] {
+        let act = legal_act("1", Issuer::Central, ActEffect::Elect { positions: vec![position] });
+        let draft = builder(&world).legal_act(&[public(&record_key(1))], Scope::Constituency(1), &act).unwrap();
+        let item = queue_item(&world, vec![draft.with_claim(&world.state, world.time_ms).unwrap()]);
+        assert_eq!(console.sign(&item, &Key::Memory(record_key(1).into())).is_ok(), is_signed);
+    }
+}
