@@ -74,13 +74,13 @@ fn a_station_proves_its_cells_without_waiting_for_the_voting_seal() {
     let mut world = voting(1);
     let proven = world.prove(unit(4), &CELLS);
     assert_eq!(world.file_proof(4, &proven), refused(Refusal::ProofCellsDiffer), "the protocol comes first");
-    assert_eq!(world.leaves.last().unwrap().confidential, [], "the shares of a rejected record are not stored");
+    assert_eq!(world.leaves.last().unwrap().confidential, [0_u8; 0], "the shares of a rejected record are not stored");
 
     assert!(world.file_protocol(4, &protocol_4(4, &[], &CELLS)).is_accepted());
     assert_eq!(world.state.unproven_cells(unit(4)), [1, 2]);
     assert_eq!(world.file_proof(4, &proven), clean());
     assert_eq!(world.leaves.last().unwrap().confidential, proven.ciphertexts);
-    assert_eq!(world.state.unproven_cells(unit(4)), []);
+    assert_eq!(world.state.unproven_cells(unit(4)), [0_u32; 0]);
     check_story(&world);
 }
 

@@ -61,7 +61,7 @@ fn everything_is_the_same_after_reopening() {
         assert_eq!((recovery.cut_bytes, recovery.tiles_rebuilt, recovery.indexes_rebuilt), (0, 0, 0));
         assert_eq!(again.head(), store.head());
         assert_eq!(again.disk_bytes(), store.disk_bytes());
-        assert_eq!(again.entry_bytes(), (0..entries).map(|leaf| entry(leaf).len() as u64).sum());
+        assert_eq!(again.entry_bytes(), (0..entries).map(|leaf| entry(leaf).len() as u64).sum::<u64>());
         check_everything(&again, &[]);
         assert_clean(&reopened);
     }
