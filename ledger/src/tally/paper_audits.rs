@@ -43,8 +43,8 @@ impl State {
         self.paper_audits().iter().rfind(|audit| audit.frozen.contests.iter().any(&is_wanted))
     }
 
-    /// Returns whether the outcome of `contest` has had its dice roll. Each outcome gets one, even if that roll is never
-    /// recorded. Otherwise plans could be repeated until a sample misses the false protocols.
+    /// Returns whether the outcome of `contest` has had its dice roll. Each outcome gets one, even if that roll is
+    /// never recorded. Otherwise plans could be repeated until a sample misses the false protocols.
     pub(crate) fn has_had_dice_roll(&self, contest: &FrozenContest, time_ms: u64) -> bool {
         // Since version 5, an outcome among other candidates is a different one, because it needs other assertions.
         let ignores_runners = !self.enforces(Guard::NewAuditPlan);
