@@ -5,6 +5,7 @@
 mod audit;
 mod batch_verify;
 mod commitment;
+mod counting;
 mod courier;
 mod custody;
 mod drafting;

@@ -1,0 +1,64 @@
+//! The counting rules of docs/reference/counting-rules.md.
+
+mod certainty;
+mod examples;
+mod ledgers;
+mod library;
+mod real;
+
+use rand_chacha::ChaCha20Rng;
+use rand_core::{Rng as _, SeedableRng as _};
+use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::record::Title;
+use tamga_ledger::tally::counting::{Allocation, Counted, Rule, RuleCalculation, RuleError, Totals};
+
+/// Splits `NAME PARAMETER=VALUE ...`.
+fn split_rule(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
+    let mut words = text.split_whitespace();
+    (words.next().expect("a name"), words.map(|word| word.split_once('=').expect("a parameter")))
+}
+
+fn parse(text: &str) -> Result<Rule, RuleError> {
+    let (name, parameters) = split_rule(text);
+    Rule::parse(name, parameters)
+}
+
+fn title(text: &str) -> Title {
+    Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
+}
+
+fn ballot(seats: u32, sexes: &[u8]) -> Constituency {
+    let candidate = |(&sex, position): (&u8, u32)| {
+        let name = format!("List {position}");
+        Candidate { position, name_ky: name.clone(), name_ru: name, sex }
+    };
+    Constituency { number: 1, title: title("Test"), seats, candidates: sexes.iter().zip(1..).map(candidate).collect() }
+}
+
+fn exact(counts: &[u64]) -> Totals<'_> {
+    Totals { counts, ..Totals::default() }
+}
+
+/// Counts a ballot on which sex does not matter.
+fn count(rule: &str, seats: u32, totals: Totals<'_>) -> Counted {
+    parse(rule).expect("a valid rule").count(&ballot(seats, &vec![0; totals.counts.len() - 2]), &totals)
+}
+
+fn allocation(counted: &Counted) -> &Allocation {
+    let RuleCalculation::ClosedLists(allocation) = &counted.calculation else { panic!("{counted:?}") };
+    allocation
+}
+
+fn seats(counted: &Counted) -> Vec<u32> {
+    allocation(counted).lists.iter().map(|list| list.seats).collect()
+}
+
+fn elected(counted: &Counted) -> std::collections::BTreeSet<u32> {
+    counted.elected.iter().map(|one| one.position).collect()
+}
+
+/// Returns a seeded source of numbers below its argument.
+fn dice(seed: u64) -> impl FnMut(u64) -> u64 {
+    let mut random = ChaCha20Rng::seed_from_u64(seed);
+    move |end| random.next_u64() % end
+}
