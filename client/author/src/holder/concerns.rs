@@ -70,7 +70,7 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
         state.definition().units().filter(|unit| !legal.is_annulled(*unit) && is_outstanding(*unit)).collect()
     };
     let protocols = select(&|unit| match state.unit(unit).and_then(|known| known.protocol(Basis::Hand)) {
-        Some(protocol) => protocol.blocked,
+        Some(protocol) => protocol.blocked || protocol.cells.keys().any(|of| state.cell_awaits_confirmation(unit, *of)),
         None => state.is_due(unit, Basis::Hand),
     });
     let recounts = select(&|unit| state.awaits_recount(unit, legal));
