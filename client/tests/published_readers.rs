@@ -1,4 +1,4 @@
-//! What readers see of a ledger of protocols and of each counting rule: commands, exports, mirrors and court reports.
+//! Reads a ledger of protocols, and each counting rule, through commands, exports, mirrors and court reports.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 

@@ -1,4 +1,4 @@
-//! What a ballot offers, and the words that depend on it.
+//! The kinds of ballot, and the words that depend on their choices.
 
 use crate::counting::{EXPORT_COLUMNS, export_headings};
 use crate::places::has_codes;
@@ -8,7 +8,7 @@ use tamga_ledger::tally::counting::Rule;
 use tamga_ledger::tally::{BaseKind, CertainResult, Revision};
 use tamga_words::{Language, say};
 
-/// What a constituency's voters choose between.
+/// The kind of choice on a constituency's ballot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BallotKind {
     /// People, who can be elected.

@@ -39,7 +39,7 @@ pub fn remedy(definition: &Definition, remedy: Remedy, language: Language) -> &'
     }
 }
 
-/// Returns whether a hand count leaves the totals as soon as a recount is ordered. Otherwise it stays until it is replaced.
+/// Returns whether a hand count leaves the totals as soon as a recount is ordered, before it is replaced.
 #[must_use]
 pub fn excludes_recounts(result: &CertainResult) -> bool {
     !result.advisory && result.revision == Revision::FROZEN

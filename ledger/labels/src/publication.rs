@@ -1,4 +1,4 @@
-//! What readers are told about a ledger of protocols, on the site, in commands and in reports.
+//! The wording of a ledger of protocols, on the site, in commands and in reports.
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{BallotBalance, BallotBalances};
@@ -68,7 +68,7 @@ pub struct BalanceGroup<'a> {
     pub slug: &'static str,
     /// The group's heading.
     pub title: &'static str,
-    /// What such a difference means.
+    /// The meaning of such a difference.
     pub explanation: &'static str,
     /// Whether the difference needs an explanation. A shortfall does not.
     pub is_irregular: bool,

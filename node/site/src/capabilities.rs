@@ -1,4 +1,4 @@
-//! What an election has and lacks, so that pages mention only what exists.
+//! Asks which features an election has, so that pages mention only what exists.
 
 use tamga_labels::ballot::BallotKind;
 

@@ -134,7 +134,9 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
         (race::calculation(scene, race))
         (certain::uncounted_section(scene, race))
         (certain::advisory_section(scene, race))
-        @if race.certain.is_some() && scene.has_roll() { p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } } }
+        @if race.certain.is_some() && scene.has_roll() {
+            p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } }
+        }
     }
 }
 
@@ -146,8 +148,8 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
                 @if race.calculation().is_some() {
                     (scene.say("Machine and hand counts"))
                 } @else if scene.is_single_office() {
-                    (scene.say("Machine and hand counts compared, with margins")) }
-                @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
+                    (scene.say("Machine and hand counts compared, with margins"))
+                } @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
             }
             div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) { (counts(scene, race)) }
             @if race.calculation().is_none() { p.aside { (explain_counts(scene, race)) } }

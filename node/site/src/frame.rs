@@ -261,7 +261,8 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                     // A script fills this with updates that arrive while the page is open.
                     " " span #news data-protocol=(lang.phrase(words::PROTOCOL)) data-station=(lang.phrase(words::STATION))
                         data-machine=(lang.phrase(words::MACHINE)) data-hand=(lang.phrase(words::HAND))
-                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED)) data-coded[has_codes(&definition)]
+                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED))
+                        data-coded[has_codes(&definition)]
                         data-lost=(say("No connection: the figures are as of the time shown.")) {}
                 }
                 // The same updates for screen readers, at most once a minute.

@@ -68,7 +68,12 @@ pub(super) fn irregularities(scene: Scene) -> Response {
              investigate, not proof of a violation.")) }
         @match only {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
-            None => { @if from == 0 { (publication::balances_section(&scene)) (station_notes::overview(&scene)) (differences(&scene)) } (kinds(&scene)) },
+            None => {
+                @if from == 0 {
+                    (publication::balances_section(&scene)) (station_notes::overview(&scene)) (differences(&scene))
+                }
+                (kinds(&scene))
+            },
         }
         (table(&scene, &lines, title))
         (lag_notice(&scene, covered))

@@ -1,4 +1,4 @@
-//! The parts of pages that only a ledger of protocols has: what it proves, and the turnout and balances in its protocols.
+//! The parts of pages that only a ledger of protocols has: its notice, turnout and balances.
 
 use maud::{Markup, html};
 use tamga_labels::publication::{self as labels, BalanceGroup, StationTurnout};
@@ -57,12 +57,14 @@ pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
                 }
                 div { dt { (scene.t(words::TOOK_PART)) } dd { strong { (lang.number(voters)) } } }
             }
-            @if electorate > 0 { div { dt { (scene.t(words::ELECTORATE)) } dd { strong { (lang.number(electorate)) } } } }
+            @if electorate > 0 {
+                div { dt { (scene.t(words::ELECTORATE)) } dd { strong { (lang.number(electorate)) } } }
+            }
         }
     }
 }
 
-/// Renders what stands beside a station's counts: why they were corrected, and how they differ from its voters.
+/// Renders the notes on a station's counts: why they were corrected, and how they differ from its voters.
 pub(super) fn station_remarks(scene: &Scene, unit: &UnitView) -> Markup {
     let mut own = tamga_ledger::irregularities::BallotBalances::default();
     if let Some(all) = &scene.supplement.balances {

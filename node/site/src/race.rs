@@ -49,7 +49,7 @@ pub(super) struct Race<'a> {
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
-    /// What the voters choose between.
+    /// The kind of choice on the ballot.
     pub(super) kind: BallotKind,
     /// The leading candidates, in order of votes.
     pub(super) first: Vec<ElectedCandidate>,

@@ -90,7 +90,7 @@ fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Markup {
 fn title(scene: &Scene, note: Note) -> Option<&'static str> {
     let language = scene.lang.language();
     Some(match note {
-        // These stand beside the counts, and have their own list.
+        // These are shown with the counts, and have their own list.
         Note::AboveCeiling { .. } | Note::SurplusBallots { .. } if !scene.has_roll() => return None,
         Note::CountsHidden { .. } => sentences::reason("counts-hidden", language),
         Note::LineImplausible { .. } => sentences::reason("line-unconfirmed", language),

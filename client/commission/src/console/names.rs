@@ -19,7 +19,7 @@ pub(super) fn title(title: &Title, language: Language) -> &str {
     language.select(&title.ky, &title.ru, &title.en)
 }
 
-/// Formats an instant in Bishkek time.
+/// Formats an instant in the election's zone, which it names unless that is Bishkek's.
 pub(super) fn time(definition: &Definition, time_ms: u64) -> String {
     Zone::new(definition).format_time(time_ms).trim_end_matches(" (UTC+6)").to_owned()
 }

@@ -226,7 +226,7 @@ impl TableBuilder<'_> {
         self.unless_single_office(Column::new("constituency", self.language.say("Constituency")))
     }
 
-    /// Returns the cell for the count at the zero-based `place`: its position for programs, its ballot number for people.
+    /// Returns the cell that names the zero-based `place`: its position for programs, its ballot number for people.
     fn position(&self, constituency: u32, place: usize) -> Cell {
         let position = place as u32 + 1;
         match self.definition.constituency(constituency).map(|known| ballot::number(self.definition, known, place)) {

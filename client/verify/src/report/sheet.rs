@@ -144,7 +144,7 @@ pub(crate) fn without_ids(text: &str) -> String {
     text.split_inclusive(' ').map(short).collect()
 }
 
-/// Formats a time in Bishkek local time, such as `30.11.2025, 14:05:12`.
+/// Formats a time in `zone`, such as `30.11.2025, 14:05:12`.
 pub(crate) fn local_time(zone: Zone, ms: u64) -> String {
     let local = zone.local(ms);
     format!("{}, {}", local.dotted_date(), local.hour_minute_second())

@@ -83,7 +83,7 @@ pub struct Contest {
     pub uncounted_ballots_max: Option<u64>,
     /// The estimate from the sample, if one was drawn in advance.
     pub estimate: Option<ConstituencyEstimate>,
-    /// What the counting rule makes of the copies, if the lead is [`Lead::ByRule`].
+    /// The counting rule's result for the copies, if the lead is [`Lead::ByRule`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_rule: Option<CertainResult>,
 }

@@ -1,4 +1,4 @@
-//! What only a node answers on a ledger of protocols. The client's tests read all its pages from a mirror.
+//! Search and caching on a ledger of protocols. The client's tests read all its pages from a mirror.
 
 use super::*;
 use tamga_test_election::protocols::ProtocolsPlan;

@@ -11,10 +11,10 @@ use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::{Draft, iso_date};
 use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
+use tamga_labels::zone::Zone;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_platform::calendar::BishkekTime;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
 use tamga_words::{Language, say};
@@ -195,7 +195,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
     let Some((kind, _, title)) = found else { return page.not_found() };
     let path = format!("/acts/new/{slug}");
     let issuers = Issuer::ALL.map(|issuer| ((issuer as u8).to_string(), issuer_word(issuer, language).to_owned()));
-    let today = BishkekTime::new(page.now_ms).dotted_date();
+    let today = Zone::new(page.definition()).local(page.now_ms).dotted_date();
     let main = html! {
         form method="post" action=(page.url(&path)) enctype="multipart/form-data" {
             (form.render_errors(language))

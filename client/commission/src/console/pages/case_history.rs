@@ -97,7 +97,7 @@ pub(super) fn render(page: &Page, case: &RecordId, path: &str, form: &FormData) 
         }
         ol id="history" { @for step in &steps {
             li data-step=(step.body.state) {
-                h3 { (names::time(page.definition(), step.time_ms)) ": " (case_state_word(step.body.state, language)) }
+                h3 { (page.time(step.time_ms)) ": " (case_state_word(step.body.state, language)) }
                 p.hint {
                     (key_forms::describe_key(page, &step.author)) " · " (language.say("Entry")) " " (step.leaf)
                 }

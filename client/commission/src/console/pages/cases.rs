@@ -69,7 +69,7 @@ fn render_deadline(page: &Page, case: &RecordedCase) -> Markup {
     let language = page.language;
     html! {
         @if case.deadline_ms == 0 || !case.is_open() { "—" } @else {
-            (names::time(page.definition(), case.deadline_ms)) " "
+            (page.time(case.deadline_ms)) " "
             @match case.deadline_ms.checked_sub(page.now_ms).map(|left_ms| left_ms / 3_600_000) {
                 None => { span.waits { (language.say("overdue")) } }
                 Some(hours) => { span.waits[hours < 24] { (say!(language, "({hours} h left)", hours)) } }

@@ -207,7 +207,7 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
         ActEffect::Lot { order: positions } | ActEffect::Elect { positions } => {
             positions.iter().map(name).collect::<Vec<_>>().join(", ")
         }
-        ActEffect::Extend { until_ms } => names::time(page.definition(), *until_ms),
+        ActEffect::Extend { until_ms } => page.time(*until_ms),
         ActEffect::Succeed { vacated, successor } => format!("{} → {}", name(vacated), name(successor)),
         ActEffect::RaiseCapacity { constituency, ballots } => {
             format!("{ballots} ({})", names::place(definition, Scope::Constituency(*constituency), language))
@@ -236,7 +236,7 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             @if scope != Scope::Election {
                 dt { (language.say("Place")) } dd { strong { (names::place(page.definition(), scope, language)) } }
             }
-            @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (names::time(page.definition(), act.effective_ms)) } }
+            @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (page.time(act.effective_ms)) } }
             dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
         }
         @if is_late_recount(page, act) { p.notice.bad id="late-recount" { (late_recount_warning(language)) } }
@@ -318,7 +318,7 @@ fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
             } }
             dt { (language.say("Place")) } dd { (names::place(page.definition(), scope, language)) }
             dt { (language.say("New status")) } dd { strong { (case_state_word(case.state, language)) } }
-            @if case.deadline_ms != 0 { dt { (language.say("Decide by")) } dd { (names::time(page.definition(), case.deadline_ms)) } }
+            @if case.deadline_ms != 0 { dt { (language.say("Decide by")) } dd { (page.time(case.deadline_ms)) } }
             @if let Some(id) = case.target.0 { dt { (language.say("Record")) } dd { code { (id) } } }
             @if let Some(id) = case.act.0 {
                 dt { (language.say("Act")) }

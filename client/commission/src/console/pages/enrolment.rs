@@ -313,7 +313,7 @@ fn render_request(page: &Page, request: &PendingRequest) -> Markup {
         div data-request=(request.station) {
             h3 { (names::place(page.definition(), place, language)) }
             p.hint {
-                (names::time(page.definition(), request.received_ms)) " · " (language.say("computer")) " " code {
+                (page.time(request.received_ms)) " · " (language.say("computer")) " " code {
                     (request.machine_fingerprint())
                 }
                 @if request.desk() > 1 { " · " (say!(language, "desk {desk}", desk = request.desk())) }

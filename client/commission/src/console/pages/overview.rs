@@ -192,8 +192,8 @@ fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total
             @if has_roll {
                 p.hint {
                     (language.say(
-                        "Voters are counted where they voted. A district has no percentage if visitors take it beyond its \
-                         roll."
+                        "Voters are counted where they voted. A district has no percentage if visitors take it beyond \
+                         its roll."
                     ))
                 }
             }

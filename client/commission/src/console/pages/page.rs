@@ -55,6 +55,11 @@ impl Page {
         self.view.state.definition()
     }
 
+    /// Formats an instant in the election's zone.
+    pub(super) fn time(&self, time_ms: u64) -> String {
+        names::time(self.definition(), time_ms)
+    }
+
     pub(super) fn url(&self, path: &str) -> String {
         url(self.language, path)
     }

@@ -38,7 +38,7 @@ fn render_sheet(page: &Page, path: &str, title: &str, source: &str, content: &Ma
             div.signatures { @for role in [language.say("Chair"), language.say("Secretary")] { p { (role) } } }
             p.hint id="source" {
                 (source) " "
-                (say!(language, "This page shows the ledger as of {time}.", time = names::time(page.definition(), page.view.checked_ms)))
+                (say!(language, "This page shows the ledger as of {time}.", time = page.time(page.view.checked_ms)))
                 br; (language.say("Genesis digest")) ": " code { (grouped(&page.console.plan.election.to_string())) }
             }
         }

@@ -195,7 +195,7 @@ fn render_list(page: &Page, form: &FormData) -> Response {
                                 (describe::title(page, item.set.drafts()))
                             }
                         }
-                        td { (names::time(page.definition(), item.created_ms)) }
+                        td { (page.time(item.created_ms)) }
                         td { (progress.describe(page, item)) }
                     }
                 } }

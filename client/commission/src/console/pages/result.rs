@@ -147,7 +147,8 @@ fn render_result(page: &Page, result: &CertainResult) -> Markup {
         table.wide.bars {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
-                th colspan="2" { (BallotKind::new(definition, constituency.number).column(language)) } th.n { (language.say("Votes")) } th.n { "%" }
+                th colspan="2" { (BallotKind::new(definition, constituency.number).column(language)) }
+                th.n { (language.say("Votes")) } th.n { "%" }
             } }
             tbody { @for (index, votes) in rows { tr {
                 th scope="row" { (names::ballot_row(definition, result.constituency, index, language)) }
@@ -191,7 +192,8 @@ fn render_comparison(page: &Page, now: &CertainResult, after: &CertainResult) ->
         table.wide {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
-                th { (BallotKind::new(definition, constituency.number).column(language)) } th.n { (language.say("Now")) }
+                th { (BallotKind::new(definition, constituency.number).column(language)) }
+                th.n { (language.say("Now")) }
                 th.n { (language.say("After the act")) }
             } }
             tbody { @let rows = now.counts.iter().zip(&after.counts).enumerate();

@@ -1,4 +1,4 @@
-//! What `tamga results` and `tamga unit` print for a ledger of protocols, in place of identified voters.
+//! Formats the turnout and the stations of a ledger of protocols for `tamga results` and `tamga unit`.
 
 use tamga_client::verify::ResultsView;
 use tamga_labels::publication::{self, StationTurnout};
