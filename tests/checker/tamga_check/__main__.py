@@ -1,5 +1,5 @@
 """python -m tamga_check vectors FOLDER | ledger FILE | shapes CDDL FOLDER | audit FOLDER DIGEST | court FILE DIGEST | evidence FILE DIGEST [FOLDER]
-| findings FOLDER | paper-audit FOLDER DIGEST | simulated FILE
+| findings FOLDER | results FOLDER DIGEST | paper-audit FOLDER DIGEST | simulated FILE
 
 DIGEST is the pinned one of the genesis record; FOLDER a copy of the ledger, for evidence that refers to one; for findings a folder of
 copies with planted errors (docs/AUDITORS.md)."""
@@ -27,8 +27,8 @@ def main(arguments):
             return told(run_all(cddl, folder))
         case ["audit", folder, digest]:
             return audited(folder, bytes.fromhex(digest))
-        case ["paper-audit", folder, digest]:
-            return print_paper_audit(folder, digest)
+        case ["results" | "paper-audit" as what, folder, digest]:
+            return print_audited(what, folder, digest)
         case ["simulated", file]:
             from .simulated import check_file
 
@@ -88,19 +88,29 @@ def audited(folder, digest):
         f"{report.entries} entries, cosigned by {', '.join(report.organisations)}; "
         f"{report.withheld} verdicts taken over, {report.stubs} stubs; {len(report.findings)} findings"
     )
-    return 1 if report.findings else 0
+    return choose_exit_code(report.findings)
 
 
-def print_paper_audit(folder: str, digest: str) -> int:
-    """Audits a copy, and prints the status of its paper audit as JSON."""
-    from .api import Election, VerificationError
+def choose_exit_code(findings) -> int:
+    """Returns 2 if the only findings are outcomes that this program is too old to check."""
+    return min((2 if number == 108 else 1 for number, _, _ in findings), default=0)
+
+
+def print_audited(what: str, folder: str, digest: str) -> int:
+    """Audits a copy, and prints its results or the status of its paper audit as JSON."""
+    from .api import AuditError, Election, VerificationError
 
     try:
-        status = Election(digest).audit(folder).paper_audit()
+        ledger = Election(digest).audit(folder)
     except (VerificationError, OSError, ValueError) as error:
         print(f"FOUND {error}")
-        return 1
-    print(json.dumps(status, indent=2))
+        return choose_exit_code(error.findings) if isinstance(error, AuditError) else 1
+    if what == "results":
+        tables = {"constituencies": ledger.constituencies(), "results": ledger.results(), "stations": ledger.stations()}
+        output = {"revision": ledger.revision, "unconfirmed_outcomes": ledger.unconfirmed_outcomes, **tables}
+    else:
+        output = ledger.paper_audit()
+    print(json.dumps(output, indent=2))
     return 0
 
 

@@ -5,10 +5,11 @@ from pathlib import Path
 from . import Fault, archive
 from .crypto import b3
 from .history import Trust
+from .judges import new_judge, stub_is_possible
 from .note import Checkpoint
 from .record import Entry, admit_parts
 from .rules import unseen
-from .rules4 import new_judge, stub_is_possible
+from .statements import Auditor
 from .times import Times
 from .trees import BOTH, root_of
 
@@ -184,13 +185,14 @@ def audit(folder, pinned):
             if state.time < before and times.is_backdated(leaf, state.time):
                 report.find(106, leaf, "the entry is dated well before a checkpoint that was cosigned without it")
         state.push(data)
-        if earlier.get(leaf + 1, {state.roots}) != {state.roots}:
+        if leaf + 1 in earlier and earlier[leaf + 1] != {state.roots}:
             report.find(202, leaf, "the entries are not those of a published checkpoint: roots differ")
         else:
             times.reach(leaf + 1, state.time)
     if 2 in state.seals and 4 not in state.seals and report.bodies and report.without_body:
         report.find(209, report.without_body[0], "the copy has confidential bodies, but not this one")
     if not false:
+        report.findings += state.list_findings() if isinstance(state, Auditor) else []
         known, in_force = [leaf for leaf, _ in trust.policies[1:]], [leaf for leaf, _ in state.epochs]
         if known != in_force:
             first = min(set(known) ^ set(in_force))

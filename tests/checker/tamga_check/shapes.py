@@ -134,10 +134,19 @@ def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
         known[13, 2] = fixed(NUM, text, many(NUM))
         known[31, 2] = fixed(known[31, 1], fixed(U32, U32, U32))
         known[34, 2] = fixed(known[34, 1], many(U32))
+    if rules >= 6:
+        claim = fixed(U32, B32, MAYBE32)
+        known[16, 2] = fixed(known[16, 1], claim)
+        known[21, 3] = fixed(known[21, 1], claim)
+        known[31, 3] = fixed(known[31, 2], claim)
+        known[36, 1] = fixed(U8, NUM, many(NUM), U32)
+        known[37, 1] = fixed(B32, B32)
+        known[38, 1] = known[13, 2]
+        known[39, 1] = fixed(B32, text)
     return known
 
 
-FORMS = {rules: forms(rules) for rules in (1, 2, 3, 4, 5)}
+FORMS = {rules: forms(rules) for rules in (1, 2, 3, 4, 5, 6)}
 CONFIDENTIAL = {8: fixed(B32, B32, U32, U8, many(ATTESTATION))}
 PARTS = {
     1: many(fixed(U32, TITLE, U32, many(fixed(U32, text, text, U8)))),
@@ -162,6 +171,14 @@ PARTS_4 = {
     9: fixed(B32, NUM, B32, NUM, NUM, many(fixed(B32, U8, SCOPE, many(U16))), many(B16)),
 }
 PARTS_5 = {**PARTS_4, 10: many(fixed(U32, U32, U32, U32)), 11: fixed(U32, U32, MAYBE32)}
+PARTS_6 = {
+    **PARTS_5,
+    12: fixed(only(0, 1), many(text), many(text), many(U32)),
+    13: many(fixed(U32, text, text, U32)),
+    14: many(fixed(U32, many(U32))),
+    15: fixed(U16, only(0, 1), only(0, 1), many(fixed(TITLE, text))),
+    16: many(fixed(U32, text, many(fixed(text, text)))),
+}
 RECEIPT = fixed(NUM, NUM, B, many(B32), many(B32), text)
 HISTORY = fixed(NUM, many(B))
 BUNDLE = either(fixed(only(1), B, B), fixed(only(2), B, B, B))

@@ -44,7 +44,7 @@ def run_all(cddl, folder):
         run.same(f"{what}: signed", fits("signed", cbor.encode([record, signatures])), True)
         run.same(f"{what}: record", fits("record", record), True)
         header = cbor.decode(record)
-        body = f"body-{header[2]}" + ("-2" if header[3] == 2 else "")
+        body = f"body-{header[2]}" + (f"-{header[3]}" if header[3] > 1 else "")
         run.same(f"{what}: body", fits(body, header[11]), True)
         place = ("of-election", "of-constituency", "of-station", "of-unit")[header[4][0]]
         run.same(f"{what}: scope", fits(place, cbor.encode(header[4])), True)
@@ -65,7 +65,8 @@ def run_all(cddl, folder):
         if case["form"] == 1:
             run.same(f"{what}: stub", fits("stub", cbor.decode(hex_(case["entry"]))[6]), True)
         run.same(f"{what}: a body of another arity", fits(body, cbor.encode([])), False)
-    for rule, data in list_shape_samples(run.load("version4.json")) + [PAGE_LIST_SAMPLE]:
+    samples = list_shape_samples(run.load("version4.json")) + list_shape_samples(run.load("protocols.json"))
+    for rule, data in samples + [PAGE_LIST_SAMPLE]:
         run.same(rule, fits(rule, data), True)
         run.same(f"{rule} of another arity", fits(rule, cbor.encode([cbor.decode(data)])), False)
     checkpoints = run.load("checkpoints.json")

@@ -3,6 +3,7 @@
 The file has one JSON object on each line, with `seed`, `rules`, `election`, the `entries` and their confidential
 `bodies` in hexadecimal, and `snapshots`. A snapshot has the `results` and the `paper_audit` at the ledger's `size`.
 In a parallel count it also has `parallel`: each station's `copies`, the official `differences` and the `sample`.
+It may have the outcome `digest`, which also covers the seats of lists and the option that a referendum adopts.
 """
 
 import json
@@ -10,8 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from .audit import Report, one_leaf
+from .counting import Results
 from .paper_audit import compute_status
-from .rules4 import Judge4, doubts, outcomes, parallel, results
+from .rules4 import Judge4, doubts, parallel
+from .statements import Auditor
 
 # The names of the bases in JSON, by their numbers in definition part 6.
 BASES = {1: "valid-ballots", 2: "all-ballots", 3: "protocol-line", 4: "roll"}
@@ -48,7 +51,7 @@ def check_file(path: Path) -> int:
 
 
 def check_ledger(ledger: dict[str, Any]) -> None:
-    state = Judge4()
+    state = Auditor()
     report = Report()
     size = len(ledger["entries"])
     if not size or not all(1 <= snapshot["size"] <= size for snapshot in ledger["snapshots"]):
@@ -67,11 +70,15 @@ def check_ledger(ledger: dict[str, Any]) -> None:
 
 
 def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
+    results = Results(state, state.time)
     computed: dict[str, Any] = {
-        "results": [describe_result(state, number) for number, *_ in state.constituencies],
+        "results": [describe_result(results, number) for number, *_ in state.constituencies],
         "paper_audit": compute_status(state),
     }
     stated = {"results": list(map(simplify_result, snapshot["results"])), "paper_audit": snapshot["paper_audit"]}
+    if "digest" in snapshot:
+        stated["digest"] = snapshot["digest"]
+        computed["digest"] = results.compute_digest().hex()
     if state.is_unofficial:
         stated["parallel"] = snapshot["parallel"]
         computed["parallel"] = {
@@ -83,10 +90,9 @@ def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
         compare(f"size {state.size}: {key}", value, stated[key])
 
 
-def describe_result(state: Judge4, number: int) -> dict[str, Any]:
-    count = results.count_constituency(state, number, state.time)
-    outcome = outcomes.find_outcome(state, number, count, state.time)
-    contest = outcomes.Contest(state, number, count, state.time)
+def describe_result(results: Results, number: int) -> dict[str, Any]:
+    contest, outcome = results.find(number)
+    count = contest.count
     return {
         "constituency": number,
         "counts": count.votes,
@@ -95,7 +101,7 @@ def describe_result(state: Judge4, number: int) -> dict[str, Any]:
         "elected": outcome.elected,
         "advancing": outcome.advancing,
         "base": {"kind": BASES[contest.base_kind], "value": contest.find_displayed_base()},
-        "doubts": doubts.has_doubts(state, number, outcome, state.time),
+        "doubts": doubts.has_doubts(results.state, number, outcome, results.time),
     }
 
 

@@ -8,9 +8,10 @@ from .cell_vectors import check_cells
 from .class_s import CELL_PROOF
 from .court import verify_court
 from .evidence import verify_file
+from .judges import new_judge, stub_is_possible
 from .record import Entry, admit, admit_parts
 from .rules import unseen
-from .rules4 import Judge4, new_judge, results, stub_is_possible
+from .rules4 import Judge4
 from .vectors4 import check_results
 
 hex_ = bytes.fromhex
@@ -145,8 +146,7 @@ def ledger(run, vectors):
     from .rules.tally import tally
 
     if isinstance(state, Judge4):
-        check_results(run, state, vectors)
-        rows = [row[:3] for row in results.list_rows(state, state.time)]
+        rows = check_results(run, state, vectors)
     else:
         rows = tally(state, state.time)
     found = cbor.encode(rows)
@@ -177,6 +177,7 @@ def ledgers(run: Run) -> list[dict]:
     """Every ledger of the vectors: of each version of the rules."""
     names = ("ledger.json", "second.json", "version2.json", "version3.json", "version4.json", "majority.json")
     names += ("version5.json", "version5-day.json", "parallel.json")
+    names += ("version6.json", "version6-parallel.json", "protocols.json")
     return [run.load(name) for name in names] + run.load("definitions.json")["ledgers"]
 
 

@@ -9,12 +9,14 @@ from typing import Any, Literal
 
 from .. import Fault, shapes
 from ..audit import Ends, audit
+from ..counting import REVISION
 from ..history import Trust, prove, read_receipt
 from ..paper_audit import compute_status
 from ..record import Entry, shaped
 from ..rules import Judge
 from ..rules.sealing import RESULTS
 from ..rules4.state import State
+from ..statements import Auditor
 from . import places, rows
 from .errors import AuditError, Finding, ReceiptError, WrongElectionError
 
@@ -61,6 +63,22 @@ class AuditedLedger:
     def is_unofficial(self) -> bool:
         """Whether this is a parallel count. Its protocols are observers' copies, and "elected" only means "leads"."""
         return isinstance(self._state, State) and self._state.is_unofficial
+
+    @property
+    def is_protocols_only(self) -> bool:
+        """Whether this is a ledger of protocols. It proves what the commission published, and not who voted."""
+        return isinstance(self._state, State) and self._state.is_protocols_only
+
+    @property
+    def revision(self) -> int:
+        """The revision of the method that computed the results."""
+        return REVISION if self.rules_version >= 6 else 1
+
+    @property
+    def unconfirmed_outcomes(self) -> tuple[int, ...]:
+        """The entry numbers of acts that the calculation does not confirm, but that accuse nobody."""
+        statements = self._state.list_statements() if isinstance(self._state, Auditor) else []
+        return tuple(statement.leaf for statement in statements if statement.status == "unconfirmed")
 
     def results(self) -> list[rows.ResultRow]:
         """Returns a row for each candidate, for "against all" and for invalid ballots, in each constituency."""

@@ -5,9 +5,11 @@ from typing import TypedDict
 
 from ..hidden.context import UnitId
 from ..rules import Judge, legal
-from ..rules4 import Judge4, choices, results
+from ..rules.coverage import HAND
+from ..rules4 import Judge4, choices, publication, results
+from ..rules4.bounds import new_tally
 from ..rules4.state import Protocol, Territory
-from .rows import find_counted_protocols
+from .rows import find_counted_protocols, get_label, is_on_ballot
 
 
 class TurnoutRow(TypedDict):
@@ -30,6 +32,8 @@ class StationRow(TypedDict):
     roll: int
     local: int
     remote: int
+    district: str
+    code: str
 
 
 class TerritoryRow(TypedDict):
@@ -70,6 +74,9 @@ class LineRow(TypedDict):
 
 def list_turnout(state: Judge) -> list[TurnoutRow]:
     roll = sum(_count_roll(state, station) for station in state.stations)
+    if isinstance(state, Judge4) and _uses_stated_voters(state):
+        remote = sum(total.ballots for (basis, _), total in state.signed_totals.items() if basis == HAND)
+        return [TurnoutRow(hour="final", local=_count_stated_voters(state).total(), remote=remote, roll=roll)]
     rows = []
     local = remote = 0
     for passed, (label, at_ms) in enumerate([*state.genesis[10], ("final", 0)]):
@@ -82,6 +89,7 @@ def list_turnout(state: Judge) -> list[TurnoutRow]:
 
 def list_stations(state: Judge) -> list[StationRow]:
     territories = {station: territory for territory in _get_territories(state) for station in territory.stations}
+    stated = _count_stated_voters(state)
     rows = []
     for number, _, _, title, _, _, unit_numbers in sorted(state.stations.values()):
         territory = territories.get(number)
@@ -93,8 +101,10 @@ def list_stations(state: Judge) -> list[StationRow]:
             territory=territory.number if territory else None,
             region=territory.parent or territory.number if territory else None,
             roll=_count_roll(state, number),
-            local=sum(unit.local for unit in units),
+            local=sum(unit.local for unit in units) + stated[number],
             remote=sum(unit.remote for unit in units),
+            district=get_label(state, number).district,
+            code=get_label(state, number).code,
         )
         rows.append(row)
     return rows
@@ -116,9 +126,9 @@ def list_territories(state: Judge) -> list[TerritoryRow]:
             title_ru=title_ru,
             title_en=title_en,
             stations=len(stations),
-            roll=sum(map(state.count_roll, stations)),
+            roll=sum(_count_roll(state, station) for station in stations),
             voters=sum(voters[station] for station in stations),
-            hidden_ballots=sum(_count_hidden(one) for (station, _), one in protocols.items() if station in stations),
+            hidden_ballots=sum(_count_hidden(one) for _, one in _select_protocols(state, protocols, stations)),
         )
         rows.append(row)
     return rows
@@ -132,13 +142,14 @@ def list_territory_results(state: Judge) -> list[TerritoryResultRow]:
     for territory in _get_territories(state):
         stations = state.list_stations(territory.number)
         totals = {home: [0] * state.count_positions(home) for home in sorted(set(map(state.home, stations))) if home}
-        for (station, _), protocol in protocols.items():
-            if station in stations and protocol["counts"]:
+        for station, protocol in _select_protocols(state, protocols, stations):
+            if protocol["counts"]:
                 results.add_counts(totals[state.home(station)], protocol["counts"])
         rows += [
             TerritoryResultRow(territory=territory.number, constituency=home, position=position, votes=votes)
             for home, total in totals.items()
             for position, votes in enumerate(total, 1)
+            if votes or is_on_ballot(state, home, position)
         ]
     return rows
 
@@ -169,7 +180,26 @@ def _get_territories(state: Judge) -> list[Territory]:
     return list(state.definition.territories.values()) if isinstance(state, Judge4) else []
 
 
+def _select_protocols(state: Judge, counted: dict[UnitId, Protocol], stations: set[int]) -> list[tuple[int, Protocol]]:
+    units = ((station, unit) for station in stations for unit in state.stations[station][6])
+    return [(unit[0], counted[unit]) for unit in units if unit in counted]
+
+
+def _uses_stated_voters(state: Judge4) -> bool:
+    """Whether turnout comes from the protocols, because the ledger identifies no voters."""
+    return state.rules >= 6 and not state.has_roll
+
+
+def _count_stated_voters(state: Judge) -> Counter[int]:
+    if not isinstance(state, Judge4) or not _uses_stated_voters(state):
+        return Counter()
+    protocols = find_counted_protocols(state).items()
+    return Counter({unit[0]: publication.count_voters(state, unit, protocol) for unit, protocol in protocols})
+
+
 def _count_roll(state: Judge, station: int) -> int:
+    if isinstance(state, Judge4):
+        return results.count_electorate(state, station)
     return int(state.rolls[station]["total"]) if station in state.rolls else 0
 
 
@@ -184,8 +214,8 @@ def _count_voters(state: Judge4, protocols: dict[UnitId, Protocol]) -> Counter[i
     if base == choices.IDENTIFIED:
         for (station, _), unit in state.units.items():
             voters[station] += unit.identified
-        return voters
-    tallies = {number: results.Tally(state, number, state.time) for number, *_ in state.constituencies}
+        return voters + _count_stated_voters(state)
+    tallies = {number: new_tally(state, number, state.time) for number, *_ in state.constituencies}
     for unit_id, protocol in protocols.items():
         home = state.home(unit_id[0])
         if base == choices.LINE:
@@ -201,7 +231,9 @@ def _count_voters(state: Judge4, protocols: dict[UnitId, Protocol]) -> Counter[i
 
 def _read_line(tally: results.Tally, unit: UnitId, code: str) -> int:
     """Returns a line's value. If a majority depends on it, the lowest value that the ledger can corroborate is used."""
-    if results.get_base(tally.state) != (choices.LINE, code):
+    if unit not in tally.protocols:
+        return 0
+    if results.get_base(tally.state, tally.constituency) != (choices.LINE, code):
         return tally.find_line(unit, code)
     count = results.Count([])
     tally.add_line(count, unit)

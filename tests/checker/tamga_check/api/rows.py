@@ -1,14 +1,16 @@
 """Turns an audited ledger's state into flat dicts, which `pandas.DataFrame` and `csv.DictWriter` accept."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypedDict
 
+from ..counting import Results
 from ..hidden.context import UnitId
 from ..rules import Judge, legal
 from ..rules.coverage import HAND, MACHINE
 from ..rules.tally import counts_of
-from ..rules4 import Judge4, doubts, outcomes, results
-from ..rules4.state import Protocol
+from ..rules4 import Judge4, doubts, results
+from ..rules4.bounds import new_tally
+from ..rules4.state import Protocol, StationLabel
 
 Choice = Literal["candidate", "against-all", "invalid"]
 
@@ -25,6 +27,9 @@ class ResultRow(TypedDict):
     machine_votes: int
     elected: bool
     advancing: bool | None
+    ballot_number: int | None
+    seats: int | None
+    adopted: bool
 
 
 class ConstituencyRow(TypedDict):
@@ -40,6 +45,7 @@ class ConstituencyRow(TypedDict):
     missing: int | None
     excess: int | None
     has_doubts: bool | None
+    counting_rule: str | None
 
 
 class UnitRow(TypedDict):
@@ -52,6 +58,9 @@ class UnitRow(TypedDict):
     votes: int
     protocol_entry: int
     machine_votes: int | None
+    district: str
+    code: str
+    ballot_number: int | None
 
 
 @dataclass
@@ -64,12 +73,14 @@ class _Result:
     missing: int | None = None
     excess: int | None = None
     has_doubts: bool | None = None
+    seats: list[int] = field(default_factory=list)
+    adopted: list[int] = field(default_factory=list)
+    counting_rule: str | None = None
 
 
 def list_results(state: Judge) -> list[ResultRow]:
     rows: list[ResultRow] = []
-    for number, _, _, candidates in state.constituencies:
-        result = _compute_result(state, number)
+    for (number, _, _, candidates), result in zip(state.constituencies, _compute_results(state), strict=True):
         choices: list[tuple[Choice, str | None, str | None]] = [("candidate", ky, ru) for _, ky, ru, _ in candidates]
         choices += [("against-all", None, None), ("invalid", None, None)]
         for position, (choice, name_ky, name_ru) in enumerate(choices, 1):
@@ -83,15 +94,19 @@ def list_results(state: Judge) -> list[ResultRow]:
                 machine_votes=result.machine_votes[position - 1],
                 elected=position in result.elected,
                 advancing=None if result.advancing is None else position in result.advancing,
+                ballot_number=get_ballot_number(state, number, position),
+                seats=result.seats[position - 1] if position <= len(result.seats) else None,
+                adopted=position in result.adopted,
             )
-            rows.append(row)
+            if row["votes"] or is_on_ballot(state, number, position):
+                rows.append(row)
     return rows
 
 
 def list_constituencies(state: Judge) -> list[ConstituencyRow]:
     rows = []
-    for number, (title_ky, title_ru, title_en), seats, _ in state.constituencies:
-        result = _compute_result(state, number)
+    for constituency, result in zip(state.constituencies, _compute_results(state), strict=True):
+        number, (title_ky, title_ru, title_en), seats, _ = constituency
         row = ConstituencyRow(
             constituency=number,
             title_ky=title_ky,
@@ -103,6 +118,7 @@ def list_constituencies(state: Judge) -> list[ConstituencyRow]:
             missing=result.missing,
             excess=result.excess,
             has_doubts=result.has_doubts,
+            counting_rule=result.counting_rule,
         )
         rows.append(row)
     return rows
@@ -117,17 +133,45 @@ def list_unit_results(state: Judge) -> list[UnitRow]:
             position=position,
             votes=votes,
             protocol_entry=protocol["leaf"],
-            machine_votes=opened[position - 1] if (opened := state.units[station, unit].opened) else None,
+            machine_votes=opened[position - 1] if (opened := _get_machine_counts(state, (station, unit))) else None,
+            district=get_label(state, station).district,
+            code=get_label(state, station).code,
+            ballot_number=get_ballot_number(state, state.home(station), position),
         )
         for (station, unit), protocol in find_counted_protocols(state).items()
         for position, votes in enumerate(protocol["counts"], 1)
+        if votes or is_on_ballot(state, state.home(station), position)
     ]
+
+
+def get_label(state: Judge, station: int) -> StationLabel:
+    return state.get_label(station) if isinstance(state, Judge4) else StationLabel("", str(station), 0)
+
+
+def get_ballot_number(state: Judge, constituency: int, position: int) -> int | None:
+    """Returns the number printed beside a candidate, or None for "against all" and invalid ballots."""
+    if position > len(state.constituency(constituency)[3]):
+        return None
+    printed = state.definition.ballot_numbers.get(constituency) if isinstance(state, Judge4) else None
+    return printed[position - 1] if printed else position
+
+
+def is_on_ballot(state: Judge, constituency: int, position: int) -> bool:
+    """Whether a position gets a row. From rules version 6 on, "against all" has none unless it is offered."""
+    if not isinstance(state, Judge4) or state.rules < 6:
+        return True
+    return state.offers_against_all or position != state.count_positions(constituency) - 1
+
+
+def _get_machine_counts(state: Judge, unit: UnitId) -> list[int] | None:
+    return results.get_machine_counts(state, unit) if isinstance(state, Judge4) else state.units[unit].opened
 
 
 def find_counted_protocols(state: Judge) -> dict[UnitId, Protocol]:
     """Returns the hand protocols that are part of the results, sorted by unit."""
     if isinstance(state, Judge4):
-        protocols = results.list_usable_protocols(state, state.time)
+        tallies = (new_tally(state, number, state.time) for number, *_ in state.constituencies)
+        protocols = {unit_id: one for tally in tallies for unit_id, one in tally.list_counted().items()}
     else:
         in_force = {unit_id: unit.protocols.get(HAND) for unit_id, unit in state.units.items()}
         protocols = {unit_id: hand for unit_id, hand in in_force.items() if hand and not hand["blocked"]}
@@ -135,11 +179,18 @@ def find_counted_protocols(state: Judge) -> dict[UnitId, Protocol]:
     return {unit_id: protocols[unit_id] for unit_id in sorted(protocols) if unit_id not in annulled}
 
 
-def _compute_result(state: Judge, number: int) -> _Result:
+def _compute_results(state: Judge) -> list[_Result]:
     if not isinstance(state, Judge4):
-        return _compute_result_before_version_4(state, number)
-    count = results.count_constituency(state, number, state.time)
-    outcome = outcomes.find_outcome(state, number, count, state.time)
+        return [_compute_result_before_version_4(state, number) for number, *_ in state.constituencies]
+    computed = Results(state, state.time)
+    return [_compute_result(computed, number) for number, *_ in state.constituencies]
+
+
+def _compute_result(computed: Results, number: int) -> _Result:
+    state = computed.state
+    contest, outcome = computed.find(number)
+    count = contest.count
+    rule = state.get_counting_rule(number)
     return _Result(
         votes=count.votes,
         machine_votes=results.count_machine_votes(state, number, state.time),
@@ -149,6 +200,9 @@ def _compute_result(state: Judge, number: int) -> _Result:
         missing=count.missing,
         excess=count.excess,
         has_doubts=doubts.has_doubts(state, number, outcome, state.time),
+        seats=outcome.seats,
+        adopted=outcome.adopted,
+        counting_rule=rule.name if rule else None,
     )
 
 

@@ -92,7 +92,7 @@ def check_opens(counts, blinding, papers, commitment):
 
 def check_contents(state, record, time):
     """Checks a protocol's own fields. Returns its form, and whether it is a machine or a hand protocol."""
-    code, version, stated, lines, counts, cells, seals, present, dissenting, explanation, scan, _ = record.body
+    code, version, stated, lines, counts, _, seals, present, dissenting, explanation, scan, _ = record.body
     basis = MACHINE if stated == MACHINE else HAND
     need((stated != TRANSCRIBED or scan) and explanation <= 7, 107)
     form = state.forms.get((code, version))
@@ -102,9 +102,14 @@ def check_contents(state, record, time):
     need(max(len(seals), len(present), len(dissenting)) <= 64, 107)
     home = state.home(record.scope[1])
     check_shown(state, form, lines, counts, home)
-    due = [one[0] for one in state.constituencies if not (counts and one[0] == home)] if basis == HAND else []
-    need([cell[0] for cell in cells] == due, 160)
     return form, basis
+
+
+def check_cells(state, record):
+    _, _, basis, _, counts, cells, *_ = record.body
+    home = state.home(record.scope[1])
+    due = [one[0] for one in state.constituencies if not (counts and one[0] == home)] if basis != MACHINE else []
+    need([cell[0] for cell in cells] == due, 160)
 
 
 def protocol(state, record, time):
@@ -113,6 +118,7 @@ def protocol(state, record, time):
     if stated != TRANSCRIBED or record.signers != [state.commission()]:
         state.member_quorum(record)
     form, basis = check_contents(state, record, time)
+    check_cells(state, record)
     unit = state.there(record.scope)
     before = unit.protocols.get(basis) if unit else None
     need(record.supersedes == (before["id"] if before else b""), 109)

@@ -36,7 +36,8 @@ def part(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]
     need(kind != 5 or state.rules >= 2, 107)
     check = {1: constituencies, 2: stations, 3: forms, 4: lambda state, _: state.seat_rule is None, 5: majority}[kind]
     need(check(state, value), 107)
-    if state.parts + 1 == len(state.genesis[5]):
+    # From version 4 on, `rules4.definition` runs the checks at the end.
+    if state.rules < 4 and state.parts + 1 == len(state.genesis[5]):
         need(kind == 4 or state.seat_rule is not None, 107)
         need(not (kind == 5 or state.majority) or all(one[2] == 1 for one in after(state, kind, value)), 107)
 
@@ -45,6 +46,7 @@ def part(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]
             state.constituencies += value
         elif kind == 2:
             state.stations.update({one[0]: one for one in value})
+            state.scheduled_close = max([state.scheduled_close, *(one[5] for one in value)])
         elif kind == 3:
             state.forms.update({(one[0], one[1]): one for one in value})
         elif kind == 4:
@@ -72,7 +74,7 @@ def constituencies(state: Judge, value: list[Any]) -> bool:
         positions = [one[0] for one in candidates]
         if number != due or not 1 <= len(candidates) <= 62 or positions != list(range(1, len(candidates) + 1)):
             return False
-        if any(one[3] > 1 for one in candidates) or not 1 <= seats <= len(candidates):
+        if any(one[3] > 1 for one in candidates) or (state.rules < 6 and not 1 <= seats <= len(candidates)):
             return False
     return True
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from .legal import extended_until
+from .legal import EXTEND, extended_until, of_units
 
 if TYPE_CHECKING:
     from .state import Judge
@@ -40,4 +40,5 @@ def closes_early(state: Judge, scope: list[int], time: int) -> bool:
 
 def last_hour(state: Judge, time: int) -> int:
     """The latest closing hour in force of any unit of the definition."""
-    return max(closing_hour(state, [3, station, unit], time) for station, one in state.stations.items() for unit in one[6])
+    extensions: list[int] = [act["body"][4][1][0] for _, act in of_units(state, EXTEND, time)]
+    return max([int(state.scheduled_close), *extensions])

@@ -123,15 +123,18 @@ def of_constituency(state, action, number, time):
 
 def elect_by(counts, candidates, free, same_sex_max, lots):
     """The elected in no order, or None; those who tie, or None."""
+    return elect_within(counts, candidates, free, [same_sex_max or len(candidates)] * 2, lots)
+
+
+def elect_within(counts, candidates, free, limits, lots):
+    """Like `elect_by`, with the most seats for men and for women in `limits`."""
     elected, by_sex = [], [0, 0]
     for votes in sorted({votes for votes in counts if votes > 0}, reverse=True):
         if len(elected) == free:
             break
-        may = lambda sex: same_sex_max == 0 or by_sex[sex] < same_sex_max  # noqa: E731
+        may = lambda sex: by_sex[sex] < limits[sex]  # noqa: E731
         group = [one for one, count in zip(candidates, counts) if count == votes and may(one[3])]
-        each_sex = all(
-            same_sex_max == 0 or by_sex[sex] + sum(one[3] == sex for one in group) <= same_sex_max for sex in (0, 1)
-        )
+        each_sex = all(by_sex[sex] + sum(one[3] == sex for one in group) <= limits[sex] for sex in (0, 1))
         if len(elected) + len(group) > free or not each_sex:
             names = [one[0] for one in group]
             lot = next((lot for lot in reversed(lots) if set(names) <= set(lot)), None)

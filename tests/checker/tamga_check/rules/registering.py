@@ -44,6 +44,8 @@ def election(state, record, _time):
         for place, (name, _, key, standby, nodes) in enumerate(body[6]):
             kinds = may(state.rules, 1) if place == 0 else {4, 13, 16, 17, 20} | ({24} if state.rules >= 2 else set())
             kinds |= ORGANISATION_KINDS_4 if state.rules >= 4 else set()
+            if state.rules >= 6:
+                kinds |= {36, 37, 38, 39} if place == 0 else {38, 39}
             state.keys[key_id(key)] = Key(key, 1, [0, 0, 0], sorted(kinds))
             state.organisations[name] = (key, standby, 0)
             state.own_keys_ever |= {key, standby}
@@ -74,7 +76,7 @@ def use_node_keys(state, keys):
 def genesis_holds(body, record):
     real, _, prefix, _, rules, parts, organisations, policy = body[:8]
     hours, interval, smallest, quorum = body[10], body[11], body[12], body[14]
-    if rules not in (1, 2, 3, 4, 5) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
+    if rules not in (1, 2, 3, 4, 5, 6) or real > 1 or not is_key_name(prefix) or prefix.startswith("rehearsal.") != (real == 0):
         return False
     times = [at for _, at in hours]
     if len(hours) > 64 or any(a >= b for a, b in zip(times, times[1:])):

@@ -34,6 +34,8 @@ class Judge:
         self.election_id, self.genesis, self.parts = bytes(32), None, 0
         self.constituencies, self.stations, self.forms, self.seat_rule = [], {}, {}, None
         self.majority = False
+        # The latest closing time of any station, without extensions.
+        self.scheduled_close = 0
         self.keys, self.rolls, self.units, self.totals, self.seals = {}, {}, {}, {}, {}
         self.nodes, self.organisations, self.epochs = {}, {}, []
         self.node_keys_ever, self.log_keys_ever, self.tls_ever, self.own_keys_ever = set(), [], set(), set()
@@ -240,13 +242,15 @@ class Judge:
         need(record.not_after == 0 or time <= record.not_after, 104)
         need(not sealing.is_closed(self, record.kind), 105)
         need(record.kind in (2, 3, 4, 20, 22, 24) or self.defined, 108)
-        need(not record.supersedes or record.kind in (12, 15), 109)
+        need(not record.supersedes or record.kind in (12, 15, 36), 109)
         need(self.scope_fits(record.kind, record.scope), 106)
 
     def scope_fits(self, kind, scope):
         level, first, second = scope
-        if kind in (1, 2, 3, 4, 20, 21, 22, 25, 28, 31, 32, 33):
+        if kind in (1, 2, 3, 4, 20, 21, 22, 25, 28, 31, 32, 33, 39):
             return level == 0
+        if kind == 36:
+            return level == 1 and self.constituency(first) is not None
         if kind in (5, 6) or kind == 35 and level == 2:
             return level == 2 and first in self.stations
         if kind in (16, 17, 18, 24) and level in (0, 2):

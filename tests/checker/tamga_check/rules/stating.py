@@ -28,6 +28,13 @@ def statement(state: Judge, record: Record, _time: int) -> tuple[list[tuple[int,
     return [], None
 
 
+def judge_takedown(_state: Judge, record: Record, _time: int) -> tuple[list[tuple[int, int]], None]:
+    need(len(record.signers) == 1, 100)
+    _, reason = record.body
+    need(len(reason.encode()) <= 256 and not CONTROL.search(reason), 107)
+    return [], None
+
+
 def release(state: Judge, _record: Record, version: str, digests: list[bytes]) -> Callable[[int, int], None]:
     need(re.fullmatch("[A-Za-z0-9.+-]{1,64}", version) is not None, 107)
     need(1 <= len(digests) <= 16 and all(a < b for a, b in pairwise(digests)), 107)

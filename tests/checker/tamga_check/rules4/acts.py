@@ -52,6 +52,8 @@ def find_effect_flags(state: State, issuer: int, effect: list[Any], scope: list[
     if action not in (legal.ELECT, legal.LOT, legal.SUCCEED):
         flags: Flags = legal.effect_flags(state, issuer, effect, scope, time)
         return flags
+    if state.rules >= 6:
+        return []
     count = count_constituency(state, scope[1], time)
     if action == legal.SUCCEED:
         return [] if is_certain_successor(state, scope[1], count, content[0], content[1], time) else [(25, 0)]

@@ -131,12 +131,24 @@ def find_above_capacity(state: State, unit_id: UnitId, protocol: Protocol, time:
     return find_first(ballots, lambda constituency, count: count > find_capacity(state, unit_id, constituency, time))
 
 
+def is_above_ceiling(state: State, unit_id: UnitId) -> bool:
+    return VOTING in state.seals and 0 < state.get_ceiling(unit_id[0]) < int(state.get_unit(unit_id).identified)
+
+
+def awaits_confirmation(state: State, unit_id: UnitId, protocol: Protocol, constituency: int, time: int) -> bool:
+    """Whether a hidden cell is too large to be released. Before version 6, its whole protocol is blocked instead."""
+    ballots: int = protocol["cells"][constituency][0]
+    is_too_large = is_above_ceiling(state, unit_id) or ballots > find_capacity(state, unit_id, constituency, time)
+    return ballots > 0 and is_too_large and not is_confirmed(state, unit_id, protocol, time)
+
+
 def get_unblocked_protocol(state: State, unit_id: UnitId, time: int) -> Protocol | None:
     """The unit's hand protocol, unless it is blocked (RULES.md §9c)."""
     protocol = state.get_hand_protocol(unit_id)
     if protocol is None or protocol["breaks_hard_relation"]:
         return None
-    is_above_ceiling = 0 < state.get_limits(unit_id[0]).ceiling < state.get_unit(unit_id).identified
-    is_too_large = VOTING in state.seals and (is_above_ceiling or find_above_capacity(state, unit_id, protocol, time))
+    is_too_large = state.rules < 6 and VOTING in state.seals and (
+        is_above_ceiling(state, unit_id) or find_above_capacity(state, unit_id, protocol, time)
+    )
     needs_confirmation = protocol["imposed"] or is_too_large
     return None if needs_confirmation and not is_confirmed(state, unit_id, protocol, time) else protocol

@@ -9,10 +9,10 @@ from ..record import Record
 from ..rules import defining
 from ..rules.base import Key, need
 from ..rules.deciding import used
-from . import choices, parallel
+from . import choices, parallel, publication_parts
 from .choices import Choices, ascends
 from .keys import grant_fits
-from .state import Decision, ParallelCount, State, StationLimits, Territory
+from .state import Decision, Definition, ParallelCount, State, StationLimits, Territory
 
 TERRITORIES_MAX = 1_024
 SEATS_MAX = 63
@@ -29,6 +29,8 @@ def judge_part(state: State, record: Record, time: int) -> Decision:
         if state.defined:
             register_carried_keys(state, leaf)
             state.defined_time = time
+            for station in sorted(state.stations):
+                state.showing_stations[state.home(station)].append(station)
 
     return [], effect
 
@@ -39,20 +41,20 @@ def copy_definition(state: State) -> State:
     trial.constituencies = list(state.constituencies)
     trial.stations = dict(state.stations)
     trial.forms = dict(state.forms)
-    trial.definition = copy.deepcopy(state.definition)
+    trial.definition = Definition(**{name: copy.copy(value) for name, value in vars(state.definition).items()})
     return trial
 
 
 def add_part(state: State, record: Record, time: int) -> None:
     """Runs the checks on arrival and applies the part. A rejection can leave `state` partly changed."""
-    known = shapes.PARTS_5 if state.rules >= 5 else shapes.PARTS_4
+    known = {4: shapes.PARTS_4, 5: shapes.PARTS_5, 6: shapes.PARTS_6}[state.rules]
     if record.body[0] not in known:
         _, effect = defining.part(state, record, time)
         effect(state.size, time)
         return
     kind, content = defining.read_part(state, record, known)
     adders = [add_choices, add_territories, add_units_without_scanner, add_carried_keys, add_limits, add_parallel]
-    adders[kind - 6](state, content)
+    (adders + publication_parts.ADDERS)[kind - 6](state, content)
     state.parts += 1
 
 
@@ -93,11 +95,10 @@ def add_carried_keys(state: State, content: list[Any]) -> None:
 
 
 def add_limits(state: State, content: list[Any]) -> None:
-    rows = state.definition.station_limits
-    rows += map(StationLimits._make, content)
-    need(ascends(row.station for row in rows), 107)
-    need(all(row.station == 0 or row.station in state.stations for row in rows), 107)
-    need(all(1 <= row.seats <= SEATS_MAX and row.desks >= 1 for row in rows), 107)
+    for row in map(StationLimits._make, content):
+        need(row.station == 0 or row.station in state.stations, 107)
+        need(1 <= row.seats <= SEATS_MAX and row.desks >= 1, 107)
+        publication_parts.append_row(state.definition.station_limits, row.station, row)
 
 
 def add_parallel(state: State, content: list[Any]) -> None:
@@ -107,12 +108,18 @@ def add_parallel(state: State, content: list[Any]) -> None:
 
 def is_complete(state: State) -> bool:
     """The checks at the end, including those of earlier versions."""
-    single_seats = all(constituency[2] == 1 for constituency in state.constituencies)
     revoked = set(state.definition.revoked_keys)
     carried = state.definition.carried_keys
     keys_fit = all(grant_fits(state, *key[1:]) and key_id(key[0]) not in revoked for key in carried)
-    seats_fit = state.seat_rule is not None and (single_seats or not state.majority)
-    return seats_fit and choices_fit(state) and territories_fit(state) and keys_fit and parallel.settings_fit(state)
+    checks = (seats_fit, choices_fit, territories_fit, parallel.settings_fit, publication_parts.is_complete)
+    return keys_fit and all(check(state) for check in checks)
+
+
+def seats_fit(state: State) -> bool:
+    return state.seat_rule is not None and all(
+        state.get_counting_rule(number) or 1 <= seats <= (1 if state.majority else len(candidates))
+        for number, _, seats, candidates in state.constituencies
+    )
 
 
 def choices_fit(state: State) -> bool:

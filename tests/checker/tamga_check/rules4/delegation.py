@@ -9,7 +9,7 @@ from .choices import ascends
 from .state import ELECTION_SCOPE, ORGANISATION, Decision, DelegatedRights, State
 
 AUDIT_COUNT = 34
-DELEGABLE_KINDS = {3, 4, 12, 13, 15, 16, 17, 23, 26, 30, 31, 32, AUDIT_COUNT, 35}
+DELEGABLE_KINDS = {3, 4, 12, 13, 15, 16, 17, 23, 26, 30, 31, 32, AUDIT_COUNT, 35, 36, 37, 38}
 KEYS_MAX = 4096
 UNITS_MAX = 256
 

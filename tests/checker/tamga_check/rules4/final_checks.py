@@ -42,7 +42,7 @@ def get_scanner_counts(state: State, record: Record) -> list[int]:
 def check_scanner_gap(state: State, record: Record, time: int) -> None:
     """Rejects scanner counts that may lack a few ballots, whose votes the hand count would then reveal."""
     counts = get_scanner_counts(state, record)
-    if not counts:
+    if not counts or state.is_protocols_only:
         return
     unit_id = unit_of(record.scope)
     shown = state.home(unit_id[0])

@@ -3,10 +3,12 @@
 from collections.abc import Callable
 
 from ..record import Entry, Record
+from ..rules import stating
 from ..rules.base import need
 from . import (
     acts,
     capacity,
+    claims,
     definition,
     delegation,
     final_checks,
@@ -16,6 +18,7 @@ from . import (
     parallel,
     proofs,
     protocols,
+    publication,
     releases,
     seals,
     stubs,
@@ -51,12 +54,18 @@ RULES: dict[int, Callable[[State, Record, int], Decision]] = {
     33: capacity.judge_admission_table,
     34: paper_records.judge_count,
     35: keys.judge_replacement,
+    36: publication.judge_remote_total,
+    37: publication.judge_scan,
+    38: parallel.judge_official_figures,
+    39: stating.judge_takedown,
 }
 
 
 class Judge4(State):
     def decide(self, record: Record, time: int) -> Decision:
         parallel.check_kind(self, record)
+        publication.check_kind(self, record)
+        record, claim = claims.split_claim(record)
         if record.kind == 20 and record.body[0] == CLOCK_CORRECTION:
             return self._judge_clock_correction(record, time)
         decision: Decision
@@ -64,10 +73,15 @@ class Judge4(State):
             decision = RULES[record.kind](self, record, time)
         else:
             decision = super().decide(record, time)
-        if self.rules >= 5 and (record.kind, record.kind_version) != parallel.OFFICIAL_FIGURES:
+        if self.rules >= 5 and (record.kind, record.kind_version) not in parallel.OFFICIAL_FIGURES.values():
             delegation.check_one_key_each(self, record)
             final_checks.check_reserved_room(self, record)
             final_checks.check_scanner_gap(self, record, time)
+        if self.rules >= 6:
+            claims.check_claim(self, record, claim, time)
+            # No check follows, so the record is accepted.
+            if claims.is_input(self, record):
+                self.last_input = self.size
         return decision
 
     def becomes_stub(self, record: Record, code: int) -> bool:

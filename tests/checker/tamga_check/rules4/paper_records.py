@@ -9,12 +9,12 @@ from ..record import Record
 from ..rules.base import Refused, need
 from ..rules.legal import annulled_units, out_before_seats
 from . import choices
+from .bounds import new_tally
 from .capacity import count_admitted, is_confirmed
 from .choices import ascends
 from .delegation import list_signing_organisations
 from .outcomes import Contest, find_outcome
 from .paper_state import AuditCount, AuditMethod, FrozenCell, FrozenContest, FrozenUnit, PaperAudit
-from .results import Tally, count_constituency
 from .state import Decision, Protocol, State, count_flags, unit_of
 
 DECIDED = ("elected", "second-round", "failed-against-all", "failed-cancelled", "failed-no-majority")
@@ -36,24 +36,35 @@ def judge_plan(state: State, record: Record, time: int) -> Decision:
     now = state.highest_time(time)
     need(roll_ms >= now + state.genesis[11], 292)
     need(len(state.paper_audits) < PLANS_MAX, 221)
-    contests = [freeze_contest(state, number, time) for number in numbers]
-    for contest in contests:
-        need(contest.outcome in DECIDED, 290)
-    for contest in contests:
-        plans = list_plans(state, contest.constituency)
-        same = [(audit, frozen) for audit, frozen in plans if frozen.has_same_outcome(contest)]
-        earlier = [audit for audit, frozen in same if state.rules == 4 or frozen.has_same_runners(contest)]
-        need(not earlier or (earlier[-1].dice is None and earlier[-1].roll_ms > now), 293)
     rolls = {station: voters for station in state.stations if method and (voters := state.count_roll(station))}
-    units = freeze_units(state, numbers, time, rolls)
     annulled = sorted(annulled_units(state, time))
+    audit = PaperAudit(record.id, state.size, risk_limit_ppm, roll_ms, [], {}, annulled, method=method, rolls=rolls)
+    audit.listed = numbers
+    if state.rules >= 6:
+        audit.countable = freeze_protocols(state, numbers)
+    else:
+        audit.contests = [freeze_contest(state, number, time) for number in numbers]
+        need(all(contest.outcome in DECIDED for contest in audit.contests), 290)
+        need(not any(has_had_its_roll(state, contest, time) for contest in audit.contests), 293)
+        audit.countable = audit.units = freeze_units(state, numbers, time, rolls)
+    return [], lambda _leaf, _time: state.paper_audits.append(audit)
 
-    def effect(leaf: int, _time: int) -> None:
-        state.paper_audits.append(
-            PaperAudit(record.id, leaf, risk_limit_ppm, roll_ms, contests, units, annulled, method=method, rolls=rolls)
-        )
 
-    return [], effect
+def has_had_its_roll(state: State, contest: FrozenContest, time: int) -> bool:
+    """Whether the dice of an earlier plan for the same outcome were rolled, or were due to be."""
+    same = [(audit, one) for audit, one in list_plans(state, contest.constituency) if one.has_same_outcome(contest)]
+    earlier = [audit for audit, frozen in same if state.rules == 4 or frozen.has_same_runners(contest)]
+    return bool(earlier) and (earlier[-1].dice is not None or earlier[-1].roll_ms <= state.highest_time(time))
+
+
+def freeze_protocols(state: State, numbers: list[int]) -> dict[UnitId, FrozenUnit]:
+    """Copies every hand protocol in force as it stands, which is all that a verdict of version 6 knows."""
+    frozen = {}
+    for unit in state.units:
+        if protocol := state.get_hand_protocol(unit):
+            frozen[unit] = freeze_unit(state, unit, protocol, numbers, ())
+            frozen[unit].line = dict(protocol["lines"]).get(find_majority_line(state), 0)
+    return frozen
 
 
 def list_plans(state: State, constituency: int) -> list[tuple[PaperAudit, FrozenContest]]:
@@ -63,7 +74,7 @@ def list_plans(state: State, constituency: int) -> list[tuple[PaperAudit, Frozen
 
 def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
     """Copies a constituency's current result, whether or not it is decided."""
-    count = count_constituency(state, number, time)
+    count = new_tally(state, number, time).count()
     outcome = find_outcome(state, number, count, time)
     contest = Contest(state, number, count, time)
     is_line = contest.base_kind == choices.LINE
@@ -87,10 +98,9 @@ def freeze_contest(state: State, number: int, time: int) -> FrozenContest:
 
 def freeze_units(state: State, numbers: list[int], time: int, rolls: Container[int] = ()) -> dict[UnitId, FrozenUnit]:
     """Copies the protocols in force. The halls of the stations in `rolls` keep their own cell even if it is empty."""
-    annulled = annulled_units(state, time)
-    tally = Tally(state, numbers[0], time)
-    protocols = sorted(tally.protocols.items())
-    frozen = {unit: freeze_unit(state, unit, one, numbers, rolls) for unit, one in protocols if unit not in annulled}
+    tally = new_tally(state, numbers[0], time)
+    protocols = sorted(tally.list_counted().items())
+    frozen = {unit: freeze_unit(state, unit, one, numbers, rolls) for unit, one in protocols}
     # A line can be a base only if there is one constituency.
     if (code := find_majority_line(state)) is not None:
         for unit, one in frozen.items():
@@ -153,17 +163,16 @@ def judge_count(state: State, record: Record, _time: int) -> Decision:
     need(INTACT <= condition <= SEALS_BROKEN, 107)
     audit = require_audit(state, plan)
     unit = unit_of(record.scope)
-    need(unit in audit.units, 291)
+    need(unit in audit.countable, 291)
     need((listed is None) == (audit.method is None), 107)
-    planned = [contest.constituency for contest in audit.contests]
-    piles = planned if listed is None else listed
-    need(piles and ascends(piles) and set(piles) <= set(planned), 107)
+    piles = audit.listed if listed is None else listed
+    need(piles and ascends(piles) and set(piles) <= set(audit.listed), 107)
     need(audit.dice is not None, 292)
     for constituency in piles:
         earlier = audit.counts_of(unit, constituency)
         need(len(earlier) < (2 if audit.method else 1), 293)
         need(all(set(count.signers).isdisjoint(record.signers) for count in earlier), 100)
-    frozen = audit.units[unit]
+    frozen = audit.countable[unit]
     if condition == INTACT:
         check_figures(state, frozen, piles, body)
         differing = sum(found != stated for found, stated in zip(counts, frozen.counts, strict=False))
@@ -200,7 +209,7 @@ def has_standing_discrepancy(state: State, audit: PaperAudit, constituency: int)
     return any(
         differs(count, audit.units[unit], constituency) and not is_put_right(state, unit, audit.units[unit], count)
         for unit, count in audit.all_counts()
-        if count.covers(constituency)
+        if count.covers(constituency) and unit in audit.units
     )
 
 

@@ -97,6 +97,9 @@ class PaperAudit:
     method: AuditMethod | None = None
     # The size of each station's roll, unless it is 0. Empty if the plan has no method.
     rolls: dict[int, int] = field(default_factory=dict)
+    # The constituencies and units against which counts are judged. From version 6 on, fewer may be audited.
+    listed: list[int] = field(default_factory=list)
+    countable: dict[UnitId, FrozenUnit] = field(default_factory=dict)
 
     def counts_of(self, unit: UnitId, constituency: int) -> list[AuditCount]:
         """Returns the counts of one pile, oldest first."""

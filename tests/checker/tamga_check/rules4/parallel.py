@@ -15,16 +15,20 @@ from . import choices
 from .state import ORGANISATION, Copy, Decision, OfficialRow, Protocol, State, count_flags, unit_of
 
 COPY, SEED_TOPIC = 2, 4
-OFFICIAL_FIGURES = (13, 2)
-# The kinds and kind versions that a parallel count takes.
-TAKEN = {(2, 1), (3, 2), (4, 1), (13, 1), OFFICIAL_FIGURES, (20, 1), (22, 1), (24, 1)}
+# The kind and kind version of official figures, by rules version.
+OFFICIAL_FIGURES = {5: (13, 2), 6: (38, 1)}
+# The other kinds and kind versions that a parallel count takes.
+TAKEN = {(2, 1), (3, 2), (4, 1), (13, 1), (20, 1), (22, 1), (24, 1), (39, 1)}
 SOURCE_BYTES_MAX = 200
 VERSIONS_MAX = 64
 
 
 def check_kind(state: State, record: Record) -> None:
     kind = (record.kind, record.kind_version)
-    need(record.kind == 1 or (kind in TAKEN if state.is_unofficial else kind != OFFICIAL_FIGURES), 100)
+    if kind in OFFICIAL_FIGURES.values():
+        need(state.is_unofficial and kind == OFFICIAL_FIGURES[state.rules], 100)
+    else:
+        need(record.kind == 1 or kind in TAKEN or not state.is_unofficial, 100)
 
 
 def settings_fit(state: State) -> bool:
@@ -32,7 +36,7 @@ def settings_fit(state: State) -> bool:
     settings = state.definition.parallel
     if settings is None:
         return not state.is_unofficial
-    stations_fit = all(len(one[6]) == 1 and state.get_limits(number).ceiling for number, one in state.stations.items())
+    stations_fit = all(len(one[6]) == 1 and state.get_ceiling(number) for number, one in state.stations.items())
     bases = {state.choices.majority_base[0], state.choices.share_base[0]}
     size = settings.sample_size
     sample_fits = 2 <= size <= len(state.stations) if settings.sample_commitment else size == 0
@@ -97,19 +101,19 @@ def weigh_copies(state: State, station: int) -> tuple[str, Copy | None]:
     sound = next((copy for copy in majority if not is_broken(state, copy)), None)
     if sound is None:
         return "breaks-relation", majority[0]
-    is_plausible = len(majority) > 1 or sum(sound.counts) <= state.get_limits(station).ceiling
+    is_plausible = len(majority) > 1 or sum(sound.counts) <= state.get_ceiling(station)
     return "counted" if is_plausible else "above-ceiling", sound
 
 
-def list_counted_copies(state: State) -> dict[UnitId, Protocol]:
+def list_counted_copies(state: State, units: list[UnitId]) -> dict[UnitId, Protocol]:
     """The counted copies, in the shape of hand protocols."""
-    weighed = {unit: weigh_copies(state, unit[0]) for unit in state.list_units()}
+    weighed = {unit: weigh_copies(state, unit[0]) for unit in units}
     counted = {unit: copy for unit, (status, copy) in weighed.items() if copy is not None and status == "counted"}
     return {unit: {**copy._asdict(), "cells": {}} for unit, copy in counted.items()}
 
 
 def find_maximum(state: State, station: int) -> int:
-    return max([state.get_limits(station).ceiling] + [sum(copy.counts) for copy in list_copies(state, station)])
+    return max([state.get_ceiling(station)] + [sum(copy.counts) for copy in list_copies(state, station)])
 
 
 def judge_official_figures(state: State, record: Record, time: int) -> Decision:
@@ -180,7 +184,8 @@ def describe_sample(state: State) -> dict[str, Any]:
     prefix = b"tamga 2025 quick count sample v1\n" + state.sample_seed
     by_ticket = sorted(state.stations, key=lambda number: hashlib.sha256(prefix + str(number).encode()).digest())
     drawn = sorted(by_ticket[: settings.sample_size])
-    counted = {station: copy["counts"] for (station, _), copy in list_counted_copies(state).items() if station in drawn}
+    units = [(station, state.stations[station][6][0]) for station in drawn]
+    counted = {station: copy["counts"] for (station, _), copy in list_counted_copies(state, units).items()}
     estimates = (estimate(state, number, counted) for number, *_ in state.constituencies)
     return {
         "status": "revealed",

@@ -6,9 +6,10 @@ from ..hidden.group import IDENTITY_BYTES
 from ..record import Record
 from ..rules import legal
 from ..rules.base import need
-from ..rules.counting import RECOUNT, TRANSCRIBED, broken_relations, check_contents, compared, rank_of
+from ..rules.counting import RECOUNT, TRANSCRIBED, broken_relations, check_cells, check_contents, compared, rank_of
 from ..rules.coverage import HAND, MACHINE
 from ..rules.sealing import RESULTS, VOTING
+from . import publication
 from .capacity import find_above_admitted, find_above_capacity, find_first, list_ballots
 from .seats import is_imposed_majority, require_majority
 from .state import Decision, Flags, Protocol, State, count_flags, unit_of
@@ -19,21 +20,18 @@ OWN_PROTOCOLS_MAX = 8
 def judge_protocol(state: State, record: Record, time: int) -> Decision:
     _, _, basis, lines, counts, cells, _, _, dissenting, explanation, _, _ = record.body
     need(basis <= TRANSCRIBED, 107)
-    if basis == TRANSCRIBED:
-        state.require_two_organisations(record)
-    elif basis == MACHINE:
-        state.member_quorum(record)
-    else:
-        require_majority(state, record)
+    check_signers(state, record, basis)
     unit_id = unit_of(record.scope)
     need(RESULTS not in state.seals or (basis != MACHINE and awaits_recount(state, unit_id, time)), 105)
     form, side = check_contents(state, record, time)
+    (publication.check_cells if state.is_protocols_only else check_cells)(state, record)
     if state.rules >= 5:
         need(not any(number == state.home(unit_id[0]) and state.may_show(size) for number, size, _ in cells), 160)
     unit = state.get_unit(unit_id)
     previous = unit.protocols.get(side)
     rank = check_correction(state, record, previous, time)
-    check_limits(state, record)
+    if not state.is_protocols_only:
+        check_limits(state, record)
 
     broken = broken_relations(form, lines, counts)
     protocol = {
@@ -47,14 +45,19 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
         "breaks_hard_relation": any(hard for _, hard in broken),
         "transcribed": basis == TRANSCRIBED,
         "signers": record.signers,
-        "imposed": basis in (HAND, RECOUNT) and is_imposed_majority(state, record),
+        "imposed": state.has_roll and basis in (HAND, RECOUNT) and is_imposed_majority(state, record),
     }
     flags = [(6 if hard else 7, number) for number, hard in broken] + count_flags((19, len(dissenting)))
     obeys_order = state.rules >= 5 and basis == RECOUNT and awaits_recount(state, unit_id, time)
     if previous is not None and not obeys_order:
         flags += [(20, previous["leaf"])] + [(37, 0)] * (explanation == 0)
     flags += [(35, 0)] * (basis == TRANSCRIBED) + [(36, 0)] * (basis == RECOUNT and rank == 1)
-    flags += reconcile(state, unit_id, protocol, time) if side == HAND else compared(record, side, counts, cells, unit)
+    if state.is_protocols_only:
+        flags += publication.flag_ballots(state, unit_id, protocol, time)
+    elif side == HAND:
+        flags += reconcile(state, unit_id, protocol, time)
+    else:
+        flags += compared(record, side, counts, cells, unit)
 
     def effect(leaf: int, _time: int) -> None:
         state.unit(record.scope).protocols[side] = {**protocol, "leaf": leaf}
@@ -66,6 +69,17 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
             facts.hand_protocol_ids.add(record.id)
 
     return flags, effect
+
+
+def check_signers(state: State, record: Record, basis: int) -> None:
+    if state.is_protocols_only:
+        need(state.is_by_commission_alone(record), 100)
+    elif basis == TRANSCRIBED:
+        state.require_two_organisations(record)
+    elif basis == MACHINE:
+        state.member_quorum(record)
+    else:
+        require_majority(state, record)
 
 
 def awaits_recount(state: State, unit_id: UnitId, time: int) -> bool:
@@ -86,7 +100,7 @@ def check_correction(state: State, record: Record, previous: Protocol | None, ti
 
 def corrects_unsent_protocol(state: State, record: Record, previous: Protocol | None) -> bool:
     """Tells whether members correct a protocol that the ledger lacks, with a version newer than the one in force."""
-    if state.rules < 5 or record.body[2] not in (HAND, RECOUNT) or not record.supersedes:
+    if state.rules < 5 or state.is_protocols_only or record.body[2] not in (HAND, RECOUNT) or not record.supersedes:
         return False
     if record.supersedes in state.facts[unit_of(record.scope)].hand_protocol_ids:
         return False

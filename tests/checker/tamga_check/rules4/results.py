@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from .. import cbor
 from ..crypto import b3
 from ..hidden.context import UnitId
+from ..rules.coverage import HAND, MACHINE
 from ..rules.legal import RECOUNT, annulled_units, of_units
 from ..rules.sealing import VOTING
 from . import choices, parallel
@@ -17,6 +18,7 @@ from .capacity import (
     is_confirmed,
     list_ballots,
 )
+from .publication import add_lines
 from .state import Protocol, SetCell, State
 
 
@@ -32,6 +34,8 @@ class Count:
     line_min: int = 0
     line_max: int = 0
     line_displayed: int = 0
+    # The most voters that outstanding protocols can add to the electorate.
+    roll_growth: int = 0
 
     @property
     def uncertain(self) -> int:
@@ -43,25 +47,46 @@ def add_counts(total: list[int], counts: list[int] | None) -> None:
         total[position] += count
 
 
-def list_usable_protocols(state: State, time: int) -> dict[UnitId, Protocol]:
+def count_electorate(state: State, station: int) -> int:
+    """Returns a station's roll. On a ledger without rolls, its protocol or else its label gives the figure."""
+    if state.has_roll:
+        return state.count_roll(station)
+    settings = state.definition.protocols_only
+    protocol = state.get_hand_protocol((station, state.stations[station][6][0]))
+    if settings and settings.electorate_lines and protocol and not protocol["breaks_hard_relation"]:
+        return add_lines(protocol, settings.electorate_lines)
+    return state.get_label(station).electorate
+
+
+def list_usable_protocols(state: State, units: list[UnitId], time: int) -> dict[UnitId, Protocol]:
     """The hand protocols that are neither blocked nor awaiting a recount. Annulled units are included."""
     if state.is_unofficial:
-        return parallel.list_counted_copies(state)
+        return parallel.list_counted_copies(state, units)
     orders = {unit: act["leaf"] for unit, act in of_units(state, RECOUNT, time)}
-    protocols = ((unit, get_unblocked_protocol(state, unit, time)) for unit in state.units)
+    protocols = ((unit, get_unblocked_protocol(state, unit, time)) for unit in units)
     return {unit: protocol for unit, protocol in protocols if protocol and protocol["leaf"] > orders.get(unit, 0)}
 
 
 class Tally:
-    """Counts one constituency and bounds its uncounted ballots, as the ledger's rules version does."""
+    """Counts one constituency and bounds its uncounted ballots, as revision 1 of the method does."""
 
     def __init__(self, state: State, constituency: int, time: int) -> None:
         self.state = state
         self.constituency = constituency
         self.time = time
-        self.protocols = list_usable_protocols(state, time)
+        self.units = state.list_units_for(constituency)
+        self.protocols = list_usable_protocols(state, self.units, time)
         # Whether surpluses and ranges apply. Version 4 trusts a protocol's figures up to the capacity.
-        self.corroborates = state.rules >= 5 and not state.is_unofficial
+        self.corroborates = state.rules >= 5 and state.has_roll
+
+    def list_counted(self) -> dict[UnitId, Protocol]:
+        """Returns the protocols whose shown counts are in the totals."""
+        annulled = annulled_units(self.state, self.time)
+        return {unit: protocol for unit, protocol in self.protocols.items() if unit not in annulled}
+
+    def is_uncorroborated(self, unit: UnitId) -> bool:
+        """Whether the unit's admissions vouch for none of its ballots. Revision 1 never counts such a unit."""
+        return False
 
     def find_maximum(self, unit: UnitId) -> int:
         if self.state.is_unofficial:
@@ -76,15 +101,17 @@ class Tally:
     def find_surplus(self, unit: UnitId, ballots: int) -> int:
         if not self.corroborates or is_confirmed(self.state, unit, self.protocols[unit], self.time):
             return 0
+        if self.is_uncorroborated(unit):
+            return ballots
         admitted = count_admitted(self.state, unit, self.constituency)
         return max(ballots - max(admitted, find_raised_capacity(self.state, unit, self.constituency, self.time)), 0)
 
     def find_line(self, unit: UnitId, code: str) -> int:
-        """The line's value in a usable protocol, limited to the unit's maximum unless the protocol is confirmed."""
-        protocol = self.protocols[unit]
+        """The line's value in a hand protocol, limited to the unit's maximum unless the protocol is confirmed."""
+        protocol = self.protocols.get(unit) or self.state.get_unit(unit).protocols[HAND]
         value: int = dict(protocol["lines"]).get(code, 0)
         is_limited = VOTING in self.state.seals and not is_confirmed(self.state, unit, protocol, self.time)
-        return min(value, self.find_maximum(unit)) if is_limited else value
+        return min(value, self.find_maximum(unit)) if is_limited and self.state.has_roll else value
 
     def count(self) -> Count:
         state = self.state
@@ -93,14 +120,20 @@ class Tally:
         released = opened[-1].cells if opened else {}
         add_counts(count.votes, opened[-1].counts if opened else None)
         annulled = annulled_units(state, self.time)
-        for unit in self.protocols.keys() - annulled:
-            if state.home(unit[0]) == self.constituency:
-                add_counts(count.votes, self.protocols[unit]["counts"])
-            self.add_line(count, unit)
+        awaiting_recount = 0
+        for unit, protocol in self.list_counted().items():
+            shown = protocol["counts"] if state.home(unit[0]) == self.constituency else []
+            add_counts(count.votes, shown)
+            if unit in self.protocols:
+                self.add_line(count, unit)
+            else:
+                awaiting_recount += sum(shown)
+                count.line_displayed += self.count_ballots(unit, protocol)
         if not state.has_bound(self.time):
             return count
         count.missing = state.definition.parallel.remote_ballots_max if state.definition.parallel else 0
-        for unit in state.list_units():
+        count.excess = awaiting_recount
+        for unit in self.units:
             if unit in self.protocols and unit not in annulled:
                 self.bound_counted_unit(count, unit, released.get(unit))
                 continue
@@ -129,34 +162,51 @@ class Tally:
 
     def add_line(self, count: Count, unit: UnitId) -> None:
         """Adds a counted unit's range for the base, if the base is a protocol line."""
-        kind, code = get_base(self.state)
+        kind, code = get_base(self.state, self.constituency)
         if kind != choices.LINE:
             return
         protocol = self.protocols[unit]
         ballots = self.count_ballots(unit, protocol)
         lower = upper = self.find_line(unit, code)
-        if self.corroborates and self.state.majority and not is_confirmed(self.state, unit, protocol, self.time):
+        is_majority = needs_majority(self.state, self.constituency)
+        if self.corroborates and is_majority and not is_confirmed(self.state, unit, protocol, self.time):
             served = self.state.count_served(unit)
-            lower, upper = min(lower, served), max(upper, served, ballots)
+            lower = 0 if self.is_uncorroborated(unit) else min(lower, served)
+            upper = max(upper, served, ballots)
         count.line_min += lower
         count.line_max += upper
         count.line_displayed += lower if lower == upper else max(lower, ballots)
 
 
-def get_base(state: State) -> tuple[int, str]:
+def needs_majority(state: State, constituency: int) -> bool:
+    """Whether definition part 5 applies. A counting rule replaces it."""
+    return bool(state.majority) and state.get_counting_rule(constituency) is None
+
+
+def get_base(state: State, constituency: int) -> tuple[int, str]:
     """The base of the candidates' shares, which is that of the majority if a winner needs one."""
-    return state.choices.majority_base if state.majority else state.choices.share_base
+    return state.choices.majority_base if needs_majority(state, constituency) else state.choices.share_base
 
 
 def count_constituency(state: State, constituency: int, time: int) -> Count:
     return Tally(state, constituency, time).count()
 
 
+def get_machine_counts(state: State, unit: UnitId) -> list[int]:
+    """Returns the scanner's opening, or on a ledger of protocols the counts of its unblocked machine protocol."""
+    if not state.is_protocols_only:
+        return list(state.get_unit(unit).opened or [])
+    protocol = state.get_unit(unit).protocols.get(MACHINE)
+    return list(protocol["counts"]) if protocol and not protocol["breaks_hard_relation"] else []
+
+
 def count_machine_votes(state: State, constituency: int, time: int) -> list[int]:
     total = [0] * state.count_positions(constituency)
-    for unit in state.units.keys() - annulled_units(state, time):
-        if state.home(unit[0]) == constituency and state.has_working_scanner(unit):
-            add_counts(total, state.units[unit].opened)
+    for unit in set(state.list_units_for(constituency)) - annulled_units(state, time):
+        if state.home(unit[0]) == constituency and (state.is_protocols_only or state.has_working_scanner(unit)):
+            add_counts(total, get_machine_counts(state, unit))
+    if remote := state.signed_totals.get((MACHINE, constituency)):
+        add_counts(total, remote.counts)
     return total
 
 

@@ -16,12 +16,16 @@ def judge_seal(state: State, record: Record, time: int) -> Decision:
     stage, units, admitted_root, digest = sealing.check_fields(state, record)
     if stage == ROLL:
         flags += sealing.roll(state)
-        need(holders.all_keys_tested(state), 240)
+        need(state.is_protocols_only or holders.all_keys_tested(state), 240)
+    elif stage == VOTING and state.is_protocols_only:
+        need(time >= state.find_last_closing_hour(time), 191)
+        need(not units, 195)
+        sealing.check_admitted_root(state, admitted_root)
     elif stage == VOTING:
         flags += check_voting(state, units, admitted_root, time)
     elif stage == RESULTS:
         need(VOTING in state.seals, 191)
-        need(digest == results.compute_digest(state, time), 193)
+        need(state.rules >= 6 or digest == results.compute_digest(state, time), 193)
         flags += count_flags((27, open_cases(state))) + state.flag_if_late(74, choices.RESULT, time)
     else:
         need(RESULTS in state.seals, 191)

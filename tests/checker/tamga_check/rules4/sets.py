@@ -5,7 +5,7 @@ from ..crypto import b3
 from ..hidden.context import UnitId
 from ..rules.base import need
 from ..rules.legal import annulled_units
-from .capacity import get_unblocked_protocol
+from .capacity import awaits_confirmation, get_unblocked_protocol
 from .proofs import list_proofs
 from .state import CellSet, SetCell, State
 
@@ -51,6 +51,8 @@ def list_countable(state: State, constituency: int, released: CellSet, time: int
     for unit in state.units.keys() - annulled_units(state, time):
         protocol = get_unblocked_protocol(state, unit, time)
         if protocol is None or constituency not in protocol["cells"]:
+            continue
+        if awaits_confirmation(state, unit, protocol, constituency, time):
             continue
         hidden = protocol["cells"][constituency]
         proofs = list_proofs(state, unit, constituency, *hidden)

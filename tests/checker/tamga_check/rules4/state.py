@@ -1,4 +1,4 @@
-"""What versions 4 and 5 add to the state, and the terms that several of their rules use."""
+"""What versions 4 to 6 add to the state, and the terms that several of their rules use."""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
@@ -79,9 +79,55 @@ class OfficialRow(NamedTuple):
     counts: list[int]
 
 
+class ProtocolsOnly(NamedTuple):
+    """Definition part 12."""
+
+    publishes_every_station: int
+    electorate_lines: list[str]
+    took_part_lines: list[str]
+    remote_ballots_max: list[int]
+
+
+class StationLabel(NamedTuple):
+    district: str
+    code: str
+    electorate: int
+
+
+class Presentation(NamedTuple):
+    """Definition part 15. The UTC offset is shifted by one day, so that it is never negative."""
+
+    shifted_offset_minutes: int
+    has_sex: int
+    has_against_all: int
+    links: list[tuple[list[str], str]]
+
+
+class CountingRule(NamedTuple):
+    name: str
+    parameters: dict[str, str]
+
+
+class SignedTotal(NamedTuple):
+    """A RemoteTotal record in force. It has no counts if they are withheld."""
+
+    leaf: int
+    id: bytes
+    ballots: int
+    counts: list[int]
+
+
+class Claim(NamedTuple):
+    """The method and the records from which a stated outcome was computed."""
+
+    revision: int
+    inputs: bytes
+    outcome: bytes
+
+
 @dataclass
 class Definition:
-    """Definition parts 6 to 11."""
+    """Definition parts 6 to 16."""
 
     choices: Choices | None = None
     has_territories: bool = False
@@ -91,8 +137,16 @@ class Definition:
     first_round: list[Any] = field(default_factory=list)
     carried_keys: list[list[Any]] = field(default_factory=list)
     revoked_keys: list[bytes] = field(default_factory=list)
-    station_limits: list[StationLimits] = field(default_factory=list)
+    station_limits: dict[int, StationLimits] = field(default_factory=dict)
     parallel: ParallelCount | None = None
+    protocols_only: ProtocolsOnly | None = None
+    labels: dict[int, StationLabel] = field(default_factory=dict)
+    # The labels' districts and codes, and their largest electorate.
+    codes: set[tuple[str, str]] = field(default_factory=set)
+    electorate_max: int = 0
+    ballot_numbers: dict[int, list[int]] = field(default_factory=dict)
+    presentation: Presentation | None = None
+    counting_rules: dict[int, CountingRule] = field(default_factory=dict)
 
 
 @dataclass
@@ -187,6 +241,12 @@ class State(Judge):
         self.copies: dict[int, dict[str, Copy]] = defaultdict(dict)
         self.official: dict[tuple[int, str], dict[int, OfficialRow]] = {}
         self.sample_seed = b""
+        # The stations of each shown constituency, once the election is defined.
+        self.showing_stations: dict[int, list[int]] = defaultdict(list)
+        # The RemoteTotal records in force, by basis and constituency.
+        self.signed_totals: dict[tuple[int, int], SignedTotal] = {}
+        # The latest entry that outdated all earlier claims.
+        self.last_input = 0
 
     # ---- the definition
 
@@ -199,6 +259,47 @@ class State(Judge):
     @property
     def choices(self) -> Choices:
         return self.definition.choices or Choices()
+
+    @property
+    def is_protocols_only(self) -> bool:
+        return self.definition.protocols_only is not None
+
+    @property
+    def has_roll(self) -> bool:
+        return not self.is_protocols_only and not self.is_unofficial
+
+    @property
+    def has_sex(self) -> bool:
+        return self.definition.presentation is None or bool(self.definition.presentation.has_sex)
+
+    @property
+    def sex_limit(self) -> int:
+        """The most seats for one sex, or 0 if there is no limit."""
+        return int(self.seat_rule[0]) if self.seat_rule else 0
+
+    @property
+    def offers_against_all(self) -> bool:
+        if self.choices.round == choices.SECOND_ROUND and self.choices.second_round[2] == choices.NOT_ON_BALLOT:
+            return False
+        return self.definition.presentation is None or bool(self.definition.presentation.has_against_all)
+
+    def may_show(self, papers: int) -> bool:
+        settings = self.definition.protocols_only
+        return bool((settings and settings.publishes_every_station) or super().may_show(papers))
+
+    def get_label(self, station: int) -> StationLabel:
+        return self.definition.labels.get(station) or StationLabel("", str(station), 0)
+
+    def get_ceiling(self, station: int) -> int:
+        default = 0 if self.has_roll else self.get_label(station).electorate or self.definition.electorate_max
+        return self.get_limits(station).ceiling or default
+
+    def get_remote_ceiling(self, constituency: int) -> int:
+        settings = self.definition.protocols_only
+        return settings.remote_ballots_max[constituency - 1] if settings and settings.remote_ballots_max else 0
+
+    def get_counting_rule(self, constituency: int) -> CountingRule | None:
+        return self.definition.counting_rules.get(constituency) or self.definition.counting_rules.get(0)
 
     def home(self, station: int) -> int:
         """The station's shown constituency, or 0."""
@@ -213,8 +314,14 @@ class State(Judge):
     def list_units(self) -> list[UnitId]:
         return sorted((number, unit) for number, station in self.stations.items() for unit in station[6])
 
+    def list_units_for(self, constituency: int) -> list[UnitId]:
+        """Returns the units that can hold ballots for a constituency."""
+        if self.has_roll:
+            return self.list_units()
+        return [(station, self.stations[station][6][0]) for station in self.showing_stations[constituency]]
+
     def get_limits(self, station: int) -> StationLimits:
-        rows = {row.station: row for row in self.definition.station_limits}
+        rows = self.definition.station_limits
         return rows.get(station) or rows.get(0) or StationLimits(0, 2 * self.genesis[14] - 1, 1, 0)
 
     def count_positions(self, constituency: int) -> int:
@@ -324,7 +431,7 @@ class State(Judge):
     # ---- time
 
     def find_scheduled_close(self) -> int:
-        return max((int(station[5]) for station in self.stations.values()), default=0)
+        return int(self.scheduled_close)
 
     def find_last_closing_hour(self, time: int) -> int:
         return self.find_scheduled_close() if VOTING in self.seals or not self.stations else last_hour(self, time)
@@ -347,7 +454,9 @@ class State(Judge):
 
     def has_bound(self, time: int) -> bool:
         """Whether voting has ended, so that the uncounted ballots have a bound."""
-        return time >= self.embargo_end(ELECTION_SCOPE, time) if self.is_unofficial else VOTING in self.seals
+        if VOTING in self.seals or self.has_roll or not self.defined:
+            return VOTING in self.seals
+        return (self.highest_time(time) if self.rules >= 6 else time) >= self.embargo_end(ELECTION_SCOPE, time)
 
     def highest_time(self, time: int) -> int:
         return max(time, int(self.time), self.unconfirmed_time)

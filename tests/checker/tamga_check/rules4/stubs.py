@@ -5,7 +5,7 @@ from ..rules.base import Refused, need
 from ..rules.sealing import RESULTS, is_closed
 from .state import ELECTION_SCOPE, State
 
-STUB_KINDS = (11, 12, 13, 15, 27, 28, 34)
+STUB_KINDS = (11, 12, 13, 15, 27, 28, 34, 36, 38)
 
 
 def has_secret_content(state: State, record: Record) -> bool:
@@ -14,6 +14,8 @@ def has_secret_content(state: State, record: Record) -> bool:
     if record.kind == 34:
         count = record.body[0] if record.kind_version == 2 else record.body
         return bool(count[2] or count[4])
+    if record.kind in (36, 38):
+        return bool(record.body[2])
     if record.kind not in (12, 13, 15):
         return record.kind in STUB_KINDS
     if (record.kind, record.kind_version) == (13, 2):
@@ -41,7 +43,7 @@ def is_possible(state: State, entry: Entry) -> bool:
     if entry.code == 170:
         return time < state.embargo_end(ELECTION_SCOPE, time)
     if entry.code == 105:
-        return kind == 12 and RESULTS in state.seals
+        return kind in (12, 36) and RESULTS in state.seals
     return entry.code not in (101, 102, 103, 123)
 
 
