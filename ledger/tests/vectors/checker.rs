@@ -12,7 +12,7 @@ use tamga_ledger::history::History;
 use tamga_test_election::tools::checker_python;
 
 /// Runs the checker, and returns whether it passed and what it printed.
-fn check(python: &str, arguments: &[&str]) -> (bool, String) {
+pub fn check(python: &str, arguments: &[&str]) -> (bool, String) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/checker");
     let mut command = Command::new(python);
     command.args(["-B", "-m", "tamga_check"]).args(arguments).current_dir(folder);

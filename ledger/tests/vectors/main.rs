@@ -19,11 +19,13 @@
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
 //! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
 //! | `day/version5` | version 5: `version5.json`, a paper audit; `version5-day.json`, a whole day; `parallel.json` |
+//! | `day/version6` | version 6: `version6.json`, `version6-parallel.json` and `protocols.json` |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
 //! | `offline` | `courts.json`: courts' bundles; `copies.json`: who was admitted, the archive's index |
 //! | `checker` | the same through the independent checker in Python, and copies of the ledger tampered with |
+//! | `seeded` | seeded ledgers of protocols under every counting rule, through the same checker |
 //! | `golang` | trees and notes against Go's, both directions; `.tlog-proof` |
 //!
 //! Every new record kind, code and flag needs a vector in `day/`. Until it has one, `vectors_cover_every_kind` or
@@ -44,6 +46,7 @@ use tamga_test_election as kit;
 mod messages;
 mod notes;
 mod offline;
+mod seeded;
 mod trees;
 
 use day::Day;
@@ -51,8 +54,8 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 use tamga_ledger::codec;
-use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::kinds::{Body as _, Kind, LegalAct, RecordKind};
+use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
 
 fn file(name: &str) -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json").join(name)
@@ -146,6 +149,17 @@ fn committed_version_5_ledgers_match_the_generated_ones() {
 }
 
 #[test]
+fn committed_version_6_ledgers_match_the_generated_ones() {
+    compare("version6-parallel.json", &Day::parallel_count_6().vectors());
+    compare("version6.json", &Day::version_6().vectors());
+}
+
+#[test]
+fn committed_ledger_of_protocols_matches_the_generated_one() {
+    compare("protocols.json", &Day::protocols().vectors());
+}
+
+#[test]
 fn version_5_vectors_have_an_accepted_record_of_every_kind_and_body() {
     // Each item is a kind, its version, and the part kind, action or effect if it has one.
     let mut missing: BTreeSet<(u16, u16, u8)> = Kind::ALL.iter().map(|kind| (*kind as u16, 1, 0)).collect();
@@ -170,10 +184,11 @@ fn version_5_vectors_have_an_accepted_record_of_every_kind_and_body() {
 
 #[test]
 fn vectors_cover_every_kind() {
-    let days = [Day::whole(), Day::version_2(), Day::version_4()];
-    let leaves = || days.iter().flat_map(|day| &day.world.leaves);
-    for kind in Kind::ALL {
-        let accepted = leaves().any(|leaf| leaf.kind == kind && leaf.verdict.is_accepted());
+    let days = [Day::whole(), Day::version_2(), Day::version_4(), Day::parallel_count_6(), Day::protocols()];
+    let leaves = days.iter().flat_map(|day| &day.world.leaves).filter(|leaf| leaf.verdict.is_accepted());
+    let kinds: BTreeSet<u16> = leaves.map(|leaf| kit::signed(leaf).parse().unwrap().kind).collect();
+    for &kind in RecordKind::ALL {
+        let accepted = kinds.contains(&(kind as u16));
         assert!(
             accepted,
             "no accepted record of kind {kind:?} in tests/vectors/day: add one, and write the vectors anew"
@@ -187,7 +202,7 @@ const NOT_SHOWN: [(u16, &str); 0] = [];
 
 #[test]
 fn vectors_cover_every_refusal_code_and_flag() {
-    let days = [Day::whole(), Day::second(), Day::version_2(), Day::version_4()];
+    let days = [Day::whole(), Day::second(), Day::version_2(), Day::version_4(), Day::protocols()];
     let verdicts: Vec<&Verdict> = days.iter().flat_map(|day| &day.world.leaves).map(|leaf| &leaf.verdict).collect();
     let excused = |number: u16| NOT_SHOWN.iter().any(|(code, _)| *code == number);
     let refused = |number: u16| verdicts.iter().any(|verdict| verdict.code() == number);
@@ -195,7 +210,7 @@ fn vectors_cover_every_refusal_code_and_flag() {
     for code in Refusal::ALL.iter().map(|code| code.number()) {
         assert!(refused(code) != excused(code), "code {code}: show it in tests/vectors/day, or argue in NOT_SHOWN");
     }
-    for flag in FlagCode::ALL.iter().map(|code| code.number()) {
+    for flag in FlagKind::ALL.iter().map(|code| code.number()) {
         assert!(flagged(flag) != excused(flag), "flag {flag}: show it in tests/vectors/day, or argue in NOT_SHOWN");
     }
     assert!(verdicts.iter().any(|verdict| **verdict == Verdict::Accepted(vec![])));

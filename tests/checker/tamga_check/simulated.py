@@ -4,6 +4,7 @@ The file has one JSON object on each line, with `seed`, `rules`, `election`, the
 `bodies` in hexadecimal, and `snapshots`. A snapshot has the `results` and the `paper_audit` at the ledger's `size`.
 In a parallel count it also has `parallel`: each station's `copies`, the official `differences` and the `sample`.
 It may have the outcome `digest`, which also covers the seats of lists and the option that a referendum adopts.
+A ledger may have `outcome_findings`: the number and the entry of each finding about a stated outcome.
 """
 
 import json
@@ -67,6 +68,8 @@ def check_ledger(ledger: dict[str, Any]) -> None:
         for snapshot in ledger["snapshots"]:
             if snapshot["size"] == state.size:
                 check_snapshot(state, snapshot)
+    if "outcome_findings" in ledger:
+        compare("findings", [[number, leaf] for number, leaf, _ in state.list_findings()], ledger["outcome_findings"])
 
 
 def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:

@@ -15,6 +15,7 @@
 //! | `version2/` | ledgers of versions 2 and 3 of the rules |
 //! | `version4/` | a ledger of version 4 |
 //! | `version5` | the ledgers of version 5: a paper audit with delegated keys, a whole day and a parallel count |
+//! | `version6` | the ledgers of version 6: stated outcomes, a parallel count and a ledger of protocols |
 //!
 //! Each step names the case that it covers. The order matters, because every verdict depends on the earlier entries.
 
@@ -29,6 +30,7 @@ mod second;
 pub mod version2;
 mod version4;
 mod version5;
+mod version6;
 mod voting;
 
 use crate::kit::{self, Outcome, World};
@@ -194,6 +196,9 @@ impl Day {
             results.iter_mut().for_each(|result| result.doubts.clear());
             vectors["certain_results"] = json!(results);
         }
+        if self.founded.rules_version >= 6 {
+            vectors["findings"] = json!(self.list_findings());
+        }
         vectors
     }
 
@@ -204,8 +209,9 @@ impl Day {
         let head = &self.heads[leaf];
         let flags: Vec<[u64; 2]> =
             made.verdict.flags().iter().map(|flag| [u64::from(flag.code), flag.detail]).collect();
+        let kind = self.submissions[leaf].signed.parse().unwrap().kind;
         let mut case = json!({
-            "leaf": leaf, "what": self.what[leaf], "kind": made.kind as u16, "record_id": made.id.to_string(),
+            "leaf": leaf, "what": self.what[leaf], "kind": kind, "record_id": made.id.to_string(),
             "submission": hex::encode(self.submissions[leaf].to_bytes()),
             "time_ms": entry.time_ms, "verdict": made.verdict.number(), "code": made.verdict.code(), "flags": flags,
             "form": u8::from(matches!(entry.payload, Payload::Stub(_))),

@@ -16,19 +16,19 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{Domain, sign};
 
-const QUORUM: [u32; 3] = [1, 3, 4];
-const STATION_1: [u64; 5] = [6, 3, 1, 0, 0];
-const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 600_000);
+pub(super) const QUORUM: [u32; 3] = [1, 3, 4];
+pub(super) const STATION_1: [u64; 5] = [6, 3, 1, 0, 0];
+pub(super) const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 600_000);
 
 // The seeds of the delegated keys. The second digit is the organisation's number.
-const FIRST_BOARD: [u32; 2] = [920, 930];
+pub(super) const FIRST_BOARD: [u32; 2] = [920, 930];
 const SECOND_BOARD: [u32; 2] = [921, 931];
 const THIRD_BOARD: [u32; 2] = [922, 940];
 
 impl Day {
     /// The day of version 5.
     pub fn version_5() -> Self {
-        let mut day = vote();
+        let mut day = vote(5);
         delegate(&mut day);
         let plan = plan_audit(&mut day);
         count_first(&mut day, plan);
@@ -39,15 +39,15 @@ impl Day {
         day
     }
 
-    fn board<B: Body>(&mut self, what: &str, seeds: [u32; 2], station: u32, body: &B, due: &Due) {
+    pub(super) fn board<B: Body>(&mut self, what: &str, seeds: [u32; 2], station: u32, body: &B, due: &Due) {
         let keys = seeds.map(key);
         self.record(what, Scope::Unit(unit(station)), &keys.each_ref(), body, due);
     }
 }
 
-fn vote() -> Day {
+pub(super) fn vote(rules: u32) -> Day {
     let mut plan = Plan4::new();
-    plan.founding.rules = 5;
+    plan.founding.rules = rules;
     let mut day = Day::founded(plan.election());
     day.routine("the definition, keys, rolls and holders", |world| {
         *world = World::enrolled_4(&plan);
@@ -78,7 +78,7 @@ fn vote() -> Day {
     day
 }
 
-fn delegation(day: &Day, organisation: u32, seeds: &[u32], stations: &[u32]) -> Delegation {
+pub(super) fn delegation(day: &Day, organisation: u32, seeds: &[u32], stations: &[u32]) -> Delegation {
     let units: Vec<_> = stations.iter().copied().map(unit).collect();
     let grants = seeds.iter().map(|seed| day.world.delegated_grant(organisation, &key(*seed), &units));
     Delegation::new(organisation_name(organisation), grants.collect())
@@ -144,7 +144,7 @@ fn plan_audit(day: &mut Day) -> RecordId {
     id
 }
 
-fn found(plan: RecordId, piles: &[u32], counts: &[u64], mismatches: &[u32]) -> PileCount {
+pub(super) fn found(plan: RecordId, piles: &[u32], counts: &[u64], mismatches: &[u32]) -> PileCount {
     let count = AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: mismatches.to_vec(), line: 0 };
     PileCount::new(count, piles.to_vec())
 }

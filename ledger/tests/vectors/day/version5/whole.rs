@@ -41,7 +41,7 @@ impl Day {
         day
     }
 
-    fn last_id(&self) -> RecordId {
+    pub(in crate::day) fn last_id(&self) -> RecordId {
         self.world.leaves.last().unwrap().id
     }
 }
