@@ -1,5 +1,6 @@
 """Tests `tamga_check.api` and `simulated` on committed data. Expected figures come from the Rust implementation."""
 
+import cProfile
 import io
 import json
 import pickle
@@ -14,6 +15,7 @@ from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from tamga_check import cbor
+from tamga_check.__main__ import main
 from tamga_check.api import AuditedLedger, AuditError, Election, ReceiptError, VerificationError, WrongElectionError
 from tamga_check.archive import tile_path
 from tamga_check.crypto import b3, key_id
@@ -45,18 +47,49 @@ def derive_key(seed: int) -> Ed25519PrivateKey:
     return Ed25519PrivateKey.from_private_bytes(seed.to_bytes(4) + bytes(27) + b"\1")
 
 
-def sign_genesis_again(vectors: Any, rules_version: int) -> Any:
-    """Returns vectors with only the genesis record, changed to another rules version."""
+def sign_genesis_again(vectors: Any, rules_version: int, parts: list[bytes] | None = None) -> Any:
+    """Returns vectors with only the genesis record, changed to another rules version and definition."""
     entry = cbor.decode(bytes.fromhex(vectors["entries"][0]["entry"]))
     header = cbor.decode(cbor.decode(entry[6])[0])
     body = cbor.decode(header[11])
     body[4] = rules_version
+    body[5] = [b3("tamga 2025 definition part v1", part) for part in parts] if parts else body[5]
     header[11] = cbor.encode(body)
     record = cbor.encode(header)
     secrets = {key_id(key.public_key().public_bytes_raw()): key for key in map(derive_key, range(1001, 1005))}
     entry[6] = cbor.encode([record, [secrets[signer].sign(b"tamga/record/v1\n" + record) for signer in header[5]]])
     election_id = b3("tamga 2025 election id v1", record)
     return {"election_id": election_id.hex(), "entries": [{"entry": cbor.encode(entry).hex()}]}
+
+
+def build_ledger_of_protocols(size: int) -> Any:
+    """Returns vectors with this many stations. Each 50 of them are one constituency of lists, and one region."""
+    title = ["", "", ""]
+    stations = range(1, size + 1)
+    groups = list(enumerate((list(stations[first : first + 50]) for first in range(0, size, 50)), 1))
+    rows: dict[int, list[Any]] = {
+        1: [[number, title, 3, [[1, "A", "A", 0], [2, "B", "B", 0]]] for number, _ in groups],
+        2: [[station, 0, number, "", 0, 1, [1]] for number, group in groups for station in group],
+        3: [["form", 1, [["1", title, 0]], []]],
+        4: [0, bytes(32)],
+        7: [[number, 0, title, [], group] for number, group in groups],
+        12: [1, [], ["1"], []],
+        13: [[station, "", str(station), 100] for station in stations],
+        16: [[0, "closed-lists", [["method", "dhondt"], ["national-threshold", "5%"]]]],
+    }
+    chunks = [(kind, items[at : at + 300]) for kind, items in rows.items() for at in range(0, len(items), 300)]
+    parts = [cbor.encode([kind, number, cbor.encode(chunk)]) for number, (kind, chunk) in enumerate(chunks)]
+    vectors = sign_genesis_again(load_vectors("version5.json"), 6, parts)
+    protocol = cbor.encode(["form", 1, 1, [["1", 90]], [60, 29, 0, 1], [], [], [], [], 0, b"", b""])
+    records = [(2, [0, 0, 0], part) for part in parts] + [(12, [3, station, 1], protocol) for station in stations]
+    election = bytes.fromhex(vectors["election_id"])
+    commission = derive_key(1001)
+    signers = [key_id(commission.public_key().public_bytes_raw())]
+    for sequence, (kind, scope, body) in enumerate(records, 1):
+        record = cbor.encode([1, election, kind, 1, scope, signers, 0, sequence, 0, b"", bytes(16), body, b""])
+        signed = cbor.encode([record, [commission.sign(b"tamga/record/v1\n" + record)]])
+        vectors["entries"].append({"entry": cbor.encode([1, 1_764_499_600_000, 0, 0, [], 0, signed]).hex()})
+    return vectors
 
 
 def sign_checkpoint(origin: str, size: int, roots: list[bytes]) -> str:
@@ -210,6 +243,49 @@ class Audits(unittest.TestCase):
     def test_a_ledger_of_version_5_is_accepted(self) -> None:
         ledger = self.audit_vectors(sign_genesis_again(load_vectors("version4.json"), 5))
         self.assertEqual((ledger.rules_version, ledger.entries), (5, 1))
+
+    def test_a_ledger_of_protocols_gives_codes_ballot_numbers_and_seats(self) -> None:
+        ledger = self.audit_vectors(load_vectors("protocols.json"))
+        self.assertEqual((ledger.is_protocols_only, ledger.revision, ledger.unconfirmed_outcomes), (True, 2, ()))
+        outcomes = [(row["counting_rule"], row["outcome"]) for row in ledger.constituencies()]
+        self.assertEqual(outcomes, [("closed-lists", "allocated"), (None, "undecided")])
+        lists = [(row["ballot_number"], row["votes"], row["seats"]) for row in ledger.results()[:4]]
+        self.assertEqual(lists, [(2, 150, 3), (5, 90, 2), (41, 12, 0), (None, 6, None)])
+        stations = [(row["district"], row["code"], row["local"]) for row in ledger.stations()]
+        self.assertEqual(stations[:3], [("D1", "01", 85), ("D1", "02", 90), ("D2", "01", 111)])
+        self.assertEqual(ledger.turnout(), [{"hour": "final", "local": 289, "remote": 86, "roll": 420}])
+        first = ledger.unit_results()[0]
+        self.assertEqual((first["code"], first["ballot_number"], first["machine_votes"]), ("01", 2, 50))
+        with redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(main(["results", str(self.folder), load_vectors("protocols.json")["election_id"]]), 0)
+        self.assertEqual(json.loads(output.getvalue())["results"], ledger.results())
+
+    def test_ten_times_the_stations_take_at_most_eleven_times_the_calls(self) -> None:
+        calls = []
+        for size in (50, 500):
+            vectors = build_ledger_of_protocols(size)
+            with cProfile.Profile() as profile:
+                ledger = self.audit_vectors(vectors)
+                self.assertEqual(sum(row["seats"] or 0 for row in ledger.results()), 3 * size // 50)
+                self.assertEqual(sum(row["voters"] for row in ledger.territories()), 90 * size)
+            calls.append(sum(function.callcount for function in profile.getstats()))
+        self.assertLess(calls[1], 11 * calls[0])
+
+    def test_a_parallel_count_names_the_adopted_option(self) -> None:
+        ledger = self.audit_vectors(load_vectors("version6-parallel.json"))
+        self.assertEqual([row["position"] for row in ledger.results() if row["adopted"]], [1])
+
+    def test_a_false_or_unknown_statement_fails_the_audit(self) -> None:
+        vectors = load_vectors("version6.json")
+        with self.assertRaises(AuditError) as caught:
+            self.audit_vectors(vectors)
+        self.assertEqual([list(finding[:2]) for finding in caught.exception.findings], vectors["findings"])
+
+    def test_a_lot_a_ruling_and_a_cancelled_declaration_accuse_nobody(self) -> None:
+        vectors = load_vectors("version6.json")
+        del vectors["entries"][vectors["findings"][0][1] :]
+        listed = [vectors["entries"][entry]["what"] for entry in self.audit_vectors(vectors).unconfirmed_outcomes]
+        self.assertEqual(listed, ["a lot without a tie", "a quorum records a court's different ruling"])
 
     def test_majority_rows_match_the_vectors(self) -> None:
         vectors = load_vectors("majority.json")

@@ -8,7 +8,7 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::{KeyRing, KeySource, NoKeys, Rejection, Submission};
-use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind};
 
 fn statement() -> Statement {
     Statement { topic: 3, subject: Maybe(None), text: "t".to_owned() }
@@ -83,8 +83,8 @@ fn every_code_is_listed_in_rules_md_with_its_name_and_description() {
     let text = std::fs::read_to_string(path).unwrap();
     let section = text.split("\n## 15.").nth(1).unwrap().split("\n## ").next().unwrap();
     let rows: Vec<&str> = section.lines().filter(|line| line.starts_with("| ") && line.contains('`')).collect();
-    let refusals = Refusal::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
-    let flags = FlagCode::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
+    let refusals = RefusalKind::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
+    let flags = FlagKind::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
     let due: Vec<String> =
         refusals.chain(flags).map(|(number, name, text)| format!("| {number} | `{name}` | {text} |")).collect();
     assert_eq!(rows, due);
