@@ -26,7 +26,8 @@ use crate::election::GenesisValues;
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
 use tamga_ledger::definition::{
-    CHOICES_PART_KIND, Definition, DefinitionError, PARALLEL_PART_KIND, STATION_LIMITS_PART_KIND,
+    CHOICES_PART_KIND, Definition, DefinitionError, PARALLEL_PART_KIND, PROTOCOLS_ONLY_PART_KIND,
+    STATION_LIMITS_PART_KIND,
 };
 use tamga_ledger::kinds::{DefinitionPart, Election, Organisation};
 use tamga_platform::calendar::iso_utc;
@@ -42,6 +43,7 @@ const REAL_ORGANISATIONS_MIN: usize = 4;
 #[must_use]
 pub fn default_rules(parts: &[DefinitionPart]) -> u32 {
     match parts.iter().map(|part| part.part_kind).max().unwrap_or(0) {
+        PROTOCOLS_ONLY_PART_KIND.. => 6,
         STATION_LIMITS_PART_KIND.. => 5,
         CHOICES_PART_KIND.. => 4,
         _ => NEW_ELECTIONS_RULES,
@@ -120,7 +122,7 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// Rejects a definition that uses features of version 4 or 5 under an earlier rules version. Also checks that a real
+/// Rejects a definition that uses features of a later rules version than the draft has. Also checks that a real
 /// (non-rehearsal) election is not founded in practice mode, and that from version 4 on it has enough organisations.
 fn check_rules_4(
     rules_version: u32,
@@ -130,6 +132,9 @@ fn check_rules_4(
 ) -> Result<(), CeremonyError> {
     if is_real && tamga_platform::practice::is_clock_shifted() {
         return Err(CeremonyError::Practice);
+    }
+    if rules_version < 6 && default_rules(parts) >= 6 {
+        return Err(CeremonyError::NeedsRules6(rules_version));
     }
     if rules_version < 5 && default_rules(parts) >= 5 {
         return Err(CeremonyError::NeedsRules5(rules_version));

@@ -65,6 +65,12 @@ pub fn find_invalid_line(form: &Form, is_usable: impl Fn(usize) -> bool) -> Opti
         .or_else(|| usable().find(|index| has_legacy_invalid_title(&form.lines[*index])))
 }
 
+/// Returns the index of the line that a relation equates with the valid votes.
+#[must_use]
+pub fn find_valid_line(form: &Form) -> Option<usize> {
+    form.lines.iter().position(|line| equals_votes(form, line, Operand::Valid))
+}
+
 /// Returns the indexes of the lines for invalid and for valid ballots, among the lines that disclose votes.
 pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
     let discloses = |index: usize| form.lines[index].discloses == 1;

@@ -21,7 +21,7 @@ pub struct PollingHours {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Hours {
     pub(super) day: Option<Date>,
-    offset_minutes: Option<i64>,
+    pub(super) offset_minutes: Option<i64>,
     opens: Option<Time>,
     closes: Option<Time>,
 }

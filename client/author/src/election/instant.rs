@@ -12,7 +12,8 @@ pub(super) fn instant_ms(date: Date, time: Time, offset_minutes: i64) -> Option<
 }
 
 /// Parses an offset such as `+06:00`, `-03:30` or `Z` into minutes east of UTC.
-pub(super) fn offset_minutes(text: &str) -> Option<i64> {
+#[must_use]
+pub fn offset_minutes(text: &str) -> Option<i64> {
     if text == "Z" {
         return Some(0);
     }

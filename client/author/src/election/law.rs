@@ -18,6 +18,7 @@ pub(super) struct Circumstances {
     pub(super) must_state_all: bool,
     pub(super) needs_majority: bool,
     pub(super) is_second_round: bool,
+    pub(super) is_protocols_only: bool,
 }
 
 /// The legal choices, with their locations in the main file.
@@ -105,6 +106,7 @@ impl Law {
     fn require_all(&self, section: &Section<'_, '_>, circumstances: Circumstances) {
         let needs_majority = self.needs_majority(circumstances.needs_majority);
         let applies = |choice: &Choice| match choice {
+            Choice::Visitors | Choice::VisitorCounts => !circumstances.is_protocols_only,
             Choice::MajorityBase => needs_majority,
             Choice::ShareBase => !needs_majority,
             Choice::SecondRound => needs_majority || circumstances.is_second_round,

@@ -2,6 +2,7 @@
 
 use super::law_values::format_fraction;
 use super::second_round::write::ranges;
+use super::version_6_description::{describe_protocols, describe_settings};
 use crate::author::time_in_words;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{
@@ -27,7 +28,7 @@ pub fn describe_choices(definition: &Definition, language: Language) -> Vec<Stri
         lines.push(format!("  {rule} [{}]", describe_basis(choices, choice, language)));
     }
     let tolerance = choices.wrong_ballots_max;
-    if definition.constituencies().len() > 1 {
+    if definition.constituencies().len() > 1 && !definition.is_protocols_only() {
         lines.push(say!(
             language,
             "  Wrongly issued ballots tolerated per unit and constituency: {tolerance}",
@@ -59,8 +60,10 @@ pub fn describe_extras(definition: &Definition, language: Language) -> Vec<Strin
     }
     match definition.parallel() {
         Some(settings) => lines.extend(describe_parallel(definition, settings, language)),
+        None if definition.is_protocols_only() => lines.extend(describe_protocols(definition, language)),
         None => lines.extend(describe_limits(definition, language)),
     }
+    lines.extend(describe_settings(definition, language));
     if let Some(carried) = definition.carried_keys() {
         lines.push(say!(
             language,
@@ -148,6 +151,8 @@ fn describe_rule(definition: &Definition, choice: Choice, language: Language) ->
             describe_second_round(choices, language)
         }
         Choice::Deadlines => describe_deadlines(definition, language),
+        Choice::Visitors | Choice::VisitorCounts if definition.is_protocols_only() => return None,
+        Choice::AgainstAll if definition.is_protocols_only() && !definition.offers_against_all() => return None,
         Choice::OneSex if !limits_sexes => return None,
         _ => describe_value(choices, choice, language)?.to_owned(),
     })

@@ -5,6 +5,7 @@ use super::form::TITLE_BYTES_MAX;
 use super::hours::{Hours, PollingHours};
 use super::limits::StatedLimits;
 use super::numbers::numbers;
+use super::version_6::Version6Settings;
 use crate::document::{FileLocation, Section};
 use std::ops::Range;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
@@ -17,7 +18,9 @@ const STATION_NUMBER_MAX: u64 = 999_999;
 /// The maximum number of polling rooms in a station. The same limit applies to its mobile boxes.
 const UNITS_MAX: u64 = 16;
 /// The maximum length of a name, in bytes.
-const NAME_BYTES_MAX: usize = 200;
+const NAME_BYTES_MAX: usize = 400;
+/// The most seats that a counting rule can share out in one constituency.
+const RULE_SEATS_MAX: u64 = 10_000;
 
 /// A parsed value with its source location.
 #[derive(Debug, Clone)]
@@ -53,6 +56,7 @@ pub(super) struct Lists {
     /// Whether any station failed to parse, or has a constituency that failed to parse.
     pub(super) lacks_stations: bool,
     pub(super) extras: Extras,
+    pub(super) version_6: Version6Settings,
     /// The limits that each `[[stations]]` group states, with its station numbers.
     pub(super) limits: Vec<(StatedLimits, Vec<u32>)>,
 }
@@ -87,8 +91,9 @@ impl Lists {
         if let Some(title) = &title {
             check_letters(section, &section.span(), &[&title.ky, &title.ru, &title.en]);
         }
-        let seats = section.number_due("seats", 1..=CANDIDATES_MAX as u64);
         let number = number.map(|number| number.value as u32);
+        let has_rule = self.version_6.read_constituency(section, number.unwrap_or(0));
+        let seats = section.number_due("seats", 1..=if has_rule { RULE_SEATS_MAX } else { CANDIDATES_MAX as u64 });
         let mut candidates: Vec<Candidate> = Vec::new();
         for one in section.sections("candidate") {
             self.read_candidate(&one, number.unwrap_or(0), &mut candidates);
@@ -97,7 +102,7 @@ impl Lists {
         if candidates.len() > CANDIDATES_MAX || candidates.is_empty() {
             let what = format!("{} candidates on the ballot; there must be 1 to {CANDIDATES_MAX}", candidates.len());
             section.problem(&section.span(), what);
-        } else if let Some(seats) = seats.as_ref().filter(|seats| seats.value > candidates.len() as u64) {
+        } else if let Some(seats) = seats.as_ref().filter(|seats| !has_rule && seats.value > candidates.len() as u64) {
             section.problem(&seats.span, format!("{} seats for {} candidates", seats.value, candidates.len()));
         }
         if let (Some(number), Some(title), Some(seats)) = (number, title, seats) {
@@ -107,7 +112,7 @@ impl Lists {
     }
 
     fn read_candidate(&mut self, section: &Section<'_, '_>, constituency: u32, candidates: &mut Vec<Candidate>) {
-        let sex = section.word_due("sex", &[("man", 0_u8), ("woman", 1)]);
+        let sex = self.version_6.has_sex().then(|| section.word_due("sex", &[("man", 0_u8), ("woman", 1)])).flatten();
         let statuses = [
             ("registered", None),
             ("withdrawn", Some("withdrawn")),
@@ -156,6 +161,7 @@ impl Lists {
             );
             section.problem(&position.span, what);
         }
+        self.version_6.read_ballot_number(section, constituency, due as u32);
         // An invalid candidate keeps their position, so that the next one is not reported as out of order.
         let (name_ky, name_ru) = name.unwrap_or_default();
         let sex = sex.map_or(0, |sex| sex.value);
@@ -170,6 +176,7 @@ impl Lists {
         let mobile = section.number("mobile_units", 0..=UNITS_MAX).map_or(0, |units| units.value);
         let here = self.station_numbers(section);
         self.extras.read_group(section, &here, units as u32, mobile as u32);
+        self.version_6.read_labels(section, &here);
         self.limits.push((StatedLimits::read(section), here.clone()));
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);

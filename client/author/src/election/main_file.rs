@@ -14,6 +14,7 @@ use super::sources::{DefinitionSource, read_text};
 use crate::author::NEW_ELECTIONS_RULES;
 use crate::document::{FileLocation, Problems, Section};
 use sha2::Digest as _;
+use std::ops::RangeInclusive;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
@@ -50,6 +51,8 @@ pub(super) struct MainFile {
     /// The usual limits of a station.
     pub(super) limits: StatedLimits,
     pub(super) parallel: Option<ParallelSection>,
+    /// Whether the ledger itself admits voters. A parallel count and a ledger of protocols do not.
+    pub(super) has_roll: bool,
     pub(super) law: Law,
     pub(super) forms: Vec<(String, FileLocation)>,
     pub(super) includes: Vec<(String, FileLocation)>,
@@ -65,7 +68,11 @@ impl MainFile {
         let rehearsal = rehearsal.map(|flag| flag.value);
         // Only a commission must state every seat and legal choice.
         let is_real = rehearsal == Some(false) && !file.has("parallel");
-        let section_rules = file.section_due("rules").map(|section| read_rules(&section, is_real)).unwrap_or_default();
+        let is_protocols_only = file.has("protocols");
+        let section_rules = file
+            .section_due("rules")
+            .map(|section| read_rules(&section, is_real, is_protocols_only))
+            .unwrap_or_default();
         let origin_prefix = read_origin(file, rehearsal);
         let first_round = file.section("follows");
         let keys = first_round.as_ref().and_then(|section| section.text("keys"));
@@ -74,6 +81,7 @@ impl MainFile {
         let circumstances = Circumstances {
             must_state_all: version >= 4 && is_real,
             needs_majority: section_rules.majority.is_some(),
+            is_protocols_only,
             is_second_round: file.has("follows"),
         };
         let file_names = |key: &str| {
@@ -98,6 +106,7 @@ impl MainFile {
             version,
             limits: section_rules.limits,
             parallel: file.section("parallel").map(|section| ParallelSection::read(&section, version)),
+            has_roll: !is_protocols_only && !file.has("parallel"),
             law: Law::read(file, circumstances),
             forms: file_names("forms"),
             includes: file_names("include"),
@@ -269,14 +278,18 @@ struct RulesSection {
     majority: Option<FileLocation>,
 }
 
-fn read_rules(section: &Section<'_, '_>, is_real: bool) -> RulesSection {
+fn read_rules(section: &Section<'_, '_>, is_real: bool, is_protocols_only: bool) -> RulesSection {
     let number = |key: &str, range| section.number_due(key, range).map_or(0, |number| number.value);
+    // A ledger of protocols has no members or identifications, so it need not state their settings.
+    let station_setting = |key: &str, range: RangeInclusive<u64>| {
+        if is_protocols_only && !section.has(key) { *range.start() } else { number(key, range) }
+    };
     let max = u64::from(u32::MAX);
     let rules = Rules {
-        member_quorum: number("member_quorum", 1..=SIGNERS_MAX as u64) as u32,
+        member_quorum: station_setting("member_quorum", 1..=SIGNERS_MAX as u64) as u32,
         cell_papers_min: number("cell_papers_min", 2..=max) as u32,
-        attestation_validity_ms: number("attestation_validity_s", 1..=86_400) * 1_000,
-        offline_identifications_max: number("offline_identifications_max", 0..=max) as u32,
+        attestation_validity_ms: station_setting("attestation_validity_s", 1..=86_400) * 1_000,
+        offline_identifications_max: station_setting("offline_identifications_max", 0..=max) as u32,
         checkpoint_interval_ms: number("checkpoint_interval_ms", 1..=3_600_000),
         retention_months: number("retention_months", 1..=1_200) as u32,
     };
@@ -285,7 +298,7 @@ fn read_rules(section: &Section<'_, '_>, is_real: bool) -> RulesSection {
     let majority = section.flag("majority").filter(|flag| flag.value).map(|flag| section.at(&flag.span));
     let versions = u64::from(NEW_ELECTIONS_RULES)..=u64::from(RULES_VERSION);
     let version = section.number("version", versions).map(|version| version.value as u32);
-    if is_real && version.is_some_and(|version| version >= 5) && !section.has("seats") {
+    if is_real && !is_protocols_only && version.is_some_and(|version| version >= 5) && !section.has("seats") {
         let what = "rules.seats is missing: a real election states how many members a station's commission has";
         section.problem(&section.span(), what);
     }

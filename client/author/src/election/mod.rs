@@ -16,6 +16,7 @@
 //! | `limits` | the stations' seats, desks and ceilings of rules version 5 |
 //! | `parallel` | the settings of an unofficial parallel count |
 //! | `version_4` | assembles those into definition parts; warnings about legal choices |
+//! | `version_6`, `version_6_description` | ledgers of protocols, counting rules, labels and links |
 //! | `law_description` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
 //! | `dry_run` | a dry run against the ledger's rules, before anyone signs |
@@ -58,6 +59,8 @@ mod second_round;
 mod shipped;
 mod sources;
 mod version_4;
+mod version_6;
+mod version_6_description;
 
 #[doc(hidden)]
 pub use crate::compat::election::*;
@@ -67,9 +70,13 @@ pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
 pub use genesis_values::{Contradiction, GenesisField, GenesisValues};
 pub use hours::PollingHours;
+#[doc(hidden)]
+pub use instant::offset_minutes as parse_utc_offset;
 pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
 pub use plan::ElectionPlan;
+#[doc(hidden)]
+pub use second_round::write::{quoted as format_toml_text, title as format_toml_title};
 pub use second_round::{
     Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
 };

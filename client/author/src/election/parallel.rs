@@ -45,7 +45,8 @@ impl ParallelSection {
             let place = limits.binary_search_by_key(&number, |one| one.station).unwrap_or(0);
             limits.get(place).map(|one| one.voters_max)
         };
-        if let Some(station) = stations().find(|station| ceiling(station.value.number) == Some(0)) {
+        let has_electorates = parts.station_labels.iter().any(|label| label.electorate > 0);
+        if let Some(station) = stations().find(|station| !has_electorates && ceiling(station.value.number) == Some(0)) {
             let what = "voters_max is missing: a parallel count must know the most ballots that a station can have";
             problems.add(station.at.problem(what));
         }

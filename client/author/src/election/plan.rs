@@ -12,10 +12,12 @@ use super::main_file::MainFile;
 use super::shipped::{ELECTION_FILE, shipped_election};
 use super::sources::{DefinitionSource, read_text};
 use super::version_4::{extra_parts, legal_notices};
+use super::version_6::Version6Settings;
 use crate::author::DefinitionPlan;
 use crate::document::{Document, FileLocation, Problem, Problems, Section};
 use tamga_ledger::definition::{Definition, ExtraParts};
 use tamga_ledger::kinds::{DefinitionPart, MajorityRule, SeatRule};
+use tamga_ledger::tally::counting::check_rules;
 
 /// The maximum number of definition parts that a genesis record can list.
 const PARTS_MAX: usize = 256;
@@ -46,6 +48,7 @@ impl ElectionPlan {
         let read = |file: &Section<'_, '_>| {
             let hours = Hours::read(file);
             let main_file = MainFile::read(file, &hours, files);
+            lists.version_6 = Version6Settings::from_main_file(file, hours.offset_minutes.unwrap_or(0));
             lists.read(file, &hours);
             (main_file, hours)
         };
@@ -62,8 +65,10 @@ impl ElectionPlan {
                 continue;
             };
             let (_, found) = Document::new(include, &text).read(|file| lists.read(file, &hours));
+            if !found.is_empty() {
+                broken.extend(Document::new(include, &text).syntax());
+            }
             problems.extend(found);
-            broken.extend(Document::new(include, &text).syntax());
         }
         // Skip the consistency checks: an entry that seems to be missing may be in the file that could not be parsed.
         if !broken.is_empty() {
@@ -164,6 +169,7 @@ fn finish(
     let definition = main_file.seat_rule.filter(|_| problems.is_empty()).map(values)?;
     let split = definition.clone().into_all_parts(majority, extra);
     let (parts, whole) = split.map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
+    check_rules(&whole).map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
     if parts.len() > PARTS_MAX {
         let count = parts.len();
         let what =

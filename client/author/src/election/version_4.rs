@@ -22,6 +22,7 @@ pub(super) fn extra_parts(
 ) -> ExtraParts {
     let mut parts = ExtraParts::default();
     parts.station_limits = station_limits(main_file, &lists.limits, problems);
+    super::version_6::add_parts(main_file, lists, &mut parts, problems);
     if !main_file.has_rules_4() {
         // The missing version is one mistake, however many keys need it.
         let law = main_file.law.at.as_ref().map(|at| ("[law]", at));
@@ -90,7 +91,7 @@ pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFi
         }
     }
     let is_national = lists.constituencies.len() == 1 && (main_file.majority.is_some() || main_file.follows.is_some());
-    if is_national && main_file.parallel.is_none() && main_file.law.choices.visitors == Visitors::OtherConstituencies {
+    if is_national && main_file.has_roll && main_file.law.choices.visitors == Visitors::OtherConstituencies {
         let at: &FileLocation = main_file.law.at.as_ref().unwrap_or(&main_file.start);
         notices.push(at.problem(
             "with one constituency, ordinary stations will admit only the voters on their own roll. To admit \

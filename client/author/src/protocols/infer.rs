@@ -135,13 +135,19 @@ fn sum(row: &[Result<u64, NotWhole>], columns: &[usize]) -> Option<u64> {
 }
 
 fn find_role(heading: &str) -> Option<&'static str> {
+    recognise_heading(heading)?.split('/').next()
+}
+
+/// Returns what a heading stands for, by its name in `known-columns.txt`.
+#[must_use]
+pub fn recognise_heading(heading: &str) -> Option<&'static str> {
     let words = words(heading);
     let has_word = |list: &str| {
         let list: Vec<&str> = list.split(' ').collect();
         words.iter().any(|word| is_one_of(word, &list))
     };
     if heading.contains('%') {
-        return Some("other");
+        return Some("other/share");
     }
     let mut known = KNOWN_COLUMNS.lines().filter(|row| !row.starts_with('#')).filter_map(|row| row.split_once(": "));
     known.find(|(_, lists)| lists.split(" & ").all(has_word)).map(|(role, _)| role)

@@ -46,7 +46,7 @@ pub use check::{CheckError, check, read};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
 #[doc(hidden)]
-pub use infer::{ChosenColumns, InferredLayout, infer_layout};
+pub use infer::{ChosenColumns, InferredLayout, infer_layout, recognise_heading};
 pub use malformed::MalformedReason;
 pub use mapping::{COLUMNS_MAX, ColumnRef, EmptyCells, HEADER_ROWS_MAX, Mapping, Separator};
 pub use notice::{Notice, Unlikely};

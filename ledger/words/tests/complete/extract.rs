@@ -39,6 +39,7 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "client/author/src/election/sources.rs",
     "client/author/src/election/dry_run.rs",
     "client/author/src/election/version_4.rs",
+    "client/author/src/election/version_6.rs",
     "client/author/src/protocols/columns.rs",
     "client/author/src/protocols/mapping.rs",
 ];

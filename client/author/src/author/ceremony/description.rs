@@ -91,7 +91,9 @@ pub(super) fn describe_draft(
         closes
     ));
     let hours = election.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
-    lines.push(say!(language, "turnout is announced at {hours}", hours));
+    if !definition.is_protocols_only() {
+        lines.push(say!(language, "turnout is announced at {hours}", hours));
+    }
     let embargo = format_time(election.embargo_ms);
     lines.push(match definition.choices().embargo {
         EmbargoRule::LastStation => say!(language, "no counts before {embargo}", embargo),
@@ -103,7 +105,7 @@ pub(super) fn describe_draft(
     let members = election.member_quorum;
     let offline = election.offline_identifications_max;
     let months = election.retention_months;
-    lines.push(say!(
+    lines.push(if definition.is_protocols_only() { say!(language, "checkpoints every {interval} ms; a station is small below {cell} ballots", interval, cell) } else { say!(
         language,
         "checkpoints every {interval} ms; cells with fewer than {cell} ballots stay hidden; attestations are valid for \
          {validity} ms; member signatures required: {members}; at most {offline} offline identifications; confidential \
@@ -114,7 +116,7 @@ pub(super) fn describe_draft(
         members,
         offline,
         months
-    ));
+    )});
     let rules = election.rules_version;
     let epoch = election.cluster_epoch;
     lines.push(say!(language, "rules version {rules}, cluster epoch {epoch}", rules, epoch));
@@ -134,7 +136,7 @@ fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> 
     let seats: u64 = definition.constituencies().iter().map(|one| u64::from(one.seats)).sum();
     let constituencies = definition.constituencies().len();
     let stations = definition.stations().len();
-    let mut lines = vec![if definition.has_choices() && seats == 1 {
+    let mut lines = vec![if definition.has_choices() && seats == 1 && definition.counting_rules().is_empty() {
         say!(language, "one winner; stations: {stations}; candidates:", stations)
     } else {
         say!(
@@ -150,13 +152,16 @@ fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> 
         if constituencies > 1 {
             lines.push(format!("  {}:", language.select(&title.ky, &title.ru, &title.en)));
         }
+        if constituencies > 1 && definition.counting_rule(constituency.number).is_some() {
+            lines.push(format!("    {}: {}", language.say("seats"), constituency.seats));
+        }
         let registered = definition.registration_order(constituency.number).unwrap_or_default();
         for Candidate { position, name_ky, name_ru, .. } in &constituency.candidates {
             let mut name = if name_ky == name_ru { name_ky.clone() } else { format!("{name_ky} / {name_ru}") };
             if let Some(index) = registered.iter().position(|other| other == position) {
                 name = say!(language, "{name} (order of registration: {place})", name, place = index + 1);
             }
-            lines.push(format!("  {position:>3}. {name}"));
+            lines.push(format!("  {:>3}. {name}", definition.ballot_number(constituency.number, *position)));
         }
     }
     lines
@@ -185,7 +190,7 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
             organisations
         ));
     }
-    if is_official && organisations < 3 && election.rules_version >= 4 {
+    if definition.has_roll() && organisations < 3 && election.rules_version >= 4 {
         let warning = language.say("WARNING: voting cannot start without holders of shares from 3 organisations");
         lines.push(warning.to_owned());
     } else if quorum == organisations && (is_official || organisations > 1) {

@@ -77,6 +77,9 @@ pub enum CeremonyError {
     /// The definition states stations' limits, which this rules version does not support.
     #[error("DO NOT SIGN: the definition needs rules version 5, but the draft has version {0}")]
     NeedsRules5(u32),
+    /// The definition has labels, counting rules or a zone, which this rules version does not support.
+    #[error("DO NOT SIGN: the definition needs rules version 6, but the draft has version {0}")]
+    NeedsRules6(u32),
     /// The program runs in practice mode, and the election is real.
     #[error("DO NOT SIGN: a practice election's keys cannot found a real election")]
     Practice,

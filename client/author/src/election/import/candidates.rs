@@ -32,7 +32,7 @@ const TITLE: usize = 10;
 const REGISTRATION: usize = 11;
 
 /// The accepted headings for each column of a table of candidates, in the order of the column index constants.
-const COLUMNS: [Column<'static>; 12] = [
+pub const COLUMNS: [Column<'static>; 12] = [
     Column::due("constituency", CONSTITUENCY_NAMES),
     Column::optional(
         "place on the ballot",
@@ -337,10 +337,10 @@ fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow>
         faults.add(row.line, RowFault::OldFont { name: name.clone() });
     }
     let sex = row.text(SEX);
-    let woman = matches_phrase(sex, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"], &[]);
-    if !woman && !matches_phrase(sex, &["м", "муж*", "э", "эр*", "m", "male", "man"], &[]) {
+    let woman = parse_is_woman(sex).unwrap_or_else(|| {
         faults.add(row.line, RowFault::Sex { text: sex.to_owned() });
-    }
+        false
+    });
     let status = parse_status(row.text(STATUS)).unwrap_or_else(|| {
         faults.add(row.line, RowFault::Status { text: row.text(STATUS).to_owned() });
         None
@@ -359,6 +359,13 @@ fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow>
     Some(CandidateRow { line: row.line, place, ky, ru, one_language, woman, registration, status })
 }
 
+/// Returns whether a cell says "woman" rather than "man", or `None` if it says neither.
+#[must_use]
+pub fn parse_is_woman(text: &str) -> Option<bool> {
+    let is_woman = matches_phrase(text, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"], &[]);
+    (is_woman || matches_phrase(text, &["м", "муж*", "э", "эр*", "m", "male", "man"], &[])).then_some(is_woman)
+}
+
 /// Returns the error for a cell that should be a number but is not.
 fn not_a_number(row: &Record, column: usize, name: &str) -> RowFault {
     let why = row.figure_as(Noun::Quantity, column).err().unwrap_or(NotWhole::Other);
@@ -367,7 +374,8 @@ fn not_a_number(row: &Record, column: usize, name: &str) -> RowFault {
 
 /// Parses a candidate's status. Returns `Some(None)` for a candidate on the ballot, `Some(Some(reason))` for one who is
 /// not, and `None` for unrecognised text.
-fn parse_status(text: &str) -> Option<Option<&'static str>> {
+#[must_use]
+pub fn parse_status(text: &str) -> Option<Option<&'static str>> {
     // Words that add a date or a reason without changing the status.
     const FILLER: &[&str] = &[
         "в",

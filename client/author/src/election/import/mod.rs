@@ -19,6 +19,8 @@ mod target;
 mod territories;
 
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
+#[doc(hidden)]
+pub use candidates::{COLUMNS as CANDIDATE_COLUMNS, parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};

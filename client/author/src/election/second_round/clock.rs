@@ -7,7 +7,7 @@
 use crate::election::instant::instant_ms;
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::Station;
-use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
+use tamga_platform::calendar::iso_utc;
 use toml::value::{Date, Time};
 
 const DAY_MINUTES: i64 = 24 * 60;
@@ -35,18 +35,18 @@ pub(super) struct Clock {
 
 impl Clock {
     /// Creates a mapping that shifts times from the day of the first round to `day`. The day of the first round is
-    /// inferred from the stations' most common opening time.
-    pub(super) fn new(stations: &BTreeMap<u32, Station>, day: Date) -> Option<Self> {
+    /// inferred from the stations' most common opening time, in the zone with this `offset` in minutes.
+    pub(super) fn new(stations: &BTreeMap<u32, Station>, day: Date, offset: i64) -> Option<Self> {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);
         let ((opens_ms, closes_ms), _) = common.into_iter().max_by_key(|(_, count)| *count)?;
-        let local = i64::try_from(opens_ms).ok()? + BISHKEK_OFFSET_MINUTES * MINUTE_MS;
+        let local = i64::try_from(opens_ms).ok()? + offset * MINUTE_MS;
         let first_ms = local - local.rem_euclid(DAY_MINUTES * MINUTE_MS);
         let midnight = Time { hour: 0, minute: 0, second: None, nanosecond: None };
         let second_ms = i64::try_from(instant_ms(day, midnight, 0)?).ok()?;
-        let home = LocalHours { offset: BISHKEK_OFFSET_MINUTES, opens: 0, closes: 0 };
+        let home = LocalHours { offset, opens: 0, closes: 0 };
         let clock = Self { first_ms, second_ms, home };
-        Some(Self { home: clock.hours_at_offset(BISHKEK_OFFSET_MINUTES, opens_ms, closes_ms)?, ..clock })
+        Some(Self { home: clock.hours_at_offset(offset, opens_ms, closes_ms)?, ..clock })
     }
 
     /// Returns a station's opening and closing times in local time, or `None` if they are not on the same day.
@@ -55,7 +55,7 @@ impl Clock {
         let closes = station.closes_ms;
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
         let own = self.hours_at_offset(self.home.opens - greenwich, opens, closes);
-        let home = self.hours_at_offset(BISHKEK_OFFSET_MINUTES, opens, closes);
+        let home = self.hours_at_offset(self.home.offset, opens, closes);
         if station.station_kind == 2 { own.or(home) } else { home.or(own) }
     }
 
@@ -70,20 +70,20 @@ impl Clock {
         (offset.abs() <= OFFSET_MAX).then_some(LocalHours { offset, opens, closes })
     }
 
-    /// Formats a timestamp as a time of day in Bishkek. Returns `None` unless the timestamp is a whole minute on the
+    /// Formats a timestamp as a local time of day. Returns `None` unless the timestamp is a whole minute on the
     /// day of the first round.
     pub(super) fn time(&self, ms: u64) -> Option<String> {
-        self.hours_at_offset(BISHKEK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
+        self.hours_at_offset(self.home.offset, ms, ms).map(|voting| time_of_day(voting.opens))
     }
 
-    /// Moves a first-round timestamp to the corresponding time in the second round, and formats it for TOML in Bishkek
+    /// Moves a first-round timestamp to the corresponding time in the second round, and formats it for TOML in local
     /// time, rounded up to a whole second.
     pub(super) fn format_shifted(&self, ms: u64) -> String {
         let later = i64::try_from(ms).unwrap_or(i64::MAX).saturating_add(self.second_ms - self.first_ms);
-        let local = later.saturating_add(BISHKEK_OFFSET_MINUTES * MINUTE_MS + 999);
+        let local = later.saturating_add(self.home.offset * MINUTE_MS + 999);
         let text = iso_utc(u64::try_from(local).unwrap_or(0));
         let seconds = text.split_once('.').map_or(text.as_str(), |(seconds, _)| seconds);
-        format!("{seconds}{}", offset(BISHKEK_OFFSET_MINUTES))
+        format!("{seconds}{}", offset(self.home.offset))
     }
 }
 
@@ -93,6 +93,6 @@ pub(super) fn time_of_day(minute: i64) -> String {
 }
 
 /// Formats minutes east of UTC as an offset such as `+06:00`.
-pub(super) fn offset(minutes: i64) -> String {
+pub(in crate::election) fn offset(minutes: i64) -> String {
     format!("{}{}", if minutes < 0 { '-' } else { '+' }, time_of_day(minutes.abs()))
 }

@@ -13,6 +13,7 @@ mod clock;
 mod keys;
 mod verify;
 mod version_4;
+mod version_6;
 pub(super) mod write;
 
 pub use keys::imposed_keys;
@@ -25,6 +26,7 @@ use super::shipped::ELECTION_FILE;
 use super::sources::DefinitionSource;
 use crate::document::Problems;
 use clock::Clock;
+pub(super) use clock::offset;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -160,7 +162,7 @@ pub fn second_round(
     let definition = state.definition();
     let tally = tally(state);
     let advancing = advancing_candidates(definition, &tally)?;
-    let clock = Clock::new(definition.stations(), decree.day)
+    let clock = Clock::new(definition.stations(), decree.day, definition.utc_offset_minutes())
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;
     let follows = follows_of(state);
     let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
@@ -171,8 +173,7 @@ pub fn second_round(
         SecondRoundDecree { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| decree.file.clone()), ..decree };
     let mut text = write::head(election, definition, &names, &follows, &advancing, &decree, &clock)?;
     for ((known, candidates), number) in advancing.iter().zip(1..) {
-        let registered = definition.registration_order(known.number).unwrap_or_default();
-        write::constituency(&mut text, number, known, candidates, registered);
+        write::constituency(&mut text, number, known, candidates, definition);
     }
     let has_rules_4 = election.rules_version >= 4;
     let territories = version_4::remaining_territories(definition, &stations);
@@ -181,7 +182,9 @@ pub fn second_round(
     files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
     files.push(SecondRoundFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
     files.extend(act.map(|bytes| SecondRoundFile { name: decree.file, bytes }));
-    let keys = if has_rules_4 {
+    let keys = if definition.is_protocols_only() {
+        0
+    } else if has_rules_4 {
         add_carried_keys(state, &follows, &mut files)?
     } else {
         let (keys, list) = keys::list(state, &renumbered, &stations);

@@ -71,6 +71,7 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
     if let Some(election) = first_round.election() {
         found.extend(compare_rules(plan, election));
         found.extend(compare_law(first_round.definition(), definition));
+        found.extend(compare_publication(first_round.definition(), &advancing, definition));
         found.extend(compare_stations(election, first_round.definition(), &advancing, definition));
     }
     found
@@ -136,6 +137,33 @@ fn compare_law(first: &Definition, second: &Definition) -> Vec<Discrepancy> {
     keys.into_iter().map(|key| Discrepancy::Setting(format!("law.{key}"))).collect()
 }
 
+/// Compares the settings of rules version 6. A counting rule would replace the second round's own winning rule.
+fn compare_publication(
+    first: &Definition,
+    advancing: &AdvancingCandidates<'_>,
+    second: &Definition,
+) -> Vec<Discrepancy> {
+    let outline = |definition: &Definition| {
+        let settings = definition.protocols_only().cloned();
+        settings.map(|settings| (settings.publishes_every_station, settings.electorate_lines, settings.took_part_lines))
+    };
+    let mut pairs = advancing.iter().map(|(known, _)| known.number).zip(1..);
+    let differences = [
+        ("protocols", outline(first) != outline(second)),
+        ("counting", !second.counting_rules().is_empty()),
+        (
+            "remote_ballots_max",
+            first.is_protocols_only()
+                && pairs.any(|(old, new)| first.remote_ballots_max(old) != second.remote_ballots_max(new)),
+        ),
+    ];
+    differences
+        .into_iter()
+        .filter(|(_, differs)| *differs)
+        .map(|(key, _)| Discrepancy::Setting(key.to_owned()))
+        .collect()
+}
+
 /// Compares the stations and their limits. Titles and hours may change between the rounds.
 fn compare_stations(
     election: &Election,
@@ -148,7 +176,8 @@ fn compare_stations(
         let with_scanner = |unit: &u32| (*unit, definition.has_scanner(UnitId { station: number, unit: *unit }));
         let units: Vec<(u32, bool)> = station.units.iter().map(with_scanner).collect();
         let territory = definition.territory_of(number).map(|territory| territory.title.ru.clone());
-        (station.station_kind, station.constituency, units, territory)
+        let label = (definition.station_code(number), definition.electorate(number));
+        (station.station_kind, station.constituency, units, territory, label)
     };
     let renumbered = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
     let expected = stations_voting_again(first.stations().values(), &renumbered);

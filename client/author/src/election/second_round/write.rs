@@ -2,6 +2,7 @@
 
 use super::clock::{Clock, LocalHours, offset, time_of_day};
 use super::version_4::write_law;
+use super::version_6::{format_label, write_settings};
 use super::{CARRIED_KEYS_FILE, SecondRoundDecree, SecondRoundError, SecondRoundFile};
 use crate::election::file::{REHEARSAL_TITLES, has_rehearsal_mark};
 use crate::election::follows::Follows;
@@ -20,11 +21,14 @@ use tamga_words::Language;
 const HALL_UNITS_MAX: usize = 16;
 
 /// Quotes and escapes a string for TOML.
-pub(in crate::election) fn quoted(text: &str) -> String {
+#[must_use]
+pub fn quoted(text: &str) -> String {
     toml::Value::String(text.to_owned()).to_string()
 }
 
-pub(in crate::election) fn title(title: &Title) -> String {
+/// Formats a title as an inline TOML table.
+#[must_use]
+pub fn title(title: &Title) -> String {
     format!("{{ ky = {}, ru = {}, en = {} }}", quoted(&title.ky), quoted(&title.ru), quoted(&title.en))
 }
 
@@ -64,7 +68,7 @@ pub(super) fn head(
     let _ = writeln!(text, "official_hours = [{}]", hours.join(", "));
     let _ = writeln!(text, "embargo = {}\n", clock.format_shifted(election.embargo_ms));
     follows.write(&mut text);
-    if election.rules_version >= 4 {
+    if election.rules_version >= 4 && !definition.is_protocols_only() {
         let _ = writeln!(text, "keys = {}", quoted(CARRIED_KEYS_FILE));
     }
     text.push('\n');
@@ -72,6 +76,7 @@ pub(super) fn head(
     let _ = writeln!(text, "[decree]\nnumber = {}\ndate = {}", quoted(number), quoted(date));
     let _ = writeln!(text, "file = {}\n", quoted(file));
     rules(&mut text, election, definition, follows);
+    write_settings(&mut text, definition);
     if election.rules_version >= 4 {
         write_law(&mut text, definition.choices());
     }
@@ -114,26 +119,36 @@ fn format_limits(limits: StationLimits) -> String {
     format!("seats = {}\ndesks = {}\nvoters_max = {}\n", limits.seats, limits.desks, limits.voters_max)
 }
 
-/// Writes a second-round constituency as TOML, with its new number and the candidates who advanced. `registered` lists
-/// the first round's ballot positions, sorted by when each candidate was registered. The list is empty unless ties are
-/// broken by order of registration.
+/// Writes a second-round constituency as TOML, with its new number and the candidates who advanced. `definition` is the
+/// first round's. Candidates keep their ballot numbers on a ledger of protocols, and wherever they are not positions.
 pub(super) fn constituency(
     text: &mut String,
     number: u32,
     known: &Constituency,
     advancing: &[&Candidate],
-    registered: &[u32],
+    definition: &Definition,
 ) {
+    let registered = definition.registration_order(known.number).unwrap_or_default();
     let _ = writeln!(text, "[[constituency]]\nnumber = {number}\nseats = 1\ntitle = {}", title(&known.title));
+    if definition.is_protocols_only() && definition.has_remote_votes() {
+        let _ = writeln!(text, "remote_ballots_max = {}", definition.remote_ballots_max(known.number));
+    }
+    let ballot_number = |candidate: &Candidate| definition.ballot_number(known.number, candidate.position);
+    let keeps_numbers =
+        definition.is_protocols_only() || known.candidates.iter().any(|one| ballot_number(one) != one.position);
     let _ = writeln!(text, "candidate = [");
     for (candidate, position) in advancing.iter().zip(1..) {
         let ky = quoted(&candidate.name_ky);
         let ru = quoted(&candidate.name_ru);
         let sex = if candidate.sex == 1 { "woman" } else { "man" };
+        let mut labels = if definition.has_sex() { format!(", sex = \"{sex}\"") } else { String::new() };
+        if keeps_numbers {
+            let _ = write!(labels, ", ballot_number = {}", ballot_number(candidate));
+        }
         let index = registered.iter().position(|other| *other == candidate.position);
         let registration = index.map_or_else(String::new, |index| format!(", registration = {}", index + 1));
         let name = format!("{{ ky = {ky}, ru = {ru} }}");
-        let _ = writeln!(text, "  {{ position = {position}, name = {name}, sex = \"{sex}\"{registration} }},");
+        let _ = writeln!(text, "  {{ position = {position}, name = {name}{labels}{registration} }},");
     }
     let _ = writeln!(text, "]\n");
 }
@@ -147,7 +162,7 @@ struct StationGroup {
     units: StationUnits,
     voting: LocalHours,
     title: String,
-    /// The lines that state the stations' own limits. It is empty if they have the usual ones.
+    /// The lines that state the stations' own limits and label. It is empty if they have neither.
     limits: String,
 }
 
@@ -219,7 +234,8 @@ pub(super) fn stations(
         let constituency = station.constituency;
         let stated = definition.station_limits();
         let own = stated.binary_search_by_key(&number, |limits| limits.station).ok();
-        let limits = own.map(|index| format_limits(stated[index])).unwrap_or_default();
+        let limits =
+            own.map(|index| format_limits(stated[index])).unwrap_or_default() + &format_label(definition, number);
         let group = StationGroup { kind, constituency, territory, units, voting, title, limits };
         groups.entry(group).or_default().push(number);
     }

@@ -133,7 +133,15 @@ impl<'a> DefinitionSummary<'a> {
         let Self { title, origin, constituencies, seats, candidates, women, stations, .. } = self;
         let Self { stations_ordinary: ordinary, stations_remote: remote, stations_abroad: abroad, .. } = self;
         let Self { units, mobile_units: mobile, forms, parts, .. } = self;
-        let ballots = if self.law.is_some() && *seats == 1 {
+        let ballots = if !self.definition.has_sex() {
+            say!(
+                language,
+                "constituencies: {constituencies}; seats: {seats}; candidates, lists or options: {candidates}",
+                constituencies,
+                seats,
+                candidates
+            )
+        } else if self.law.is_some() && *seats == 1 {
             say!(language, "one winner; candidates: {candidates} (women: {women})", candidates, women)
         } else {
             say!(
@@ -323,8 +331,14 @@ impl<'a> DefinitionDetails<'a> {
                 false => writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats),
             };
             for candidate in &one.candidates {
-                let sex = if candidate.sex == 1 { language.say("f") } else { language.say("m") };
-                let _ = writeln!(text, "  {:>3} {sex}  {}", candidate.position, candidate_name(candidate, language));
+                let definition = self.summary.definition;
+                let sex = match candidate.sex {
+                    _ if !definition.has_sex() => "",
+                    1 => language.say("f"),
+                    _ => language.say("m"),
+                };
+                let number = definition.ballot_number(one.number, candidate.position);
+                let _ = writeln!(text, "  {number:>3} {sex}  {}", candidate_name(candidate, language));
             }
             for other in self.not_on_ballot.iter().filter(|other| other.constituency == one.number) {
                 let _ = writeln!(text, "    –    {} ({})", other.name_ru, other.status);
