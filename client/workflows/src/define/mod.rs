@@ -1,0 +1,143 @@
+//! Writes the files of a ledger of protocols from a table of stations, with or without their results.
+//!
+//! The votes only show who stands where. No ceiling or other setting is derived from them.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `candidates` | the optional table of candidates |
+//! | `places` | stations, territories and constituencies |
+//! | `ballots` | who stands in each constituency |
+//! | `counting` | seats and counting rules |
+//! | `write` | the files |
+
+mod ballots;
+mod candidates;
+mod counting;
+mod places;
+mod write;
+
+pub use candidates::CandidatesInput;
+pub(crate) use places::index_constituencies;
+
+use crate::table::{Grid, MAPPING_FILE, Role, TableInput, TableReading};
+use crate::{Notice, WorkflowError};
+use candidates::CandidateList;
+use places::Places;
+use std::collections::BTreeMap;
+use tamga_author::election::import::RowFault;
+use tamga_author::election::{DefinitionSource, ElectionPlan, parse_utc_offset};
+
+/// The name of an election's main file.
+pub const MAIN_FILE: &str = "election.toml";
+/// The fewest ballots whose counts are published, unless the law publishes every station.
+const BALLOTS_MIN: u64 = 10;
+
+/// What a table cannot say about its election.
+#[derive(Debug, Clone, Default)]
+pub struct ElectionSettings {
+    pub title: String,
+    /// The day of voting, as `2027-01-24`.
+    pub day: String,
+    /// The zone, as `+06:00`.
+    pub utc_offset: String,
+    /// The name of the counting rule.
+    pub rule: String,
+    pub parameters: Vec<(String, String)>,
+    /// The seats of each named constituency. The empty name stands for all others.
+    pub seats: Vec<(String, u32)>,
+    pub same_sex_max: u32,
+    /// The most ballots that a station can have, unless its electorate is larger.
+    pub ceiling: Option<u32>,
+    /// The most remote ballots that a constituency can have.
+    pub remote_ceiling: Option<u32>,
+    pub publishes_small_stations: bool,
+    /// The title and address of each other ballot on the same day.
+    pub links: Vec<(String, String)>,
+    /// `None` for a rehearsal.
+    pub real: Option<RealElection>,
+}
+
+/// The ledger's name and the act that calls a real election.
+#[derive(Debug, Clone)]
+pub struct RealElection {
+    pub origin: String,
+    pub decree_number: String,
+    pub decree_date: String,
+    /// The extension of the act's file, and its contents.
+    pub decree: (String, Vec<u8>),
+}
+
+/// An election's files, by name.
+#[derive(Debug, Default)]
+pub struct ElectionFiles(pub BTreeMap<String, Vec<u8>>);
+
+impl DefinitionSource for ElectionFiles {
+    fn read(&self, name: &str) -> Result<Vec<u8>, String> {
+        self.0.get(name).cloned().ok_or_else(|| name.to_owned())
+    }
+}
+
+/// An election whose files the ledger's own rules have accepted.
+#[derive(Debug)]
+#[must_use]
+pub struct DefinedElection {
+    pub files: ElectionFiles,
+    pub plan: ElectionPlan,
+    pub reading: TableReading,
+    /// The heading and role of each column in the table of candidates.
+    pub candidate_columns: Vec<(String, &'static str)>,
+}
+
+/// Defines an election. It fails if a station cannot be read, because none can be added after the founding.
+pub fn define_election(
+    table: &TableInput,
+    candidates: Option<&CandidatesInput>,
+    settings: &ElectionSettings,
+) -> Result<DefinedElection, WorkflowError> {
+    if parse_utc_offset(&settings.utc_offset).is_none() {
+        return Err(WorkflowError::from_other(RowFault::Offset { text: settings.utc_offset.clone() }));
+    }
+    let listed = candidates.map(CandidateList::read).transpose();
+    let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
+    let mut grid = Grid::read(table)?;
+    listed.find_columns(&mut grid);
+    grid.recognise_headings()?;
+    grid.require(&Role::Station)?;
+    // Unrecognised invalid ballots would complete the sums, and so pass for a candidate.
+    let has_votes = !grid.select(Role::is_votes).is_empty() || grid.unknown_columns().len() > 1;
+    if has_votes && grid.columns(&Role::Invalid).is_empty() && !table.mapping.no_invalid {
+        return Err(WorkflowError::MissingInvalid);
+    }
+    let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling));
+    if settings.ceiling.is_none() && grid.rows.iter().all(|row| grid.sum(row, &sizes) == 0) {
+        return Err(WorkflowError::MissingElectorate);
+    }
+    grid.recognise_votes()?;
+    grid.remove_totals(table, |_| true)?;
+    if settings.rule == "referendum" {
+        places::merge_constituencies(&mut grid);
+    }
+    let places = Places::read(&grid, settings)?;
+    let ballots = ballots::list_ballots(&mut grid, &places, &listed)?;
+    let counting = counting::choose_rules(&mut grid, &places, &ballots, settings)?;
+    note_small_stations(&mut grid, settings);
+    let reading = grid.to_reading();
+    let has_against_all = listed.has_against_all || !grid.columns(&Role::AgainstAll).is_empty();
+    let outline =
+        write::ElectionOutline { settings, places: &places, ballots: &ballots, counting: &counting, has_against_all };
+    let mut files = outline.write_files(&mut grid);
+    files.0.insert(MAPPING_FILE.to_owned(), grid.to_mapping(&table.mapping).to_toml().into_bytes());
+    drop(grid);
+    // The files have not been written, so their line numbers would mean nothing to the user.
+    let plan = ElectionPlan::read(&files, MAIN_FILE)
+        .map_err(|problems| WorkflowError::from_other(problems.list.first().map_or("", |first| &first.what)))?;
+    Ok(DefinedElection { files, plan, reading, candidate_columns: listed.columns })
+}
+
+fn note_small_stations(grid: &mut Grid, settings: &ElectionSettings) {
+    let ballots = grid.select(Role::is_ballots);
+    let count = grid.rows.iter().filter(|row| (1..BALLOTS_MIN).contains(&grid.sum(row, &ballots))).count();
+    if count > 0 && !settings.publishes_small_stations {
+        grid.notices.push(Notice::SmallStations { minimum: BALLOTS_MIN, count });
+    }
+}

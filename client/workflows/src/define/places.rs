@@ -1,0 +1,173 @@
+//! Numbers a table's stations, territories and constituencies.
+
+use super::ElectionSettings;
+use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
+use crate::{Problem, WorkflowError};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::definition::TERRITORIES_MAX;
+use tamga_ledger::kinds::Title;
+use tamga_tables::read::{Marks, Noun, same};
+
+pub(super) struct ListedStation {
+    pub(super) district: String,
+    pub(super) code: String,
+    pub(super) title: String,
+    /// The index of the station's constituency.
+    pub(super) constituency: usize,
+    /// The number of the station's territory, or 0 if the election has none.
+    pub(super) territory: usize,
+    pub(super) electorate: u64,
+    /// The station's own ceiling, or 0 if it has the usual one.
+    pub(super) ceiling: u64,
+}
+
+pub(super) struct Places {
+    /// One station for each of the table's rows.
+    pub(super) stations: Vec<ListedStation>,
+    pub(super) constituencies: Vec<Title>,
+    /// Each territory's name, with the number of its region or 0.
+    pub(super) territories: Vec<(String, usize)>,
+}
+
+pub(super) fn repeat_title(text: &str) -> Title {
+    Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
+}
+
+/// Returns a key that is the same for `5`, `05` and `Округ № 5`.
+fn normalise_constituency(text: &str) -> String {
+    Marks::default().read_as(Noun::Constituency, text).map_or_else(|_| same(text), |number| number.to_string())
+}
+
+/// Returns a function that finds a constituency's index by its title, its name or its code. The ledger's own numbers
+/// only count if no title has a number, because a table's numbers may have gaps.
+pub(crate) fn index_constituencies(titles: &[&Title]) -> impl Fn(&str) -> Option<usize> + use<> {
+    let mut known: BTreeMap<String, Option<usize>> = BTreeMap::new();
+    for (index, title) in titles.iter().enumerate() {
+        let parts = title.en.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
+        for text in [&*title.ky, &title.ru, &title.en].into_iter().chain(parts.into_iter().flat_map(<[&str; 2]>::from))
+        {
+            known.entry(normalise_constituency(text)).or_insert(Some(index)).take_if(|other| *other != index);
+        }
+    }
+    if known.keys().all(|key| key.parse::<u64>().is_err()) {
+        known.extend((0..titles.len()).map(|index| ((index + 1).to_string(), Some(index))));
+    }
+    move |text| known.get(&normalise_constituency(text)).copied().flatten()
+}
+
+/// Turns the constituencies into territories, for a vote that is decided nationwide.
+pub(super) fn merge_constituencies(grid: &mut Grid) {
+    let role = if grid.columns(&Role::Region).is_empty() { Role::Region } else { Role::District };
+    grid.assign(&grid.columns(&Role::Constituency), &role);
+    grid.assign(&grid.columns(&Role::ConstituencyName), &Role::Ignored);
+}
+
+impl Places {
+    pub(super) fn read(grid: &Grid, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
+        let codes = grid.list_texts(&[Role::Station]);
+        let keys = PLACE_KEYS.iter().map(|key| grid.list_texts(key));
+        let count_repeats =
+            |districts: &Vec<String>| codes.len() - districts.iter().zip(&codes).collect::<BTreeSet<_>>().len();
+        let districts = keys.min_by_key(count_repeats).unwrap_or_default();
+        check_rows(grid, &districts, &codes)?;
+        let (constituencies, homes) = number_constituencies(grid, &settings.title);
+        let (territories, areas) = number_territories(grid);
+        let names = grid.list_texts(&[Role::StationName]);
+        let electorate = grid.columns(&Role::Electorate);
+        let ceiling = grid.columns(&Role::Ceiling);
+        let read_station = |(index, row): (usize, &GridRow)| {
+            let electorate = grid.sum(row, &electorate);
+            let exceeds_usual = settings.ceiling.is_some_and(|usual| electorate > u64::from(usual));
+            let stated = grid.sum(row, &ceiling);
+            let area = areas[index].checked_sub(1).map_or(&districts[index], |area| &territories[area].0);
+            let title = match &names[index] {
+                name if name.is_empty() => format!("{area} {}", codes[index]).trim().to_owned(),
+                name => name.clone(),
+            };
+            ListedStation {
+                district: districts[index].clone(),
+                code: codes[index].clone(),
+                title,
+                constituency: homes[index],
+                territory: areas[index],
+                electorate,
+                ceiling: if stated == 0 && exceeds_usual { electorate } else { stated },
+            }
+        };
+        let stations = grid.rows.iter().enumerate().map(read_station).collect();
+        Ok(Self { stations, constituencies, territories })
+    }
+
+    /// Returns a function that finds the index of a constituency that another table or an option names.
+    pub(super) fn index_constituencies(&self) -> impl Fn(&str) -> Result<usize, WorkflowError> + use<> {
+        let find = index_constituencies(&self.constituencies.iter().collect::<Vec<_>>());
+        move |name| find(name).ok_or_else(|| WorkflowError::UnknownConstituency { name: name.to_owned() })
+    }
+}
+
+/// Fails unless every row is a different station with a readable size.
+fn check_rows(grid: &Grid, districts: &[String], codes: &[String]) -> Result<(), WorkflowError> {
+    let required = grid.select(|role| matches!(role, Role::Station | Role::Constituency));
+    let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling | Role::Seats));
+    let mut problems = grid.problems.clone();
+    let mut first_rows = BTreeMap::new();
+    for (row, place) in grid.rows.iter().zip(districts.iter().zip(codes)) {
+        let other = *first_rows.entry(place).or_insert(row.line);
+        let problem = match required.iter().find(|column| row.text(**column).is_empty()) {
+            Some(column) => Some(Problem::EmptyPlace { heading: grid.label(*column) }),
+            None if other != row.line => Some(Problem::Repeated { name: place.1.clone(), other }),
+            None => grid.read_sum(row, &sizes, true).err(),
+        };
+        problems.extend(problem.map(|problem| problem.in_row(row.line)));
+    }
+    let count = problems.len();
+    let first = problems.into_iter().min_by_key(|problem| problem.row);
+    first.map_or(Ok(()), |first| Err(WorkflowError::Rows { first: Box::new(first), count }))
+}
+
+/// Returns the constituencies' titles in the order of their codes, and the index of each row's constituency.
+fn number_constituencies(grid: &Grid, election: &str) -> (Vec<Title>, Vec<usize>) {
+    let codes = grid.list_texts(&[Role::Constituency]);
+    let names = grid.list_texts(&[Role::ConstituencyName]);
+    let keys = codes.iter().map(|code| normalise_constituency(code));
+    let keys: Vec<(Option<u64>, String)> = keys.map(|key| (key.parse().ok(), key)).collect();
+    let first_rows: BTreeMap<_, usize> = keys.iter().enumerate().rev().map(|(row, key)| (key, row)).collect();
+    let title = |row: &usize| match (&*codes[*row], &*names[*row], keys[*row].0) {
+        ("", ..) => repeat_title(election),
+        (code, "", Some(number)) if !code.contains(char::is_alphabetic) => Title {
+            ky: format!("№ {number} шайлоо округу"),
+            ru: format!("Избирательный округ № {number}"),
+            en: format!("Constituency No {number}"),
+        },
+        (code, "", _) => repeat_title(code),
+        (code, name, _) => repeat_title(&format!("{name} ({code})")),
+    };
+    let order: Vec<_> = first_rows.keys().copied().collect();
+    (
+        first_rows.values().map(title).collect(),
+        keys.iter().map(|key| order.partition_point(|other| *other < key)).collect(),
+    )
+}
+
+/// Returns the territories, and the number of each row's. A level with too many territories is left out.
+fn number_territories(grid: &Grid) -> (Vec<(String, usize)>, Vec<usize>) {
+    let mut territories = Vec::new();
+    let mut numbers = vec![0; grid.rows.len()];
+    for (code, name) in [(Role::Region, Role::Region), (Role::District, Role::DistrictName)] {
+        let codes = grid.list_texts(&[code]);
+        let count = numbers.iter().zip(&codes).collect::<BTreeSet<_>>().len();
+        if codes.iter().all(String::is_empty) || territories.len() + count > TERRITORIES_MAX {
+            continue;
+        }
+        let mut known = BTreeMap::new();
+        for ((number, code), name) in numbers.iter_mut().zip(&codes).zip(grid.list_texts(&[name])) {
+            let region = *number;
+            *number = *known.entry((region, code)).or_insert_with(|| {
+                let title = [name.as_str(), code].into_iter().find(|text| !text.is_empty()).unwrap_or("–");
+                territories.push((title.to_owned(), region));
+                territories.len()
+            });
+        }
+    }
+    (territories, numbers)
+}

@@ -1,0 +1,123 @@
+//! The reasons why a step stops.
+
+use crate::RowProblem;
+use std::path::{Path, PathBuf};
+use tamga_author::author::AuthorError;
+use tamga_device::DeviceError;
+use tamga_message::{Message, ToMessage};
+use tamga_tables::read::TableError;
+use tamga_verify::verify::VerifyError;
+
+/// The reason a step stopped. Where the user has to decide something, the message names the option.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("workflow")]
+#[non_exhaustive]
+pub enum WorkflowError {
+    #[error("write ROLE=COLUMN, where the role is one of: {roles}")]
+    UnknownRole { roles: String },
+    #[error("“{name}” is not the heading or number of exactly one column. The headings are {headings}")]
+    UnknownColumn { name: String, headings: String },
+    #[error("a column is missing: name it with --column {role}=COLUMN. The headings are {headings}")]
+    MissingColumn { role: String, headings: String },
+    #[error("the columns {headings} seem to hold the same thing: choose with --column {role}=COLUMN")]
+    SeveralColumns { role: String, headings: String },
+    #[error(
+        "the table's sums do not show whether the columns {headings} hold votes. Name the candidates with --column \
+         \"candidate={range}\" or --candidates, and leave other columns out with --ignore-column"
+    )]
+    UnconfirmedVotes { headings: String, range: String },
+    #[error(
+        "the columns {headings} have figures, but match no candidate or line of the form. Give the election's \
+         columns.toml with --mapping, a ballot number with --column number:N=COLUMN, or use --ignore-column"
+    )]
+    UnmatchedColumns { headings: String },
+    #[error("no column holds line {code} of the form ({title}): name it with --column line:{code}=COLUMN")]
+    MissingLine { code: String, title: String },
+    #[error(
+        "no column holds the invalid ballots: name it with --column invalid=COLUMN, or record none with --no-invalid"
+    )]
+    MissingInvalid,
+    #[error(
+        "no column holds the electorate: name it with --column electorate=COLUMN, or give the most ballots that a \
+         station can have with --ceiling"
+    )]
+    MissingElectorate,
+    #[error(
+        "{first}. Rows with errors: {count}. Correct them, or leave out those that are no stations with --skip-rows"
+    )]
+    Rows { first: Box<RowProblem>, count: usize },
+    #[error("in the table of candidates: {0}")]
+    Candidates(Message),
+    #[error("{constituency} has no candidates: give a table with --candidates, or use --column candidate=FIRST..LAST")]
+    NoCandidates { constituency: String },
+    #[error("{constituency} has two candidates or columns for “{name}”: correct one, or use --ignore-column")]
+    RepeatedCandidate { constituency: String, name: String },
+    #[error(
+        "the table of stations has no constituency “{name}”. If it has their column, use --column constituency=COLUMN"
+    )]
+    UnknownConstituency { name: String },
+    #[error("the seats of {constituency} are missing or differ between rows: give --seats N, or --seats NAME=N,NAME=N")]
+    Seats { constituency: String },
+    #[error("the seats reserved for women in {constituency} differ between rows")]
+    ReservedSeats { constituency: String },
+    #[error("the table of candidates reserves seats for women: use --rule reserved-seats")]
+    UnusedReservedSeats,
+    #[error("this rule needs the sex of every candidate: give a table that has it with --candidates")]
+    MissingSex,
+    #[error("say which option adopts the proposal, with --parameter proposal=COLUMN or --parameter proposal=leading")]
+    MissingProposal,
+    #[error("this election's stations file their own protocols. To enter paper protocols, use tamga protocols enter")]
+    NotProtocolsOnly,
+    #[error("the ledger does not have the whole definition yet: run tamga election submit")]
+    NotDefined,
+    #[error("this is a real election: found it with tamga ceremony")]
+    NotRehearsal,
+    #[error("the election's files have changed since this rehearsal was founded. To start again, delete {folder}")]
+    DefinitionChanged { folder: PathBuf },
+    #[error("another program is using {folder}. Wait for it, or stop it")]
+    Busy { folder: PathBuf },
+    #[error("this key is not registered in the election: use the commission's record key or daily key")]
+    UnknownKey,
+    #[error("the ledger has failed its audit, so nothing more was filed: {finding}")]
+    Audit { finding: String },
+    #[error("the records were sent, but are not published yet. Repeat this step: nothing is filed twice")]
+    Unpublished,
+    #[error("{path} is damaged. Wait until the nodes have published the last import, and then delete the file")]
+    DamagedJournal { path: PathBuf },
+    #[error("{path}: {error}")]
+    File { path: PathBuf, error: Message },
+    /// An error of another library, with its own code.
+    #[error("{0}")]
+    Other(Message),
+}
+
+impl WorkflowError {
+    pub(crate) fn from_file(path: &Path, error: impl ToMessage) -> Self {
+        Self::File { path: path.to_owned(), error: error.to_message() }
+    }
+
+    pub(crate) fn from_other(error: impl ToMessage) -> Self {
+        Self::Other(error.to_message())
+    }
+
+    /// Returns the message, under the code of the library in which the error arose.
+    #[must_use]
+    pub fn into_message(self) -> Message {
+        match self {
+            Self::Other(message) => message,
+            own => own.to_message(),
+        }
+    }
+}
+
+macro_rules! convert_from {
+    ($($source:ty),*) => {$(
+        impl From<$source> for WorkflowError {
+            fn from(error: $source) -> Self {
+                Self::from_other(error)
+            }
+        }
+    )*};
+}
+
+convert_from!(AuthorError, DeviceError, TableError, VerifyError);

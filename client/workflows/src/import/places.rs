@@ -1,0 +1,103 @@
+//! Matches a table's rows with an election's stations or constituencies.
+
+use crate::define::index_constituencies;
+use crate::table::{Grid, PLACE_KEYS, Role};
+use crate::{Problem, WorkflowError};
+use std::collections::BTreeMap;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_tables::read::station_key;
+
+/// The place of each row, by its line.
+pub(super) type RowScopes = BTreeMap<u64, Result<Scope, Problem>>;
+
+/// Finds stations whose codes a spreadsheet has respelled, for example by dropping leading zeros. A spelling that fits
+/// two stations finds neither.
+fn index_spellings(definition: &Definition) -> BTreeMap<(String, String), Option<u32>> {
+    let mut known = BTreeMap::new();
+    for number in definition.stations().keys().copied() {
+        let label = definition.station_label(number);
+        let code = label.map_or_else(|| number.to_string(), |label| station_key(&label.code));
+        for district in [label.map(|label| station_key(&label.district)).unwrap_or_default(), String::new()] {
+            known.entry((district, code.clone())).or_insert(Some(number)).take_if(|other| *other != number);
+        }
+    }
+    known
+}
+
+/// Returns each row's station, going by whichever columns identify the most stations.
+fn find_stations(grid: &Grid, definition: &Definition) -> Vec<Result<u32, Problem>> {
+    let spellings = std::cell::LazyCell::new(|| index_spellings(definition));
+    let codes = grid.list_texts(&[Role::Station]);
+    let has_districts = definition.station_labels().iter().any(|label| !label.district.is_empty());
+    let find = |(district, code): (String, &String)| {
+        let exact = definition.find_labelled_station(&district, code);
+        exact.or_else(|| *spellings.get(&(station_key(&district), station_key(code)))?).ok_or_else(|| {
+            Problem::UnknownStation {
+                name: if district.is_empty() { code.clone() } else { format!("{district}/{code}") },
+            }
+        })
+    };
+    let count = |found: &[Result<u32, Problem>]| found.iter().flatten().count();
+    let mut best = Vec::new();
+    for key in PLACE_KEYS {
+        let districts = grid.list_texts(if has_districts { key } else { &[] });
+        let found: Vec<_> = districts.into_iter().zip(&codes).map(find).collect();
+        if best.is_empty() || count(&found) > count(&best) {
+            best = found;
+        }
+        if count(&best) == codes.len() {
+            break;
+        }
+    }
+    best
+}
+
+pub(super) fn find_scopes(grid: &Grid, definition: &Definition, is_remote: bool) -> Result<RowScopes, WorkflowError> {
+    let all = definition.constituencies();
+    let find_index = index_constituencies(&all.iter().map(|one| &one.title).collect::<Vec<_>>());
+    let find_constituency =
+        |name: &str| if all.len() == 1 { Some(1) } else { find_index(name).map(|index| all[index].number) };
+    let names = grid.list_texts(&[Role::Constituency]);
+    let lines = grid.rows.iter().map(|row| row.line);
+    if is_remote {
+        if all.len() > 1 {
+            grid.require(&Role::Constituency)?;
+        }
+        let find = |name: String| {
+            find_constituency(&name).map(Scope::Constituency).ok_or(Problem::UnknownConstituency { name })
+        };
+        return Ok(lines.zip(names.into_iter().map(find)).collect());
+    }
+    grid.require(&Role::Station)?;
+    let check = |(station, name): (Result<u32, Problem>, String)| {
+        let station = station?;
+        if find_constituency(&name).is_some_and(|stated| stated != definition.shown_constituency(station)) {
+            return Err(Problem::OtherConstituency { name });
+        }
+        Ok(Scope::Unit(UnitId { station, unit: 1 }))
+    };
+    Ok(lines.zip(find_stations(grid, definition).into_iter().zip(names).map(check)).collect())
+}
+
+/// Rejects all rows of a place that has several, because nothing says which one is right.
+pub(super) fn reject_repeats(scopes: &mut RowScopes, definition: &Definition) {
+    let mut lines: BTreeMap<Scope, Vec<u64>> = BTreeMap::new();
+    for (line, scope) in scopes.iter().filter_map(|(line, scope)| Some((*line, *scope.as_ref().ok()?))) {
+        lines.entry(scope).or_default().push(line);
+    }
+    for (scope, lines) in lines.into_iter().filter(|(_, lines)| lines.len() > 1) {
+        for (index, line) in lines.iter().enumerate() {
+            let other = lines[usize::from(index == 0)];
+            scopes.insert(*line, Err(Problem::Repeated { name: name_scope(definition, scope), other }));
+        }
+    }
+}
+
+/// Returns a station's code, or a constituency's number.
+pub(super) fn name_scope(definition: &Definition, scope: Scope) -> String {
+    match scope {
+        Scope::Constituency(number) => number.to_string(),
+        other => other.station().map(|station| definition.station_code(station)).unwrap_or_default(),
+    }
+}

@@ -1,0 +1,115 @@
+//! Decides whether a row is new, changed or already published, and drafts its record.
+
+use super::ImportRequest;
+use super::layout::Layout;
+use crate::filing::DraftChecker;
+use crate::table::{Grid, GridRow};
+use crate::{Problem, WorkflowError};
+use std::collections::BTreeSet;
+use tamga_author::author::Draft;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::Legal;
+
+/// The code of the reason "recount".
+const RECOUNT: u32 = 3;
+
+pub(super) enum RowChange {
+    /// The row has no figures yet.
+    Empty,
+    Unchanged,
+    Drafted {
+        draft: Box<Draft>,
+        is_zero: bool,
+        is_withheld: bool,
+    },
+}
+
+pub(super) struct RowDrafter<'a> {
+    request: &'a ImportRequest,
+    checker: &'a DraftChecker<'a>,
+    layout: &'a Layout<'a>,
+    legal: Legal,
+    recounted: BTreeSet<u32>,
+}
+
+impl<'a> RowDrafter<'a> {
+    pub(super) fn new(
+        request: &'a ImportRequest,
+        checker: &'a DraftChecker<'a>,
+        layout: &'a Layout<'a>,
+    ) -> Result<Self, WorkflowError> {
+        let find = |name: &String| match checker.state.definition().find_stations(name)[..] {
+            [station] => Ok(station),
+            _ => Err(WorkflowError::from_other(Problem::UnknownStation { name: name.clone() })),
+        };
+        let recounted = request.recounted.iter().map(find).collect::<Result<_, _>>()?;
+        Ok(Self { request, checker, layout, legal: checker.state.legal_at(checker.now_ms), recounted })
+    }
+
+    /// Returns the id of the record that a row for this place would replace.
+    pub(super) fn find_published(&self, scope: Scope) -> Option<RecordId> {
+        let state = self.checker.state;
+        match (scope, self.request.is_remote) {
+            (Scope::Unit(unit), false) => Some(state.unit(unit)?.protocol(self.request.basis)?.id),
+            (Scope::Constituency(number), true) => Some(state.remote_total(self.request.basis, number)?.id),
+            _ => None,
+        }
+    }
+
+    /// Lists the places that have published figures of the table's kind.
+    pub(super) fn list_published(&self) -> impl Iterator<Item = Scope> {
+        let state = self.checker.state;
+        let constituencies = state.definition().constituencies().iter().map(|one| Scope::Constituency(one.number));
+        let all = state.units().keys().map(|unit| Scope::Unit(*unit)).chain(constituencies);
+        all.filter(|scope| self.find_published(*scope).is_some())
+    }
+
+    pub(super) fn draft_row(&self, grid: &Grid, row: &GridRow, scope: Scope) -> Result<RowChange, Problem> {
+        let state = self.checker.state;
+        let basis = self.request.basis;
+        let constituency = match scope {
+            Scope::Constituency(number) => number,
+            other => other.station().map_or(0, |station| state.definition().shown_constituency(station)),
+        };
+        let Some(counts) = self.layout.read_counts(grid, row, constituency)? else { return Ok(RowChange::Empty) };
+        let is_zero = counts.iter().all(|count| *count == 0);
+        let replaced = self.find_published(scope);
+        let explain = |reason: Option<u32>| match replaced {
+            _ if is_zero && !self.request.confirms_zeros => Err(Problem::Zeros),
+            Some(_) => reason.ok_or(Problem::NeedsReason),
+            None => Ok(0),
+        };
+        let (draft, is_withheld) = if let Scope::Unit(unit) = scope {
+            let lines = self.layout.read_lines(grid, row, unit.station)?;
+            let mut body = state.build_protocol(unit.station, basis, self.layout.form, lines, counts, &self.legal);
+            let answers_order = self.answers_recount_order(unit);
+            if state.has_figures(unit, &body) && !answers_order {
+                return Ok(RowChange::Unchanged);
+            }
+            body.explanation = explain(if answers_order { Some(RECOUNT) } else { self.request.reason })?;
+            (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
+        } else {
+            let mut body = state.build_remote_total(basis, counts);
+            if state
+                .remote_total(basis, constituency)
+                .is_some_and(|old| old.ballots == body.ballots && old.counts == body.counts)
+            {
+                return Ok(RowChange::Unchanged);
+            }
+            body.explanation = explain(self.request.reason)?;
+            (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
+        };
+        Ok(RowChange::Drafted { draft: Box::new(draft), is_zero, is_withheld })
+    }
+
+    /// Returns whether the user has named the unit as recounted, and the order still awaits its protocol.
+    fn answers_recount_order(&self, unit: UnitId) -> bool {
+        let filed =
+            self.checker.state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.leaf);
+        self.request.basis == Basis::Hand
+            && self.recounted.contains(&unit.station)
+            && self.legal.recounts.get(&unit).copied() > filed
+    }
+}

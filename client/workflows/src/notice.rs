@@ -1,0 +1,103 @@
+//! What a step tells its user besides its result.
+
+use serde::{Serialize, Serializer};
+use tamga_message::Message;
+use tamga_tables::read::{Defect, NotWhole};
+use tamga_words::error_code;
+
+/// Something that the user should check, although the step has gone ahead.
+#[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("workflow_notice")]
+#[non_exhaustive]
+pub enum Notice {
+    #[error("the column “{heading}” has notes such as “annulled” or “draft”, which were not applied")]
+    StatusColumn { heading: String },
+    #[error("in most rows, the votes do not add up to the column “{heading}”: check that no column was misread")]
+    SumsDisagree { heading: String },
+    #[error("the totals in rows {rows} differ from the sums of the stations: check that no station is missing")]
+    WrongTotals { rows: String },
+    #[error("these candidates have no column, and were left off the ballot: {names}")]
+    CandidatesWithoutColumn { names: String },
+    #[error("these columns are not in the table of candidates, and are named after their headings: {headings}")]
+    ColumnsWithoutCandidate { headings: String },
+    #[error("each constituency has one seat, because no number was given with --seats")]
+    OneSeat,
+    #[error(
+        "stations with fewer than {minimum} ballots: {count}. Their counts will be withheld, and missing from the \
+         totals. If the law publishes every station, use --publish-small-stations"
+    )]
+    SmallStations { minimum: u64, count: usize },
+    #[error("the table has no electorate, so the protocols state the one in the election's definition")]
+    ElectorateFromDefinition,
+    #[error("rows {rows} have only zeros, and count as stations where nobody voted")]
+    Zeros { rows: String },
+}
+
+/// The reason a row or a scan was not filed.
+#[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("workflow_problem")]
+#[non_exhaustive]
+pub enum Problem {
+    #[error(transparent)]
+    Defect(Defect),
+    #[error("the row is too long, or has bytes from another encoding")]
+    Unreadable,
+    #[error("“{text}” in the column “{heading}”: {why}")]
+    Figure { heading: String, text: String, why: NotWhole },
+    #[error("the column “{heading}” is empty. If an empty cell means zero, use --empty-is-zero")]
+    EmptyFigure { heading: String },
+    #[error("the column “{heading}” is empty")]
+    EmptyPlace { heading: String },
+    #[error("“{name}” is not exactly one of the election's stations")]
+    UnknownStation { name: String },
+    #[error("“{name}” is not one of the election's constituencies")]
+    UnknownConstituency { name: String },
+    #[error("the station is not in constituency “{name}”")]
+    OtherConstituency { name: String },
+    #[error("“{name}” is also in row {other}")]
+    Repeated { name: String, other: u64 },
+    #[error("the column “{heading}” has votes, but is not on this ballot")]
+    NotOnBallot { heading: String },
+    #[error("exactly one column must hold the votes for “{name}”")]
+    CandidateColumn { name: String },
+    #[error("all figures are zero. If nobody voted there, confirm that with --confirm-zeros")]
+    Zeros,
+    #[error("the figures differ from the published ones. To file a correction, give its reason with --reason")]
+    NeedsReason,
+    #[error("the station has no published protocol yet")]
+    NoProtocol,
+    #[error("the file is the same as {other}")]
+    CopiedScan { other: String },
+    #[error("the ledger does not accept it: {0}")]
+    Rejected(Message),
+    #[error("{0}")]
+    Other(Message),
+}
+
+/// A row that was not filed.
+#[derive(Debug, Clone, Serialize, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("workflow_row")]
+#[error("row {row}: {problem}")]
+pub struct RowProblem {
+    pub row: u64,
+    #[serde(flatten)]
+    pub problem: Problem,
+}
+
+impl Problem {
+    pub(crate) const fn in_row(self, row: u64) -> RowProblem {
+        RowProblem { row, problem: self }
+    }
+}
+
+impl Serialize for Notice {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map([("code", error_code(self)), ("message", self.to_string().as_str())])
+    }
+}
+
+impl Serialize for Problem {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map([("code", error_code(self)), ("message", self.to_string().as_str())])
+    }
+}

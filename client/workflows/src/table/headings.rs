@@ -1,0 +1,163 @@
+//! Recognises columns by the words of their headings. The words are in `client/data/known-columns.txt`.
+
+use super::{Grid, Role};
+use crate::WorkflowError;
+use tamga_author::protocols::recognise_heading;
+use tamga_tables::read::{is_one_of, same_heading, words};
+
+/// The words that may surround a ballot number in a heading.
+const NUMBERED: &[&str] = &[
+    "n",
+    "no",
+    "nr",
+    "candidate",
+    "cand",
+    "list",
+    "party",
+    "option",
+    "votes",
+    "кандидат",
+    "список",
+    "партия",
+    "талапкер",
+    "тизме",
+];
+const YES: &[&str] = &["yes", "for", "да", "за", "ооба", "макул"];
+const NO: &[&str] = &["no", "against", "нет", "против", "жок", "каршы"];
+const VOTES: &[&str] = &["vote*", "number", "of", "голос*", "число", "добуш*", "саны"];
+const NAME: &[&str] = &["name", "title", "названи*", "наименовани*", "аталышы", "аты"];
+const ROW_NUMBER: &[&str] = &["n", "no", "nr", "id", "row", "index", "unnamed", "п", "пп", "номер", "катар"];
+
+/// Returns the ballot number in a heading such as `n5`, `List 5`, `№ 5` or `5`.
+pub(crate) fn find_ballot_number(heading: &str) -> Option<u32> {
+    let is_numbered = !heading.contains('%') && words(heading).iter().all(|word| is_one_of(word, NUMBERED));
+    heading.trim_matches(|letter: char| !letter.is_ascii_digit()).parse().ok().filter(|_| is_numbered)
+}
+
+fn is_answer(heading: &str, answers: &[&str]) -> bool {
+    let mut words = words(heading);
+    words.retain(|word| !is_one_of(word, VOTES));
+    matches!(&words[..], [word] if is_one_of(word, answers)) && !heading.contains('%')
+}
+
+pub(crate) fn is_yes(heading: &str) -> bool {
+    is_answer(heading, YES)
+}
+
+/// Returns whether a heading is this name, or if `is_loose`, some of its words, such as the surname.
+pub(crate) fn is_named_by(name: &str, heading: &str, is_loose: bool) -> bool {
+    if !is_loose {
+        return !name.is_empty()
+            && name.contains('%') == heading.contains('%')
+            && same_heading(name) == same_heading(heading);
+    }
+    let parts = words(name);
+    let stated = words(heading);
+    let is_initial = |word: &String| word.chars().count() == 1;
+    let is_part = |word: &String| parts.iter().any(|part| part == word || (is_initial(word) && part.starts_with(word)));
+    !stated.iter().all(is_initial)
+        && stated.iter().all(is_part)
+        && !heading.contains(|letter: char| letter.is_ascii_digit())
+        && recognise_heading(heading).is_none()
+}
+
+impl Grid {
+    /// Gives a role to every column that its heading explains. Columns of text are ignored, so only columns of figures
+    /// remain unknown.
+    pub(crate) fn recognise_headings(&mut self) -> Result<(), WorkflowError> {
+        let is_referendum = self.headings.iter().any(|heading| is_yes(heading));
+        for column in self.unknown_columns() {
+            self.roles[column] = self.guess_role(column, is_referendum);
+        }
+        self.split_names(&Role::Station, &Role::StationName);
+        self.split_names(&Role::District, &Role::DistrictName);
+        self.split_names(&Role::Constituency, &Role::ConstituencyName);
+        self.prefer_region_names();
+        let places = [Role::District, Role::DistrictName, Role::Region, Role::Constituency, Role::ConstituencyName];
+        let figures = [Role::Electorate, Role::TookPart, Role::Valid, Role::Invalid, Role::AgainstAll];
+        for role in [Role::Station, Role::Seats, Role::Ceiling].iter().chain(&places).chain(&figures) {
+            self.require_one_guess(role)?;
+        }
+        self.select(|role| places.contains(role)).into_iter().for_each(|column| self.fill_down(column));
+        Ok(())
+    }
+
+    fn guess_role(&self, column: usize, is_referendum: bool) -> Option<Role> {
+        let heading = &self.headings[column];
+        if self.numbers_rows(column) {
+            return Some(Role::Ignored);
+        }
+        // A bare number may just as well be a line of the form.
+        if find_ballot_number(heading).is_some() && !heading.starts_with(|letter: char| letter.is_ascii_digit()) {
+            return Some(Role::Votes);
+        }
+        if is_referendum && (is_yes(heading) || is_answer(heading, NO)) {
+            return Some(Role::Votes);
+        }
+        Some(match recognise_heading(heading) {
+            Some("station") => Role::Station,
+            Some("district") => Role::District,
+            Some("region") => Role::Region,
+            Some("other/constituency") => Role::Constituency,
+            _ if !self.has_figures(column) => Role::Ignored,
+            Some("roll" | "roll/extra") => Role::Electorate,
+            Some("other/took-part") => Role::TookPart,
+            Some("other/valid") => Role::Valid,
+            Some("other/seats") => Role::Seats,
+            Some("other/ceiling") => Role::Ceiling,
+            Some("invalid") => Role::Invalid,
+            Some("against-all") => Role::AgainstAll,
+            None if !self.is_empty(column) => return None,
+            _ => Role::Ignored,
+        })
+    }
+
+    /// Returns whether a column, such as `№ п/п`, only numbers the rows.
+    fn numbers_rows(&self, column: usize) -> bool {
+        let heading = &self.headings[column];
+        let steps =
+            self.rows.windows(2).filter(|pair| self.sum(&pair[0], &[column]) + 1 == self.sum(&pair[1], &[column]));
+        !heading.contains(|letter: char| letter.is_ascii_digit())
+            && words(heading).iter().all(|word| is_one_of(word, ROW_NUMBER))
+            && steps.count() * 2 > self.rows.len()
+    }
+
+    fn list_guessed(&self, role: &Role) -> Vec<usize> {
+        self.columns(role).into_iter().filter(|column| !self.is_stated[*column]).collect()
+    }
+
+    fn holds_names(&self, column: usize) -> bool {
+        words(&self.headings[column]).iter().any(|word| is_one_of(word, NAME))
+            || !self.rows.iter().any(|row| row.text(column).contains(|letter: char| letter.is_ascii_digit()))
+    }
+
+    /// Tells a place's name from its code, if the table has both.
+    fn split_names(&mut self, code: &Role, name: &Role) {
+        let names: Vec<usize> =
+            self.list_guessed(code).into_iter().filter(|column| self.holds_names(*column)).collect();
+        if names.len() < self.columns(code).len() {
+            self.assign(&names, name);
+        }
+    }
+
+    fn prefer_region_names(&mut self) {
+        let (names, codes): (Vec<_>, Vec<_>) =
+            self.list_guessed(&Role::Region).into_iter().partition(|column| self.holds_names(*column));
+        if !names.is_empty() {
+            self.assign(&codes, &Role::Ignored);
+        }
+    }
+
+    /// Drops the guesses for a role that the user has given to another column, and fails if several remain. Only a
+    /// supplementary voter list is added to another column unasked.
+    fn require_one_guess(&mut self, role: &Role) -> Result<(), WorkflowError> {
+        let guessed = self.list_guessed(role);
+        let is_main = |column: &&usize| recognise_heading(&self.headings[**column]) != Some("roll/extra");
+        if guessed.len() < self.columns(role).len() {
+            self.assign(&guessed, &Role::Ignored);
+        } else if guessed.iter().filter(is_main).count() > 1 {
+            return Err(WorkflowError::SeveralColumns { role: role.to_string(), headings: self.list_labels(&guessed) });
+        }
+        Ok(())
+    }
+}

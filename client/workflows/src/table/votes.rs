@@ -1,0 +1,172 @@
+//! Decides whether columns of figures with unknown headings hold votes, by testing them against the table's own sums.
+//!
+//! Real protocols often miss their totals by a ballot or two. A reading therefore has support if a third of the rows
+//! add up exactly, and no reading that differs by one column does better.
+
+use super::{Grid, GridRow, Role};
+use crate::{Notice, WorkflowError};
+use tamga_author::protocols::recognise_heading;
+
+/// The number of rows on which a reading is tested. They are spread over the whole table.
+const SAMPLE_ROWS: usize = 500;
+
+/// Columns that may state the sum of the votes.
+struct StatedSum {
+    columns: Vec<usize>,
+    /// The other ballots that the sum includes.
+    included: Vec<usize>,
+}
+
+/// How well some columns of votes agree with a stated sum.
+struct Agreement<'a> {
+    stated: &'a StatedSum,
+    /// Each tested row, with the amount by which the stated sum exceeds its ballots.
+    gaps: Vec<(&'a GridRow, i128)>,
+}
+
+impl Agreement<'_> {
+    fn count_exact(&self) -> usize {
+        self.gaps.iter().filter(|(_, gap)| *gap == 0).count()
+    }
+
+    fn has_support(&self) -> bool {
+        self.count_exact() * 3 >= self.gaps.len().max(1)
+    }
+
+    /// Returns whether more rows would add up with `column` added (`sign` 1) or removed (`sign` -1).
+    fn improves_with(&self, grid: &Grid, column: usize, sign: i128) -> bool {
+        let exact = self.gaps.iter().filter(|(row, gap)| *gap == sign * i128::from(grid.sum(row, &[column])));
+        exact.count() > self.count_exact().max(self.gaps.len() / 3)
+    }
+}
+
+impl Grid {
+    /// Gives a role to the remaining columns of figures. Fails if the table does not show what they hold.
+    pub(crate) fn recognise_votes(&mut self) -> Result<(), WorkflowError> {
+        let electorate = self.columns(&Role::Electorate);
+        for column in self.unknown_columns() {
+            if self.exceeds_electorate(column, &electorate) {
+                self.assign(&[column], &Role::Ignored);
+            }
+        }
+        let unknown = self.unknown_columns();
+        let sums = self.list_sums(&unknown);
+        if !unknown.is_empty() {
+            let confirmed = self.confirm_votes(&unknown, &sums).ok_or_else(|| self.ask_about(&unknown))?;
+            self.assign(&unknown, &Role::Ignored);
+            self.assign(&confirmed, &Role::Votes);
+        }
+        let votes = self.select(Role::is_votes);
+        let doubtful = self.find_overlooked_votes(&votes, &sums);
+        if !doubtful.is_empty() {
+            return Err(self.ask_about(&doubtful));
+        }
+        self.check_named_sums(&votes, &sums);
+        Ok(())
+    }
+
+    fn ask_about(&self, columns: &[usize]) -> WorkflowError {
+        let mut ends: Vec<String> =
+            columns.first().into_iter().chain(columns.last()).map(|one| self.label(*one)).collect();
+        ends.dedup();
+        WorkflowError::UnconfirmedVotes { headings: self.list_labels(columns), range: ends.join("..") }
+    }
+
+    /// Returns whether a column's figures are far too large to be votes, as phone numbers and postcodes are.
+    fn exceeds_electorate(&self, column: usize, electorate: &[usize]) -> bool {
+        let largest = self.rows.iter().map(|row| self.sum(row, electorate)).max().unwrap_or(0);
+        let mut figures = self.rows.iter().filter_map(|row| self.figure(row, column).ok());
+        largest > 0 && figures.all(|figure| figure > 10 * largest)
+    }
+
+    /// Lists the columns that could be a sum: those headed as one, and the largest of the unknown ones.
+    fn list_sums(&self, unknown: &[usize]) -> Vec<StatedSum> {
+        let valid = self.columns(&Role::AgainstAll);
+        let all = [valid.clone(), self.columns(&Role::Invalid)].concat();
+        let mut sums = vec![
+            StatedSum { columns: self.columns(&Role::Valid), included: valid.clone() },
+            StatedSum { columns: self.columns(&Role::TookPart), included: all.clone() },
+        ];
+        let largest =
+            unknown.iter().max_by_key(|column| self.rows.iter().map(|row| self.sum(row, &[**column])).sum::<u64>());
+        let mut others = self.select(|role| matches!(role, Role::Ignored | Role::OtherLine));
+        others.retain(|column| matches!(recognise_heading(&self.headings[*column]), Some("other" | "other/turnout")));
+        for column in others.iter().chain(largest) {
+            sums.extend(
+                [&valid, &all].map(|included| StatedSum { columns: vec![*column], included: included.clone() }),
+            );
+        }
+        sums.retain(|sum| !sum.columns.is_empty());
+        sums
+    }
+
+    fn compare<'a>(&'a self, votes: &[usize], stated: &'a StatedSum) -> Agreement<'a> {
+        let mut parts = [votes, &stated.included].concat();
+        parts.retain(|column| !stated.columns.contains(column));
+        let rows: Vec<&GridRow> = self.rows.iter().filter(|row| self.sum(row, &stated.columns) > 0).collect();
+        let sample = rows.iter().copied().step_by(rows.len().div_ceil(SAMPLE_ROWS).max(1));
+        let gap = |row| i128::from(self.sum(row, &stated.columns)) - i128::from(self.sum(row, &parts));
+        Agreement { stated, gaps: sample.map(|row| (row, gap(row))).collect() }
+    }
+
+    fn find_support<'a>(&'a self, votes: &[usize], sums: &'a [StatedSum]) -> Option<Agreement<'a>> {
+        let supported = sums.iter().map(|sum| self.compare(votes, sum)).filter(Agreement::has_support);
+        supported.max_by_key(Agreement::count_exact)
+    }
+
+    /// Returns those of the `unknown` columns that hold votes, or `None` if the sums do not tell.
+    fn confirm_votes(&self, unknown: &[usize], sums: &[StatedSum]) -> Option<Vec<usize>> {
+        let known = self.select(Role::is_votes);
+        if !known.is_empty() {
+            // A pile that completes the sum may be blank ballots as well as a candidate, so the user has to say.
+            return self.find_support(&known, sums).map(|_| Vec::new());
+        }
+        let mut votes = unknown.to_vec();
+        let agreements: Vec<_> = sums.iter().map(|sum| self.compare(unknown, sum)).collect();
+        let best = self.find_support(unknown, sums);
+        let tested = best.as_ref().map_or(&agreements[..], std::slice::from_ref);
+        votes.retain(|column| !tested.iter().any(|agreement| agreement.improves_with(self, *column, -1)));
+        let support = self.find_support(&votes, sums)?;
+        votes.retain(|column| !support.stated.columns.contains(column));
+        // One column that equals the sum is another sum.
+        (votes.len() > 1 && votes.iter().all(|column| !self.headings[*column].is_empty())).then_some(votes)
+    }
+
+    /// Finds columns that were taken for something else, but may be a list with a name such as "Against Corruption".
+    fn find_overlooked_votes(&self, votes: &[usize], sums: &[StatedSum]) -> Vec<usize> {
+        let (Some(first), Some(last)) = (votes.first(), votes.last()) else { return Vec::new() };
+        let support = self.find_support(votes, sums);
+        let all: Vec<_> = sums.iter().map(|sum| self.compare(votes, sum)).collect();
+        let tested = support.as_ref().map_or(&all[..], std::slice::from_ref);
+        let is_doubtful = |column: &usize| {
+            let is_ballots = self.has_role(*column, Role::is_ballots);
+            let is_among_votes = (first..last).contains(&column) && (is_ballots || support.is_none());
+            is_among_votes || (!is_ballots && tested.iter().any(|one| one.improves_with(self, *column, 1)))
+        };
+        let mut others = self.select(|role| !role.is_votes());
+        others.retain(|column| !self.is_stated[*column] && self.has_figures(*column) && !self.is_empty(*column));
+        others
+            .retain(|column| !matches!(recognise_heading(&self.headings[*column]), Some("other/share" | "other/note")));
+        others.retain(is_doubtful);
+        others
+    }
+
+    /// Warns about a sum that the votes do not reach. A column headed "turnout" counts voters only if they do.
+    fn check_named_sums(&mut self, votes: &[usize], sums: &[StatedSum]) {
+        for sum in sums.iter().filter(|_| !votes.is_empty()) {
+            let column = sum.columns[0];
+            let agreement = self.compare(votes, sum);
+            let is_tested = !agreement.gaps.is_empty();
+            let has_support = agreement.has_support();
+            let is_turnout = recognise_heading(&self.headings[column]) == Some("other/turnout");
+            if has_support && is_turnout && !self.is_stated[column] && self.columns(&Role::TookPart).is_empty() {
+                self.assign(&[column], &Role::TookPart);
+            } else if is_tested
+                && !has_support
+                && self.has_role(column, |role| matches!(role, Role::Valid | Role::TookPart))
+            {
+                self.notices.push(Notice::SumsDisagree { heading: self.label(column) });
+            }
+        }
+    }
+}
