@@ -76,6 +76,7 @@ mod tamga {
             pub mod args;
             pub mod protocols {
                 pub mod args;
+                pub mod publish_args;
             }
         }
         pub mod start {

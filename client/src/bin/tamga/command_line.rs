@@ -99,7 +99,10 @@ fn parse_args(args: &[OsString]) -> Result<Arguments, clap::Error> {
 
 /// Determines the election for a command that has no `--genesis`.
 fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failure> {
-    if let Some(pin) = args.iter().skip(1).filter_map(|word| word.to_str()).find_map(|word| pins.get(word)) {
+    // An election may be pinned as "results", which must not capture every `tamga results`.
+    let (_, command) = output_and_command(args);
+    let words = args.iter().skip(1).filter_map(|word| word.to_str());
+    if let Some(pin) = words.skip_while(|word| *word != command).skip(1).find_map(|word| pins.get(word)) {
         return Ok(pin.genesis);
     }
     if let Some(value) = std::env::var(GENESIS_VARIABLE).ok().filter(|value| !value.trim().is_empty()) {

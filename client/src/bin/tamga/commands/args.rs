@@ -111,7 +111,7 @@ pub(crate) enum Command {
     /// Inspect evidence files.
     #[command(subcommand)]
     Evidence(EvidenceCommand),
-    /// Check tables of protocols against a form's control relations, even for elections held without Tamga, or compare
+    /// Publish a commission's protocols from a table, check tables against a form's control relations, or compare
     /// paper copies with the ledger.
     #[command(subcommand)]
     Protocols(ProtocolsCommand),

@@ -24,6 +24,7 @@ pub(crate) mod nodes;
 pub(crate) mod output;
 pub(crate) mod pins;
 pub(crate) mod preview;
+pub(crate) mod programs;
 pub(crate) mod protocol_tables;
 pub(crate) mod sender;
 pub(crate) mod signers;

@@ -128,6 +128,21 @@ impl Pins {
     }
 }
 
+/// Fails if an election cannot be pinned under this name.
+pub(crate) fn check_pin_name(name: &str) -> Result<(), Failure> {
+    const NAME_CHARS_MAX: usize = 64;
+    let plain = |letter: char| letter.is_alphanumeric() || "-_.".contains(letter);
+    if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) || name.chars().count() > NAME_CHARS_MAX {
+        return Err(usage_error!(
+            "cli.invalid_pin_name",
+            "“{name}” is not a valid name: use only letters, digits and - _ . (at most {most} characters)",
+            name,
+            most = NAME_CHARS_MAX
+        ));
+    }
+    Ok(())
+}
+
 /// Returns a name under which the user has pinned this election. Pins without an address are ignored, so the returned
 /// name can always be used as a source.
 pub(crate) fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<String> {

@@ -6,6 +6,7 @@
 //! `--rehearsal` does this for three organisations at once. Their nodes know each other's addresses from the start, so
 //! they do not need `tamga-node join`.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -16,6 +17,7 @@ use tamga_ledger::policy::Name;
 use tamga_node::config::Config;
 use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::port::ReservedPort;
 use tamga_words::Language;
 
 use crate::arguments::{InitArguments, PassphraseArguments, ProtectionArguments, is_host};
@@ -55,11 +57,17 @@ pub(crate) fn run(arguments: &InitArguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Sets up three organisations with one node each, on loopback. Node N uses the ports 700N, 800N and 900N.
+/// Sets up three organisations with one node each, on loopback. By default, node N uses the ports 700N, 800N and 900N.
 pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
     let dir = &arguments.dir;
     let founding = dir.join(FOUNDING);
-    let at = |port: u16| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    let reserved = arguments
+        .site_port
+        .map(reserve_ports)
+        .transpose()
+        .map_err(|error| failure(FAILED)(&error))?
+        .unwrap_or_default();
+    let at = |port: u16| reserved.get(&port).map_or_else(|| (Ipv4Addr::LOCALHOST, port).into(), ReservedPort::address);
     let nodes: Vec<(u32, u16)> = (1..).zip(1..).take(REHEARSAL.len()).collect();
     for ((node, port), (name, title)) in nodes.iter().copied().zip(REHEARSAL) {
         let arguments = InitArguments {
@@ -73,6 +81,7 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
             organisation_keys: Some(dir.join(name).join("organisation")),
             title: Some([Language::Ky, Language::Ru, Language::En].map(|language| title(language).to_owned()).to_vec()),
             rehearsal: true,
+            site_port: None,
             protection: ProtectionArguments {
                 passphrase: PassphraseArguments { passphrase_file: None, passphrase_fd: None },
                 plaintext: true,
@@ -92,6 +101,15 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
     }
     println!("The organisations' cards are in {}. Next: tamga ceremony {0}", shown(&founding));
     Ok(())
+}
+
+/// Reserves a port in place of each of a rehearsal's default ports. `site_port` replaces the first node's public one.
+fn reserve_ports(site_port: u16) -> std::io::Result<BTreeMap<u16, ReservedPort>> {
+    let mut ports = BTreeMap::from([(8001, ReservedPort::at((Ipv4Addr::LOCALHOST, site_port).into())?)]);
+    for default in [7001, 7002, 7003, 8002, 8003, 9001, 9002, 9003] {
+        ports.insert(default, ReservedPort::new()?);
+    }
+    Ok(ports)
 }
 
 /// Displays a path without a leading `./`.

@@ -9,7 +9,6 @@
 //! | `party` | roles, invitations, and the names of the files that offices exchange |
 //! | `exchange` | the service on the commission's server that passes those files on |
 //! | `sync` | uploads this office's files, and downloads the others' |
-//! | `programs` | runs commands, and keeps services running as long as the office does |
 //! | `steps` | each role's steps, for either round |
 //! | `pages` | the first page, and the list of steps |
 //!
@@ -22,13 +21,13 @@ pub(super) mod args;
 mod exchange;
 mod pages;
 mod party;
-mod programs;
 mod steps;
 mod sync;
 
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::live_pages::{Translations, lock, serve_pages};
 use crate::support::output::Output;
+use crate::support::programs::Services;
 use args::OfficeArgs;
 use exchange::Exchange;
 use party::{Index, Settings};
@@ -56,7 +55,7 @@ struct Office {
     /// Why the exchange cannot be reached at the moment.
     outage: Mutex<Option<Translations>>,
     published: tokio::sync::Notify,
-    services: programs::Services,
+    services: Services,
     jobs: steps::Jobs,
 }
 
@@ -72,7 +71,7 @@ impl Office {
             listing: Mutex::new(Arc::new(listing)),
             outage: Mutex::default(),
             published: tokio::sync::Notify::new(),
-            services: programs::Services::default(),
+            services: Services::default(),
             jobs: steps::Jobs::default(),
         });
         tokio::spawn(sync::keep_syncing(Arc::clone(&office)));

@@ -4,7 +4,7 @@ use super::args::{TrustAddArgs, TrustCommand};
 use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
 use crate::support::ledger::has_rules_4;
 use crate::support::output::Output;
-use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins};
+use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
 use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::PathBuf;
@@ -15,8 +15,6 @@ use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
 use tamga_words::{Language, say};
-
-const NAME_CHARS_MAX: usize = 64;
 
 #[derive(Serialize)]
 struct PinListOutput<'a> {
@@ -87,15 +85,7 @@ struct PinOutput<'a> {
 fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let name = &arguments.name;
     let language = output.language();
-    let plain = |letter: char| letter.is_alphanumeric() || "-_.".contains(letter);
-    if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) || name.chars().count() > NAME_CHARS_MAX {
-        return Err(usage_error!(
-            "cli.invalid_pin_name",
-            "“{name}” is not a valid name: use only letters, digits and - _ . (at most {most} characters)",
-            name,
-            most = NAME_CHARS_MAX
-        ));
-    }
+    check_pin_name(name)?;
     let (genesis, addresses) = split_digest(&arguments.digest_and_source)?;
     let before = pins.get(name).cloned();
     if let Some(before) = before.as_ref().filter(|before| before.genesis != genesis && !arguments.replace) {

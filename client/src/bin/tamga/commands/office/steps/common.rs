@@ -1,12 +1,12 @@
 //! The steps that several roles share.
 
 use super::super::party::{Item, Role, digest_of};
-use super::super::programs::Readiness;
 use super::super::write;
 use super::round::{ID_FILE, Round, passphrase, read, read_text, render_output};
 use super::{Card, Status, Step};
 use crate::support::error::{CliResult, library_error};
 use crate::support::pins::{Pin, PinnedServer, PinnedTitle, Pins};
+use crate::support::programs::Readiness;
 use maud::{Markup, html};
 use std::path::PathBuf;
 use tamga_client::station::enrolment::fingerprint;

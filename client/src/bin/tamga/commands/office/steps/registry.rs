@@ -4,13 +4,13 @@
 //! people are needed to use them.
 
 use super::super::party::{Item, Port};
-use super::super::programs::{Program, Readiness};
 use super::super::write;
 use super::definition::unpack;
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::server::show_service;
 use super::{Card, Step};
 use crate::support::error::{CliResult, library_error};
+use crate::support::programs::{Program, Readiness};
 use maud::{Markup, html};
 use std::path::PathBuf;
 use tamga_keys::{Passphrases, Purpose, read_key};

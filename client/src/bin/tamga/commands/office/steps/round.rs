@@ -1,9 +1,9 @@
 //! One round as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
 
 use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role};
-use super::super::programs::Program;
 use super::super::{Office, write};
 use crate::support::error::{CliResult, Failure, library_error, read_error, write_error};
+use crate::support::programs::Program;
 use maud::{Markup, html};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

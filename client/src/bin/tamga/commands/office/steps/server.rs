@@ -2,12 +2,12 @@
 
 use super::super::exchange::Exchange;
 use super::super::party::{Item, Port, Role, digest_of, is_short_name};
-use super::super::programs::{Program, Readiness};
 use super::super::{Office, read_json, write, write_json};
 use super::definition::{read_plan, unpack};
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::{Card, Step};
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
+use crate::support::programs::{Program, Readiness};
 use maud::{Markup, html};
 use std::net::{Ipv4Addr, SocketAddr};
 use tamga_commission::service::{Party, issue_access_file};

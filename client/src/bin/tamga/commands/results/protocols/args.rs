@@ -1,5 +1,6 @@
 //! Arguments of `tamga protocols`.
 
+use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
 use crate::support::args::{
     AuditCacheArgs, IgnoredColumnArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs,
 };
@@ -8,6 +9,13 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProtocolsCommand {
+    /// Define an election from a table of stations or results, for a commission that only publishes its protocols.
+    Define(Box<ProtocolsDefineArgs>),
+    /// Found that election on three nodes on this machine, publish a table, and serve the site until stopped.
+    Rehearse(Box<ProtocolsRehearseArgs>),
+    /// Publish the new and changed rows of a commission's export; safe to repeat. Exit codes: 0 the ledger matches the
+    /// table, 1 some rows were not filed or have vanished, 2 could not finish.
+    Publish(Box<ProtocolsPublishArgs>),
     /// Check every row of a table. Exit codes: 0 clean, 1 findings, 2 could not check.
     Check(ProtocolsCheckArgs),
     /// Compare an observer's own copies of protocols, typed into a table, with the ledger. The largest differences come

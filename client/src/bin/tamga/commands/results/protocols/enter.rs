@@ -81,6 +81,10 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = signers_or_commission(&opened, &arguments.by, disk)?;
+    let definition = require_definition(&opened)?;
+    if definition.is_protocols_only() {
+        return Err(usage_error!("cli.use_publish", "on this ledger, tables are filed with tamga protocols publish"));
+    }
     require_second_signer(&opened, &signers)?;
     if arguments.secrets.is_none() && !has_rules_4(&opened) {
         return Err(usage_error!(
@@ -88,7 +92,6 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             "give --secrets: the totals cannot be opened without the files in that folder"
         ));
     }
-    let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
     let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), disk, output)?;

@@ -1,9 +1,13 @@
-//! `tamga protocols` works with tables of protocols: it checks them, compares them with the ledger, or drafts them.
+//! `tamga protocols` works with tables of protocols: it publishes, checks, compares or drafts them.
 
 pub(crate) mod args;
 mod check;
 mod compare;
+mod define;
 mod enter;
+mod publish;
+mod publish_args;
+mod rehearse;
 mod scans;
 mod template;
 
@@ -16,6 +20,9 @@ use tamga_platform::disk::Disk;
 
 pub(crate) fn run(arguments: &ProtocolsCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
+        ProtocolsCommand::Define(arguments) => define::run(arguments, disk, output),
+        ProtocolsCommand::Rehearse(arguments) => rehearse::run(arguments, disk, output),
+        ProtocolsCommand::Publish(arguments) => publish::run(arguments, disk, output),
         ProtocolsCommand::Check(arguments) => check_table(arguments, disk, output),
         ProtocolsCommand::Compare(arguments) => compare::run(arguments, disk, output),
         ProtocolsCommand::Enter(arguments) => enter::run(arguments, disk, output),

@@ -1,11 +1,11 @@
-//! Runs `tamga` and `tamga-node` for an office's steps.
+//! Runs `tamga` and `tamga-node` for an office's steps and for a rehearsal.
 //!
 //! Passphrases go into the child's environment, which only the same user can read. A service's input is a pipe from
-//! the office, and the service stops when that pipe closes, so it never outlives the office.
+//! this process, and the service stops when that pipe closes, so it never outlives this process.
 
-use crate::support::child::{SECOND_PASSPHRASE_VARIABLE, UNTIL_INPUT_ENDS_VARIABLE};
-use crate::support::error::{Failure, library_error, read_error, write_error};
-use crate::support::live_pages::lock;
+use super::child::{SECOND_PASSPHRASE_VARIABLE, UNTIL_INPUT_ENDS_VARIABLE};
+use super::error::{Failure, library_error, read_error, write_error};
+use super::live_pages::lock;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs::File;
@@ -23,11 +23,11 @@ use tamga_words::Language;
 const LOG_TAIL_BYTES: u64 = 1_500;
 
 /// A command of `tamga` or `tamga-node` that is being put together.
-pub(super) struct Program(Command);
+pub(crate) struct Program(Command);
 
 impl Program {
     /// Starts a command line. `name` is looked for beside this program first, and then on the search path.
-    pub(super) fn new(name: &str, words: &str, language: Language) -> Self {
+    pub(crate) fn new(name: &str, words: &str, language: Language) -> Self {
         let own = std::env::current_exe().ok();
         let file = [name, std::env::consts::EXE_SUFFIX].concat();
         let path = own.map(|own| if name == "tamga" { own } else { own.with_file_name(&file) });
@@ -38,34 +38,34 @@ impl Program {
     }
 
     /// Adds an argument that the office has built. Use [`option`](Self::option) for anything that people type.
-    pub(super) fn argument(mut self, argument: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn argument(mut self, argument: impl AsRef<OsStr>) -> Self {
         self.0.arg(argument);
         self
     }
 
     /// Adds `--name=value`, in which the value can never be taken for another option.
-    pub(super) fn option(self, name: &str, value: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn option(self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.argument([OsStr::new("--"), name.as_ref(), "=".as_ref(), value.as_ref()].join(OsStr::new("")))
     }
 
     /// Adds an option unless its value is empty.
-    pub(super) fn option_if_given(self, name: &str, value: &str) -> Self {
+    pub(crate) fn option_if_given(self, name: &str, value: &str) -> Self {
         if value.is_empty() { self } else { self.option(name, value) }
     }
 
-    pub(super) fn passphrase(mut self, passphrase: &str) -> Self {
+    pub(crate) fn passphrase(mut self, passphrase: &str) -> Self {
         self.0.env(PASSPHRASE_VARIABLE, passphrase);
         self
     }
 
     /// Sets the passphrase of the second half of the tag key.
-    pub(super) fn second_passphrase(mut self, passphrase: &str) -> Self {
+    pub(crate) fn second_passphrase(mut self, passphrase: &str) -> Self {
         self.0.env(SECOND_PASSPHRASE_VARIABLE, passphrase);
         self
     }
 
     /// Runs the command to its end, and returns what it printed. If it fails, that text is the error.
-    pub(super) fn run(mut self) -> Result<String, Failure> {
+    pub(crate) fn run(mut self) -> Result<String, Failure> {
         let output = self.0.stdin(Stdio::null()).output().map_err(|error| self.describe_failure(error))?;
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).trim().to_owned();
         if output.status.success() { Ok(text) } else { Err(library_error(text)) }
@@ -78,7 +78,7 @@ impl Program {
 
 /// How to tell that a service has started.
 #[derive(Clone, Copy)]
-pub(super) enum Readiness {
+pub(crate) enum Readiness {
     /// The service is a command of `tamga`, and prints a JSON object.
     Announces,
     /// The service is a node, and listens here.
@@ -91,27 +91,34 @@ struct Service {
     inputs: String,
 }
 
-/// The services that this office has started, by the paths of their logs.
+/// The services that this process has started, by the paths of their logs.
 #[derive(Default)]
-pub(super) struct Services(Mutex<BTreeMap<PathBuf, Service>>);
+pub(crate) struct Services(Mutex<BTreeMap<PathBuf, Service>>);
 
 impl Services {
     /// Returns what a running service announced, and the inputs with which it was started.
-    pub(super) fn find(&self, log: &Path) -> Option<(serde_json::Value, String)> {
+    pub(crate) fn find(&self, log: &Path) -> Option<(serde_json::Value, String)> {
         let mut services = lock(&self.0);
         let service = services.get_mut(log)?;
         matches!(service.child.try_wait(), Ok(None)).then(|| (service.announcement.clone(), service.inputs.clone()))
     }
 
     /// Returns the end of the log of a service that was started, and has stopped since.
-    pub(super) fn explain_stop(&self, log: &Path) -> Option<String> {
+    pub(crate) fn explain_stop(&self, log: &Path) -> Option<String> {
         let has_stopped = lock(&self.0).get_mut(log)?.child.try_wait().is_ok_and(|status| status.is_some());
         has_stopped.then(|| read_tail(log, 0).unwrap_or_default())
     }
 
+    /// Stops all services at once, and waits until they have exited.
+    pub(crate) fn stop_all(&self) {
+        let mut services = std::mem::take(&mut *lock(&self.0));
+        services.values_mut().for_each(|service| drop(service.child.stdin.take()));
+        services.values_mut().for_each(|service| drop(service.child.wait()));
+    }
+
     /// Starts a service in place of any earlier one with this log, and waits until it is ready. `inputs` identifies
     /// what it was started with, so that a change can be noticed.
-    pub(super) fn start(
+    pub(crate) fn start(
         &self,
         log: &Path,
         mut program: Program,

@@ -1,0 +1,122 @@
+//! `tamga protocols define`: writes the files of a ledger of protocols from a table.
+
+use super::publish::{format_reading, read_table, workflow_error};
+use super::publish_args::ProtocolsDefineArgs;
+use crate::support::error::{CliResult, Failure, usage_error, write_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::output::Output;
+use serde_json::json;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_client::document::DOCUMENT_BYTES_MAX;
+use tamga_client::election::{describe_choices, describe_extras};
+use tamga_platform::calendar::BishkekTime;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_words::{Language, say};
+use tamga_workflows::define::{
+    CandidatesInput, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election,
+};
+use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX};
+
+const DAY_MS: u64 = 86_400_000;
+
+pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let out = &arguments.out;
+    let table = read_table(&arguments.table, &arguments.reading, Mapping::default(), disk)?;
+    let candidates = arguments.candidates.as_ref().map(|path| read_file(disk, path, TABLE_BYTES_MAX)).transpose()?;
+    let candidates = candidates.map(|bytes| CandidatesInput {
+        bytes,
+        sheet: arguments.candidates_sheet.clone(),
+        columns: arguments.candidates_column.clone(),
+    });
+    let defined =
+        define_election(&table, candidates.as_ref(), &read_settings(arguments, disk)?).map_err(workflow_error)?;
+    if disk.list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
+        return Err(usage_error!(
+            "cli.election_exists",
+            "{out} already holds an election: delete it, or choose another folder",
+            out = out.display()
+        ));
+    }
+    disk.create_dir_all(out).map_err(|error| write_error(out, error))?;
+    for (name, bytes) in &defined.files.0 {
+        write_file(disk, &out.join(name), bytes)?;
+    }
+    let definition = defined.plan.definition();
+    let mut content = json!(defined.reading);
+    content["folder"] = json!(out.display().to_string());
+    content["stations"] = json!(definition.stations().len());
+    content["electorate"] = json!(definition.station_labels().iter().map(|one| u64::from(one.electorate)).sum::<u64>());
+    content["constituencies"] = json!(definition.constituencies());
+    content["counting_rules"] = json!(definition.counting_rules());
+    content["candidate_columns"] = json!(defined.candidate_columns);
+    output.print("protocols", "written", &content, || describe(&defined, arguments, output.language()));
+    Ok(())
+}
+
+/// Returns the last part of a folder's path, also for `.`.
+pub(super) fn name_folder(folder: &Path) -> String {
+    let absolute = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
+    absolute.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Result<ElectionSettings, Failure> {
+    let read_real = |(origin, path): (&String, &PathBuf)| {
+        read_file(disk, path, DOCUMENT_BYTES_MAX).map(|bytes| RealElection {
+            origin: origin.clone(),
+            decree_number: arguments.decree_number.clone().unwrap_or_default(),
+            decree_date: arguments.decree_date.clone().unwrap_or_default(),
+            decree: (path.extension().and_then(|end| end.to_str()).unwrap_or("txt").to_owned(), bytes),
+        })
+    };
+    let past_day = || BishkekTime::new(SystemClock.now_ms().saturating_sub(2 * DAY_MS)).date().to_owned();
+    Ok(ElectionSettings {
+        title: arguments.title.clone().unwrap_or_else(|| name_folder(&arguments.out)),
+        day: arguments.day.map_or_else(past_day, |day| day.to_string()),
+        utc_offset: arguments.utc_offset.clone(),
+        rule: arguments.rule.clone(),
+        parameters: arguments.parameter.clone(),
+        seats: arguments.seats.clone(),
+        same_sex_max: arguments.same_sex_max.unwrap_or(0),
+        ceiling: arguments.ceiling,
+        remote_ceiling: arguments.remote_ceiling,
+        publishes_small_stations: arguments.publish_small_stations,
+        links: arguments.link.clone(),
+        real: arguments.real.as_ref().zip(arguments.decree.as_ref()).map(read_real).transpose()?,
+    })
+}
+
+fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language: Language) -> String {
+    let definition = defined.plan.definition();
+    let all = definition.constituencies();
+    let mut lines = vec![format_reading(&defined.reading, language)];
+    if !defined.candidate_columns.is_empty() {
+        let pairs: Vec<_> =
+            defined.candidate_columns.iter().map(|(heading, role)| format!("{role}={heading}")).collect();
+        lines.push(say!(language, "Columns in the table of candidates: {columns}", columns = pairs.join(", ")));
+    }
+    lines.push(say!(
+        language,
+        "Stations: {stations}; constituencies: {constituencies}; seats: {seats}; candidates, lists or options: {options}",
+        stations = definition.stations().len(),
+        constituencies = all.len(),
+        seats = all.iter().map(|one| u64::from(one.seats)).sum::<u64>(),
+        options = all.iter().map(|one| one.candidates.len()).sum::<usize>()
+    ));
+    lines.extend(describe_extras(definition, language));
+    lines.extend(describe_choices(definition, language));
+    lines.extend(defined.plan.notices().iter().map(|notice| language.translate_error(&notice.what)));
+    let file = arguments.out.join(MAIN_FILE);
+    let command = match arguments.real {
+        Some(_) => format!("tamga election show {}", arguments.out.display()),
+        None => format!("tamga protocols rehearse {} {}", arguments.out.display(), arguments.table.display()),
+    };
+    lines.push(say!(
+        language,
+        "The hours and legal choices can be changed in {file}. Next: {command}",
+        file = file.display(),
+        command
+    ));
+    lines.join("\n")
+}

@@ -1,0 +1,187 @@
+//! Arguments of `tamga protocols define`, `rehearse` and `publish`.
+
+use crate::commands::prepare::election::args::parse_date;
+use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use clap::{Args, ValueEnum};
+use std::path::PathBuf;
+use tamga_workflows::table::ColumnChoice;
+use toml::value::Date;
+
+#[derive(Debug, Args)]
+pub(crate) struct ResultsTableArgs {
+    /// Say what a column holds, such as invalid=Spoiled or candidate=5..12. Give its heading or number; may be
+    /// repeated. The main roles are station, district, region, constituency, electorate, took-part, valid, invalid,
+    /// against-all and candidate.
+    #[arg(long, value_name = "ROLE=COLUMN")]
+    pub(crate) column: Vec<ColumnChoice>,
+    #[command(flatten)]
+    pub(crate) ignored: IgnoredColumnArgs,
+    #[command(flatten)]
+    pub(crate) input: InputSheetArgs,
+    /// Leave out these rows, which are not stations.
+    #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
+    pub(crate) skip_rows: Vec<u64>,
+    /// Read an empty cell as zero, in a row that has other votes.
+    #[arg(long)]
+    pub(crate) empty_is_zero: bool,
+    /// Record no invalid ballots if the table has no column for them.
+    #[arg(long)]
+    pub(crate) no_invalid: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProtocolsDefineArgs {
+    /// The stations (.xlsx, .ods, CSV), one per row, with or without their results.
+    #[arg(value_name = "FILE")]
+    pub(crate) table: PathBuf,
+    /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) rule: String,
+    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=30%. May be repeated.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair)]
+    pub(crate) parameter: Vec<(String, String)>,
+    /// The seats of every constituency, or of each by its name: North=7,South=6.
+    #[arg(long, value_name = "N|NAME=N,…", value_delimiter = ',', value_parser = parse_seats)]
+    pub(crate) seats: Vec<(String, u32)>,
+    /// The most winners of one sex in a constituency.
+    #[arg(long, value_name = "N")]
+    pub(crate) same_sex_max: Option<u32>,
+    /// A new folder for the definition.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: PathBuf,
+    /// A table of candidates or lists, with any of: constituency, number, name, sex, seats, reserved (seats for women)
+    /// and column (the heading of their votes).
+    #[arg(long, value_name = "FILE")]
+    pub(crate) candidates: Option<PathBuf>,
+    /// Say what a column of the table of candidates holds, such as name=Party or ignore=Seats. May be repeated.
+    #[arg(long, value_name = "ROLE=COLUMN", value_parser = parse_pair, requires = "candidates")]
+    pub(crate) candidates_column: Vec<(String, String)>,
+    /// The sheet that has the candidates.
+    #[arg(long, value_name = "NAME", requires = "candidates")]
+    pub(crate) candidates_sheet: Option<String>,
+    #[command(flatten)]
+    pub(crate) reading: ResultsTableArgs,
+    /// The most ballots that a station can have, unless its electorate is larger. Default: its electorate.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) ceiling: Option<u32>,
+    /// The most remote ballots that a constituency can have. Default: the election has no remote voting.
+    #[arg(long, value_name = "N")]
+    pub(crate) remote_ceiling: Option<u32>,
+    /// Declare that the law publishes every station's counts, even if it has fewer than 10 ballots.
+    #[arg(long)]
+    pub(crate) publish_small_stations: bool,
+    /// The election's title. Default: the folder's name.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) title: Option<String>,
+    /// Election day, such as 2027-01-24. Default: two days ago, so that the polls have closed.
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
+    pub(crate) day: Option<Date>,
+    /// The election's time zone.
+    #[arg(long, value_name = "+HH:MM", default_value = "+06:00", allow_hyphen_values = true)]
+    pub(crate) utc_offset: String,
+    /// The site of another ballot on the same day. May be repeated.
+    #[arg(long, value_name = "TITLE=URL", value_parser = parse_pair)]
+    pub(crate) link: Vec<(String, String)>,
+    /// Define a real election, whose ledger has this name, such as elections.example/2027. Default: a rehearsal.
+    #[arg(long, value_name = "ORIGIN", requires_all = ["title", "day", "decree"])]
+    pub(crate) real: Option<String>,
+    /// The text of the act that calls the election.
+    #[arg(long, value_name = "FILE", requires_all = ["real", "decree_number", "decree_date"])]
+    pub(crate) decree: Option<PathBuf>,
+    /// The act's number.
+    #[arg(long, value_name = "TEXT", requires = "decree")]
+    pub(crate) decree_number: Option<String>,
+    /// The act's date, such as 2027-01-29.
+    #[arg(long, value_name = "DATE", requires = "decree")]
+    pub(crate) decree_date: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProtocolsRehearseArgs {
+    /// The folder that `tamga protocols define` wrote. The nodes and keys go into its subfolder `rehearsal`.
+    #[arg(value_name = "DIR")]
+    pub(crate) definition: PathBuf,
+    /// The table of results, which is published as the final hand count.
+    #[arg(value_name = "FILE")]
+    pub(crate) table: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) reading: ResultsTableArgs,
+    /// The name under which other commands find the rehearsal. Default: the folder's name.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) name: Option<String>,
+    /// The site's port on this machine, which is fixed at the first start. Default: any free port.
+    #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
+    pub(crate) port: u16,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProtocolsPublishArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+    /// The export (.xlsx, .ods, CSV), with a row for each station.
+    #[arg(value_name = "FILE", required_unless_present = "scans")]
+    pub(crate) table: Option<PathBuf>,
+    /// The count that the figures come from. Only the hand count decides the election.
+    #[arg(long, value_enum)]
+    pub(crate) count: CountName,
+    /// The record.key to sign with.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: PathBuf,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    /// File changed rows as corrections, for this reason. Without it, they are only listed.
+    #[arg(long, value_enum)]
+    pub(crate) reason: Option<CorrectionReason>,
+    /// The stations whose ordered recount has confirmed the published figures.
+    #[arg(long, value_name = "CODE,…", value_delimiter = ',')]
+    pub(crate) recounted: Vec<String>,
+    /// Confirm that a row of zeros means that nobody voted, and not that the station has yet to report.
+    #[arg(long)]
+    pub(crate) confirm_zeros: bool,
+    /// The table has a row for each constituency, with its total of remote ballots.
+    #[arg(long, requires = "table")]
+    pub(crate) remote: bool,
+    /// A folder of scans, named after their stations: 0301.pdf, or 12-5.pdf for station 5 of district 12.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) scans: Option<PathBuf>,
+    /// Declare that no scan shows the counts of remote ballots.
+    #[arg(long, requires = "scans")]
+    pub(crate) own_sheets: bool,
+    /// Show what would be filed, and send nothing.
+    #[arg(long, conflicts_with = "scans")]
+    pub(crate) dry_run: bool,
+    /// The columns.toml that `tamga protocols define` wrote. Default: the columns of the last import.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) mapping: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) reading: ResultsTableArgs,
+    #[command(flatten)]
+    pub(crate) nodes: NodeArgs,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum CountName {
+    Scanner,
+    Hand,
+}
+
+// The numbers are the codes of a protocol's `explanation`.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum CorrectionReason {
+    Arithmetic = 1,
+    WrongLine = 2,
+    Recount = 3,
+    Decision = 4,
+    Illegible = 5,
+    Other = 7,
+}
+
+fn parse_pair(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    Ok((name.trim().to_owned(), value.trim().to_owned()))
+}
+
+fn parse_seats(text: &str) -> Result<(String, u32), String> {
+    let (name, seats) = text.rsplit_once('=').unwrap_or(("", text));
+    Ok((name.trim().to_owned(), seats.trim().parse().map_err(|_| "expected N or NAME=N")?))
+}

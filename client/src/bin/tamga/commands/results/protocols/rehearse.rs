@@ -1,0 +1,182 @@
+//! `tamga protocols rehearse`: runs a ledger of protocols on three nodes on this machine. A second start resumes it.
+
+use super::define::name_folder;
+use super::publish::{format_report, import_table, open_session, read_table, show_progress, workflow_error};
+use super::publish_args::ProtocolsRehearseArgs;
+use crate::support::definition::{MAIN_FILE, read_plan};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
+use crate::support::output::Output;
+use crate::support::pins::{Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
+use crate::support::programs::{Program, Readiness, Services};
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_client::election::ElectionPlan;
+use tamga_client::report::is_single_office;
+use tamga_client::verify::VerifiedSource;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::{Basis, Title};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_platform::process::stop_requested;
+use tamga_words::{Language, say};
+use tamga_workflows::filing::lock_folder;
+use tamga_workflows::import::{ImportReport, ImportRequest};
+use tamga_workflows::rehearsal::{ORGANISATIONS, RehearsalFolder, check_plan, submit_definition};
+use tamga_workflows::table::Mapping;
+use tokio::runtime::Runtime;
+
+const CHECK_NODES_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Serialize)]
+struct RehearsalInfo {
+    name: String,
+    genesis: ElectionId,
+    /// The site's address.
+    address: String,
+    /// The commission's record key.
+    key: String,
+    #[serde(flatten)]
+    table: Option<ImportReport>,
+}
+
+pub(super) fn run(arguments: &ProtocolsRehearseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let plan = read_plan("protocols", &arguments.definition.join(MAIN_FILE), &**disk, output)?;
+    check_plan(&plan).map_err(workflow_error)?;
+    let _lock = lock_folder(&**disk, &arguments.definition).map_err(workflow_error)?;
+    let folder = RehearsalFolder { disk: &**disk, path: &arguments.definition.join("rehearsal") };
+    let runtime = Runtime::new().map_err(library_error)?;
+    let nodes = Services::default();
+    let served = start(arguments, plan, folder, &nodes, &runtime, disk, output)
+        .and_then(|info| runtime.block_on(serve(&info, folder.path, &nodes, output)));
+    nodes.stop_all();
+    served
+}
+
+fn start(
+    arguments: &ProtocolsRehearseArgs,
+    plan: ElectionPlan,
+    folder: RehearsalFolder<'_>,
+    nodes: &Services,
+    runtime: &Runtime,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<RehearsalInfo, Failure> {
+    let language = output.language();
+    let name = choose_name(arguments, &**disk)?;
+    let mapping = Mapping::from_folder(&**disk, &arguments.definition).map_err(workflow_error)?;
+    let table =
+        arguments.table.as_ref().map(|path| read_table(path, &arguments.reading, mapping.clone(), disk)).transpose()?;
+    output.print_early(language.say("Starting three nodes on this machine."));
+    create_nodes(folder, arguments.port, language)?;
+    let genesis = *folder.found(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
+    let servers = start_nodes(folder, nodes, language)?;
+    let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
+    pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
+
+    let source = open_source(&address, disk)?;
+    let opened = VerifiedSource::open(&*source, &genesis)?;
+    let key = folder.read_key(ORGANISATIONS[0]).map_err(workflow_error)?;
+    let mut session = open_session(&opened, &[], runtime, disk, output)?;
+    show_progress(&output.progress("submitting"), |progress| {
+        session.save_mapping(&mapping)?;
+        submit_definition(&mut session, &plan, key.signer(), progress)
+    })?;
+    drop(plan);
+    let request = table.map(|table| ImportRequest { confirms_zeros: true, ..ImportRequest::new(table, Basis::Hand) });
+    let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
+    let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
+    Ok(RehearsalInfo { name, genesis, address, key, table })
+}
+
+/// Returns the name to pin. It may only replace that of another rehearsal on this machine.
+fn choose_name(arguments: &ProtocolsRehearseArgs, disk: &dyn Disk) -> Result<String, Failure> {
+    let name = arguments.name.clone().unwrap_or_else(|| name_folder(&arguments.definition).replace(' ', "-"));
+    check_pin_name(&name)?;
+    let is_local = |pin: &Pin| pin.source.as_ref().is_some_and(|source| source.starts_with("http://127.0.0.1:"));
+    if Pins::read(disk)?.get(&name).is_some_and(|pin| pin.rehearsal != Some(true) || !is_local(pin)) {
+        return Err(usage_error!(
+            "cli.rehearsal_name_taken",
+            "{name} is pinned to another election: choose a name with --name",
+            name
+        ));
+    }
+    Ok(name)
+}
+
+/// Creates the nodes' folders and keys, unless they exist. The folder gets its name only once it is complete.
+fn create_nodes(folder: RehearsalFolder<'_>, port: u16, language: Language) -> CliResult {
+    if folder.path.exists() {
+        return Ok(());
+    }
+    let staged = folder.path.with_extension("unfinished");
+    if staged.exists() {
+        std::fs::remove_dir_all(&staged).map_err(|error| write_error(&staged, error))?;
+    }
+    let init = Program::new("tamga-node", "init --rehearsal", language).option("site-port", port.to_string());
+    init.argument("--").argument(&staged).run()?;
+    folder.disk.rename(&staged, folder.path).map_err(|error| write_error(folder.path, error))
+}
+
+fn log_path(folder: &Path, organisation: &str) -> PathBuf {
+    folder.join(organisation).join("node.log")
+}
+
+fn start_nodes(
+    folder: RehearsalFolder<'_>,
+    nodes: &Services,
+    language: Language,
+) -> Result<Vec<PinnedServer>, Failure> {
+    let mut servers = Vec::new();
+    for (name, node) in ORGANISATIONS.into_iter().zip(1..) {
+        let address = folder.read_address(name).map_err(workflow_error)?;
+        let program =
+            Program::new("tamga-node", "run", language).option("config", folder.path.join(name).join("node.toml"));
+        nodes.start(&log_path(folder.path, name), program, Readiness::Listens(address), String::new())?;
+        servers.push(PinnedServer { node: Some(node), ..PinnedServer::new(format!("http://{address}")) });
+    }
+    Ok(servers)
+}
+
+fn pin_rehearsal(
+    name: &str,
+    genesis: ElectionId,
+    plan: &ElectionPlan,
+    servers: Vec<PinnedServer>,
+    disk: &dyn Disk,
+) -> CliResult {
+    let Title { ky, ru, en } = plan.file().title.clone();
+    let pin = Pin {
+        genesis,
+        source: servers.first().map(|server| server.address.clone()),
+        title: Some(PinnedTitle { ky, ru, en }),
+        rehearsal: Some(true),
+        single_office: is_single_office(plan.definition()),
+        servers,
+    };
+    let mut pins = Pins::read(disk)?;
+    pins.0.insert(name.to_owned(), pin);
+    pins.write(disk).map(drop)
+}
+
+/// Prints the result, and waits until the user stops the rehearsal or a node ends.
+async fn serve(info: &RehearsalInfo, folder: &Path, nodes: &Services, output: &Output) -> CliResult {
+    let language = output.language();
+    let mut stop = std::pin::pin!(stop_requested().map_err(library_error)?);
+    let RehearsalInfo { name, address, key, table, .. } = info;
+    output.print("protocols", "serving", info, || {
+        let report = table.as_ref().map(|report| format_report(report, language) + "\n").unwrap_or_default();
+        let next = say!(language, "The site is at {address} until you press Ctrl+C. In another window, you can run:", address);
+        format!("{report}{next}\n  tamga audit {name}\n  tamga results {name}\n  tamga protocols publish {name} FILE --count hand --key {key}")
+    });
+    while tokio::time::timeout(CHECK_NODES_EVERY, &mut stop).await.is_err() {
+        for log in ORGANISATIONS.map(|name| log_path(folder, name)) {
+            if let Some(reason) = nodes.explain_stop(&log) {
+                return Err(invalid_file(&log, reason));
+            }
+        }
+    }
+    Ok(())
+}
