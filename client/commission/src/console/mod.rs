@@ -26,7 +26,7 @@
 //! | `admin` | warnings, readiness and metrics |
 //! | `pages` | the browser interface |
 //!
-//! Invariants: a key is unlocked only for the duration of one request. Phone numbers and heartbeats come from the
+//! Invariants: a key is unlocked only during one request or import. Phone numbers and heartbeats come from the
 //! enrolment service and never enter a record. A record that the audited state would reject is not submitted.
 
 mod admin;
@@ -119,6 +119,7 @@ pub struct Console {
     signed: Notify,
     /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
     numbering: Mutex<()>,
+    import: Mutex<pages::ImportState>,
     signer: signing::SignerState,
     servers: servers::Servers,
     folder: Arc<WatchedFolder>,
@@ -146,6 +147,7 @@ impl Console {
             absent_documents: Mutex::default(),
             signed: Notify::new(),
             numbering: Mutex::default(),
+            import: Mutex::default(),
             servers: servers::Servers::default(),
             folder,
             _folder_lock: folder_lock,

@@ -5,6 +5,7 @@
 //! | `page` | what every handler needs: the audited state, whose console this is, and the layout |
 //! | `board`, `station` | the live board, and one station's page |
 //! | `station_file` | delivers the file that a courier brings from a station |
+//! | `import` | publishes the commission's export on a ledger of protocols |
 //! | `enrolment` | the members' table, the sheets, and the stations' requests |
 //! | `acts`, `cases`, `tables`, `keys` | lists of those records, and the forms that draft them |
 //! | `overview`, `print` | turnout, progress and health; the result, tables and acts as sheets to print |
@@ -30,6 +31,7 @@ mod describe;
 mod documents;
 mod enrolment;
 mod fields;
+mod import;
 mod key_forms;
 mod keys;
 mod next;
@@ -52,6 +54,7 @@ mod tables;
 mod tests;
 
 pub use board::render_board;
+pub(super) use import::ImportState;
 
 use super::Console;
 use crate::service::SHEET_CSS;
@@ -80,6 +83,7 @@ pub(super) fn router(console: Arc<Console>) -> Router {
         acts::routes(),
         cases::routes(),
         tables::routes(),
+        import::routes(),
         keys::routes(),
         next::routes(),
         overview::routes(),

@@ -207,6 +207,7 @@ impl Page {
         let links = [
             ("/overview", language.say("Overview"), true),
             ("", language.say("Stations"), true),
+            ("/import", language.say("Publish protocols"), super::import::is_offered(self)),
             ("/next", language.say("What is next"), true),
             ("/enrolment", language.say("Enrolment"), self.is_commission() && has_roll),
             ("/cases", complaints.as_str(), true),

@@ -1,0 +1,276 @@
+//! Publishes the commission's export on a ledger of protocols: choose a file, review what it would file, and sign.
+//!
+//! The records have one signer and come in thousands, so they bypass the queue. The key stays unlocked until the import
+//! ends. If the console stops before that, importing the same file again finishes the job.
+
+use super::Routes;
+use super::page::Page;
+use super::queue::unlock;
+use axum::response::Response;
+use axum::routing::{get, post};
+use maud::{Markup, html};
+use std::path::PathBuf;
+use std::sync::Arc;
+use tamga_device::DeviceClient;
+use tamga_keys::Key;
+use tamga_labels::correction_reason;
+use tamga_ledger::kinds::Basis;
+use tamga_message::Message;
+use tamga_platform::entropy::random_bytes;
+use tamga_station::pages::kit::{FormData, FormField, error_notice, notice, redirect};
+use tamga_words::{Language, say};
+use tamga_workflows::WorkflowError;
+use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
+use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
+use tamga_workflows::table::{Mapping, TableInput};
+use tokio::runtime::Handle;
+
+/// The codes of the reasons that a correction can have.
+const REASONS: [u32; 6] = [1, 2, 3, 4, 5, 7];
+
+/// The console's latest import.
+#[derive(Default)]
+pub(in crate::console) struct ImportState {
+    /// The table that waits for a signature. Its token ties the signature to the review that the user saw.
+    reviewed: Option<(String, ImportRequest)>,
+    /// The number of records that a running import has filed, and their total.
+    progress: Option<(u64, u64)>,
+    outcome: Option<Result<ImportReport, Message>>,
+}
+
+pub(super) fn routes() -> Routes {
+    Routes::new().route("/{language}/import", get(show).post(review)).route("/{language}/import/sign", post(sign))
+}
+
+pub(super) fn is_offered(page: &Page) -> bool {
+    page.is_central() && page.definition().is_protocols_only()
+}
+
+fn session_folder(page: &Page) -> PathBuf {
+    page.console.plan.folder.join("imports")
+}
+
+async fn show(page: Page) -> Response {
+    render_form(&page, &FormData::default())
+}
+
+async fn review(page: Page, mut form: FormData) -> Response {
+    let work = move |page: &Page| {
+        let Some(basis) = read_basis(&mut form, page.language) else { return render_form(page, &form) };
+        match read_request(page, &form, basis) {
+            Ok(request) => render_review(page, request, form),
+            Err(error) => reject(page, form, page.language.translate_error(&error)),
+        }
+    };
+    page.blocking(work).await
+}
+
+fn reject(page: &Page, mut form: FormData, error: impl Into<String>) -> Response {
+    form.reject("", error);
+    render_form(page, &form)
+}
+
+fn read_basis(form: &mut FormData, language: Language) -> Option<Basis> {
+    if form.file("table").is_none() {
+        form.reject("table", language.say("Choose a file."));
+    }
+    let choices = [("scanner".to_owned(), Basis::Machine), ("hand".to_owned(), Basis::Hand)];
+    super::fields::read_choice(form, "count", choices, language).filter(|_| !form.has_errors())
+}
+
+fn read_request(page: &Page, form: &FormData, basis: Basis) -> Result<ImportRequest, WorkflowError> {
+    let list =
+        |name: &str, separator: char| form.text(name).split(separator).map(str::trim).filter(|item| !item.is_empty());
+    let mut mapping = match form.file("mapping") {
+        Some(bytes) => Mapping::from_bytes(bytes)?,
+        None => Mapping::from_folder(&*page.console.plan.disk, &session_folder(page))?,
+    };
+    mapping.empty_is_zero |= form.has("empty-is-zero");
+    mapping.no_invalid |= form.has("no-invalid");
+    let table = TableInput {
+        bytes: form.file("table").unwrap_or_default().to_vec(),
+        sheet: list("sheet", '\n').next().map(str::to_owned),
+        columns: list("columns", '\n').map(str::parse).collect::<Result<_, _>>()?,
+        skipped_rows: Vec::new(),
+        mapping,
+    };
+    Ok(ImportRequest {
+        table,
+        basis,
+        is_remote: form.has("remote"),
+        reason: form.text("reason").parse().ok().filter(|code| REASONS.contains(code)),
+        confirms_zeros: form.has("confirm-zeros"),
+        recounted: list("recounted", ',').map(str::to_owned).collect(),
+    })
+}
+
+/// Shows what a table would file, and keeps it for the signature.
+fn render_review(page: &Page, request: ImportRequest, form: FormData) -> Response {
+    let language = page.language;
+    let entropy = &page.console.plan.entropy;
+    let Some(author) = page.console.local_keys().author(page.state()) else {
+        return reject(page, form, language.say("This computer has no key that can sign. Create a daily key first."));
+    };
+    let checker = DraftChecker::new(page.state(), author, page.now_ms, Arc::clone(entropy));
+    let report = match checker.and_then(|checker| plan_import(&request, &checker)) {
+        Ok(plan) => plan.report,
+        Err(error) => return reject(page, form, language.translate_error(&error)),
+    };
+    let token = hex::encode(random_bytes::<16>(&**entropy));
+    let waiting = page
+        .console
+        .queue
+        .lock()
+        .distinct_items(|item| item.is_open(page.state()) && item.author() == Some(author.id()));
+    let main = html! {
+        (form.render_errors(language))
+        p { strong { (name_basis(request.basis, language)) } }
+        (render_report(&report, language))
+        @if let Some(reason) = request.reason.filter(|_| !report.corrected.is_empty()) {
+            p { (language.say("Reason for corrections")) ": " (correction_reason(reason, language)) }
+        }
+        @if report.new + report.corrected.len() > 0 {
+            @if !waiting.is_empty() {
+                (error_notice(language.say("Other records by this key wait for signatures. After a large import, they \
+                    have to be drafted again.")))
+            }
+            form method="post" action=(page.url("/import/sign")) {
+                input type="hidden" name="review" value=(token);
+                (FormField::password("passphrase", language.say("Passphrase")).state(&form))
+                button #publish { (language.say("Sign and publish")) }
+            }
+        }
+        p { a href=(page.url("/import")) { (language.say("Choose another file")) } }
+    };
+    page.console.import.lock().reviewed = Some((token, request));
+    page.render("/import", language.say("Publish protocols"), &main)
+}
+
+async fn sign(page: Page, mut form: FormData) -> Response {
+    let language = page.language;
+    let runtime = Handle::current();
+    let client = match page.console.node_client() {
+        Ok(client) => client,
+        Err(error) => return reject(&page, form, language.translate_error(&error)),
+    };
+    let work = move |page: &Page| {
+        let reviewed = page.console.import.lock().reviewed.take_if(|(token, _)| token == form.text("review"));
+        let keys = page.console.local_keys();
+        let file = keys.iter().find(|file| Some(file.public_key()) == page.author());
+        let Some(((_, request), file)) = reviewed.zip(file) else {
+            return reject(page, form, language.say("This review has been signed or replaced. Choose the file again."));
+        };
+        let Some(key) = unlock(page, file, "passphrase", &mut form) else { return render_review(page, request, form) };
+        if page.console.import.lock().progress.replace((0, 0)).is_some() {
+            return reject(page, form, language.say("Another import is still running."));
+        }
+        runtime.clone().spawn(page.clone().blocking(move |page| {
+            let outcome = publish(page, &request, &key, client, runtime).map_err(WorkflowError::into_message);
+            let mut state = page.console.import.lock();
+            state.outcome = Some(outcome);
+            state.progress = None;
+        }));
+        redirect(language, "/import")
+    };
+    page.blocking(work).await
+}
+
+fn publish(
+    page: &Page,
+    request: &ImportRequest,
+    key: &Key,
+    client: DeviceClient,
+    runtime: Handle,
+) -> Result<ImportReport, WorkflowError> {
+    let plan = &page.console.plan;
+    let access = LedgerAccess {
+        source: &*plan.source,
+        client,
+        runtime,
+        disk: Arc::clone(&plan.disk),
+        clock: Arc::clone(&plan.clock),
+        entropy: Arc::clone(&plan.entropy),
+    };
+    let mut session = FilingSession::open(access, &session_folder(page), &|_, _| ())?;
+    let import = plan_import(request, &session.checker(key.signer().public_key())?)?;
+    import.file(&mut session, key.signer(), &|done, total| page.console.import.lock().progress = Some((done, total)))
+}
+
+const fn name_basis(basis: Basis, language: Language) -> &'static str {
+    match basis {
+        Basis::Machine => language.say("Scanner counts, which are preliminary"),
+        Basis::Hand => language.say("Hand counts, which decide the election"),
+    }
+}
+
+fn render_report(report: &ImportReport, language: Language) -> Markup {
+    let summary = report.summarise(language);
+    html! {
+        @if report.is_complete() { (notice(&summary)) } @else { (error_notice(&summary)) }
+        ul { @for line in [report.describe_rows(language), report.reading.describe_notices(language)].concat() { li { (line) } } }
+        table {
+            caption { (language.say("The columns were read as follows:")) }
+            @for (role, headings) in report.reading.describe_columns(language) {
+                tr { th scope="row" { (role) } td { (headings) } }
+            }
+        }
+    }
+}
+
+fn render_status(state: &ImportState, language: Language) -> Markup {
+    match (state.progress, &state.outcome) {
+        (Some((_, 0)), _) => notice(language.say("Comparing the table with the ledger.")),
+        (Some((done, total)), _) => notice(&say!(language, "Publishing: {done} of {total}.", done, total)),
+        (None, Some(Ok(report))) => render_report(report, language),
+        (None, Some(Err(error))) => error_notice(&language.translate_error(error)),
+        (None, None) => html! {},
+    }
+}
+
+fn render_form(page: &Page, form: &FormData) -> Response {
+    if !is_offered(page) {
+        return page.not_found();
+    }
+    let language = page.language;
+    let status = render_status(&page.console.import.lock(), language);
+    let counts = [("scanner", Basis::Machine), ("hand", Basis::Hand)];
+    let counts = counts.map(|(value, basis)| (value.to_owned(), name_basis(basis, language).to_owned()));
+    let mut reasons = vec![("0".to_owned(), language.say("none: only list the changed rows").to_owned())];
+    reasons.extend(REASONS.map(|code| (code.to_string(), correction_reason(code, language).to_owned())));
+    let main = html! {
+        (form.render_errors(language))
+        div #import data-live=(page.url("/import")) { (status) }
+        p { (language.say("Upload the whole export as often as you like. Only new and changed rows are filed.")) }
+        form method="post" action=(page.url("/import")) enctype="multipart/form-data" {
+            (FormField::file("table", language.say("Table of results")).state(form))
+            (FormField::radios("count", language.say("The table holds"), counts.to_vec()).state(form))
+            @if page.definition().has_remote_votes() {
+                (FormField::checkbox("remote", language.say("Each row is a constituency's remote total")).state(form))
+            }
+            (FormField::select("reason", language.say("Reason for corrections"), reasons).hint("--reason").state(form))
+            details open[form.has_errors()] {
+                summary { (language.say("How to read the table")) }
+                (render_options(form, language))
+            }
+            button #review { (language.say("Review before signing")) }
+        }
+    };
+    page.render("/import", language.say("Publish protocols"), &main)
+}
+
+/// Renders the rarely needed fields. Each shows the name of its option, because the messages use that name.
+fn render_options(form: &FormData, language: Language) -> Markup {
+    let columns = language.say("Columns, one on each line, such as invalid=Spoiled or ignore=Phone");
+    let flags = [
+        ("confirm-zeros", language.say("A row of zeros means that nobody voted")),
+        ("empty-is-zero", language.say("An empty cell means zero")),
+        ("no-invalid", language.say("The table has no invalid ballots")),
+    ];
+    html! {
+        (FormField::file("mapping", language.say("The election's columns.toml")).hint("--mapping").state(form))
+        (FormField::textarea("columns", columns).hint("--column, --ignore-column").state(form))
+        (FormField::text("sheet", language.say("Sheet of the workbook")).hint("--sheet").state(form))
+        (FormField::text("recounted", language.say("Stations whose ordered recount changed nothing")).state(form))
+        @for (name, label) in flags { (FormField::checkbox(name, &format!("{label} (--{name})")).state(form)) }
+    }
+}
