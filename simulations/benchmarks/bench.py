@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -169,6 +170,11 @@ def open_bench(programs: Path, tools: dict[str, Path]) -> Iterator[Bench]:
     handle_signals()
     with tempfile.TemporaryDirectory(prefix="tamga-benchmark-") as folder:
         yield Bench(programs.resolve(), tools, Path(folder))
+
+
+def read_peak_mib(process: int) -> int:
+    """Returns a running process's peak resident memory so far."""
+    return -(-int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{process}/status").read_text())[0]) // 1024)
 
 
 def measure_folder(folder: Path) -> Figures:

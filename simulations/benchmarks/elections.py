@@ -1,9 +1,8 @@
 """Runs the two national elections, and measures what happens to their ledgers afterwards."""
 
-import re
 from pathlib import Path
 
-from .bench import Bench, Command, Figures, log, measure_folder
+from .bench import Bench, Command, Figures, log, measure_folder, read_peak_mib
 from .day import LANGUAGES, Day, start_day
 from .readers import HOME_PAGE
 from .web import Turns, compare_with_nginx, list_station_pages, run_wrk
@@ -19,8 +18,7 @@ def list_options(bench: Bench, election: str) -> Command:
 
 def read_peak_memory(day: Day) -> list[int]:
     """Returns each node's peak resident memory so far, in MiB."""
-    statuses = [Path(f"/proc/{day.find_process(node)}/status").read_text() for node in day.nodes]
-    return [-(-int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) // 1024) for status in statuses]
+    return [read_peak_mib(day.find_process(node)) for node in day.nodes]
 
 
 def measure_round(bench: Bench, folder: Path, report: Figures) -> Figures:

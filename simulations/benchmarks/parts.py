@@ -7,6 +7,7 @@ from .bench import Bench, BenchmarkError, Figures
 from .commands import measure_commands
 from .elections import measure_parliament, measure_president
 from .faults import measure_sick_node
+from .protocols import measure_protocols
 from .readers import QUICK_LOAD, Load, measure_readers, measure_verdicts
 
 Measure = Callable[[Bench], Figures]
@@ -104,6 +105,13 @@ PARTS = {
         ["tamga", "tamga-node"],
         ["time"],
         measure_commands,
+    ),
+    "protocols": Part(
+        "publishing a country's protocols from a table, and ten times as many",
+        3,
+        ["tamga", "tamga-node"],
+        ["time"],
+        measure_protocols,
     ),
     "parliament": Part(
         "a national election; then its pages, a court's audit and a mirror",

@@ -238,6 +238,20 @@ def format_jobs(commands: Figures, documents: Figures, inbox: Figures, parliamen
     return f"{format_table(['job', 'time', 'peak memory'], rows)}\n\n{delay}"
 
 
+def format_protocols(protocols: Figures) -> str:
+    steps = {
+        "define": "defining the election",
+        "found": "founding it and starting three nodes",
+        "publish": "importing and publishing the table",
+        "repeat": "the same import again",
+        "audit": "an audit with the result",
+    }
+    sizes = protocols["sizes"]
+    rows = [[name, *(format_usage(size[step]) for size in sizes)] for step, name in steps.items()]
+    rows.append(["peak memory of any node", *(format_memory(max(size["node_rss_mib"])) for size in sizes)])
+    return format_table(["step", *(f"{size['stations']:,} stations" for size in sizes)], rows)
+
+
 def collect_figures(results: Results) -> dict[str, Figures]:
     """Returns the figures by part. A presidential election that was not measured has no rounds."""
     return {"president": {"rounds": []}, **{part: result["figures"] for part, result in results.items()}}
@@ -287,6 +301,7 @@ TABLES: dict[str, Callable[..., str]] = {
     "results-site": format_results_site,
     "verdicts": format_verdicts,
     "recovery": format_recovery,
+    "protocols": format_protocols,
     "jobs": format_jobs,
 }
 

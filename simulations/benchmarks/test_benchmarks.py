@@ -75,6 +75,12 @@ def build_figures() -> dict[str, Figures]:
             "table_check": USAGE | {"rows": 100_000},
             "paper_protocols": {"protocols": 2_400, "seconds": 17.0},
         },
+        "protocols": {
+            "sizes": [
+                {"stations": 3_694, "node_rss_mib": [90]}
+                | dict.fromkeys(["define", "found", "publish", "repeat", "audit"], USAGE)
+            ]
+        },
         "parliament": {
             "rounds": [build_round(200, 2 * 10**9, proofs=2_500)],
             "pages": pages,
