@@ -46,6 +46,7 @@ mod paper_protocols;
 mod practice;
 mod presidential;
 mod printed_protocol;
+mod published_protocols;
 mod publishing;
 mod repair;
 mod rolling;

@@ -1,0 +1,73 @@
+//! The same import in the commission's console, through its forms.
+
+use super::{Computer, KEY, SAMPLE, add_up, correct_sample};
+use std::net::SocketAddr;
+use tamga_tests::http;
+use tamga_tests::wait::{GENEROUS, until};
+
+struct ConsoleClient {
+    address: SocketAddr,
+    cookie: String,
+}
+
+impl ConsoleClient {
+    async fn open(url: &str) -> Self {
+        let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
+        let address = host.parse().unwrap();
+        let answer = http::get(address, &format!("/{path}")).await.unwrap();
+        Self { address, cookie: answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned() }
+    }
+
+    async fn wait_for(&self, text: &str) {
+        until(text, async || {
+            let page = http::ask(self.address, "GET", "/en/import", &[("Cookie", &self.cookie)]).await.unwrap();
+            if page.text().contains(text) { Ok(()) } else { Err(page.text().to_owned()) }
+        })
+        .await;
+    }
+
+    async fn post(&self, path: &str, fields: &[(&str, &str)]) -> String {
+        let part = |(name, value): &(&str, &str)| {
+            let file = if *name == "table" { "; filename=\"export.csv\"" } else { "" };
+            format!("--part\r\nContent-Disposition: form-data; name=\"{name}\"{file}\r\n\r\n{value}\r\n")
+        };
+        let body = fields.iter().map(part).collect::<String>() + "--part--\r\n";
+        let origin = format!("http://{}", self.address);
+        let headers =
+            [("Content-Type", "multipart/form-data; boundary=part"), ("Cookie", &self.cookie), ("Origin", &origin)];
+        http::send(self.address, ("POST", path), &headers, body.as_bytes(), GENEROUS).await.unwrap().text().to_owned()
+    }
+
+    async fn review(&self, table: &str, option: (&str, &str)) -> String {
+        self.post("/en/import", &[("table", table), ("count", "hand"), option]).await
+    }
+
+    async fn sign(&self, review: &str) -> String {
+        let (_, rest) = review.split_once("name=\"review\" value=\"").expect(review);
+        self.post("/en/import/sign", &[("review", rest.split('"').next().unwrap())]).await
+    }
+}
+
+#[tokio::test]
+async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
+    let mut computer = Computer::new();
+    computer.found(SAMPLE, "--rule majority").await;
+    let served = computer.serve(&format!("commission demo --folder console --key {KEY} --no-browser")).await;
+    let console = ConsoleClient::open(served["address"].as_str().unwrap()).await;
+    console.wait_for("Table of results").await;
+
+    let renamed = SAMPLE.replace("Ulguev", "<U>");
+    let question = console.review(&renamed, ("columns", "")).await;
+    assert!(question.contains("&lt;U&gt;") && question.contains("match no candidate"), "{question}");
+    let replaced = console.review(&correct_sample(), ("columns", "")).await;
+    let review = console.review(&renamed, ("columns", "number:2=<U>")).await;
+    assert!(review.contains("New: 12") && review.contains("nothing was sent"), "{review}");
+    assert!(console.sign(&replaced).await.contains("signed or replaced"));
+    console.sign(&review).await;
+    console.wait_for("not filed: 0. Published").await;
+    assert_eq!(computer.read_results().await[0]["counts"], add_up(SAMPLE));
+
+    console.sign(&console.review(&correct_sample().replace("Ulguev", "<U>"), ("reason", "1")).await).await;
+    console.wait_for("New: 0; corrected: 1; unchanged: 11").await;
+    assert_eq!(computer.read_results().await[0]["counts"], add_up(&correct_sample()));
+}
