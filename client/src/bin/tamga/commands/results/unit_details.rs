@@ -58,7 +58,10 @@ impl UnitCountingDetails {
             above_capacity,
             blocked,
             is_confirmed: state.is_confirmed(unit),
-            can_be_confirmed: state.rules() >= 5 && blocked.is_some_and(|reason| reason != BlockReason::HardRelation),
+            can_be_confirmed: match blocked {
+                Some(reason) => state.rules() >= 5 && reason != BlockReason::HardRelation,
+                None => hidden_cells.clone().any(|cell| state.cell_awaits_confirmation(unit, cell.constituency)),
+            },
             hidden_cells: hidden_cells.collect(),
         })
     }
