@@ -65,7 +65,7 @@ pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 /// Renders the notes on a station's counts: why they were corrected, and how they differ from its voters.
-pub(super) fn station_remarks(scene: &Scene, unit: &UnitView) -> Markup {
+pub(super) fn station_remarks(scene: &Scene, unit: &UnitView, is_included: bool) -> Markup {
     let mut own = tamga_ledger::irregularities::BallotBalances::default();
     if let Some(all) = &scene.supplement.balances {
         for (own, all) in [
@@ -87,7 +87,7 @@ pub(super) fn station_remarks(scene: &Scene, unit: &UnitView) -> Markup {
         @for group in labels::balance_groups(&own, scene.lang.language()) {
             @for one in &group.stations {
                 p class=(if group.is_irregular { "note preliminary" } else { "aside" }) {
-                    (group.title) " (" (labels::format_difference(one)) "). " (group.explanation)
+                    (group.title) " (" (labels::format_difference(one)) "). " @if is_included { (group.explanation) }
                 }
             }
         }

@@ -345,7 +345,9 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             @if is_counted {
                 @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
                 (difference_note(scene, unit))
-                @if !scene.has_roll() { (publication::station_remarks(scene, unit)) }
+                @let is_included = unit.hand.is_some() && !is_excluded(unit) && annulment_reason(scene, unit).is_none();
+                @if is_included { (station_notes::doubts(scene, unit.unit)) }
+                @if !scene.has_roll() { (publication::station_remarks(scene, unit, is_included)) }
                 (result(scene, station, unit))
                 (unit_notes::confirmation(scene, unit.unit))
             } @else {

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Markup, html};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::record_of;
+use tamga_ledger::tally::Revision;
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::{results as sentences, say};
 
@@ -35,6 +37,26 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
                 ul { @for item in items.iter().take(NOTES_MAX) { li { (item) } } }
                 @if items.len() > NOTES_MAX { p { (and_more(scene, items.len() - NOTES_MAX)) } }
                 p.aside { (scene.say("These notes accuse nobody: each can have an innocent cause.")) }
+            }
+        }
+    }
+}
+
+/// Renders the doubts about a unit's hand count, if the ledger keeps doubtful counts in its totals.
+pub(super) fn doubts(scene: &Scene, unit: UnitId) -> Markup {
+    if scene.supplement.certain.first().is_none_or(|result| result.revision == Revision::FROZEN) {
+        return html! {};
+    }
+    let is_confirmed = scene.supplement.unit(unit).is_some_and(|details| details.confirmed);
+    let is_doubt =
+        |note: &Note| !is_confirmed && matches!(note, Note::SurplusBallots { .. } | Note::AboveCeiling { .. });
+    let notes = scene.supplement.notes.for_unit(unit).filter(is_doubt).filter_map(|note| title(scene, note));
+    let awaits_recount = scene.view().results.awaiting_recount.binary_search(&unit).is_ok();
+    let recount = awaits_recount.then(|| sentences::reason("recount-awaited", scene.lang.language()));
+    html! {
+        @for doubt in notes.chain(recount) {
+            p.note.preliminary {
+                (doubt) ". " (scene.say("These counts stay in the totals until they are corrected or annulled."))
             }
         }
     }

@@ -27,3 +27,14 @@ fn a_remote_total_alone_updates_the_cached_result() {
     assert!(world.publish_remote_total(1, Basis::Hand, &[25, 5, 0, 0, 0]).is_accepted());
     assert_eq!(views.compute(&world.state).results.constituencies[0].hand.counts[0], 75);
 }
+
+#[test]
+fn a_doubt_is_shown_beside_counts_that_stay_in_the_totals() {
+    use tamga_test_election::doubts::counted;
+    for (counts, is_doubted) in [([19, 7, 0, 0, 0], true), ([9, 3, 0, 0, 0], false)] {
+        let world = counted(6, &counts);
+        let (site, latest) = build_site(world.state.election().unwrap(), &world, &Views::default());
+        let page = read(&site, latest, "stations/1");
+        assert_eq!(page.contains("More ballots than admitted voters. These counts stay in the totals"), is_doubted);
+    }
+}
