@@ -39,13 +39,13 @@ pub fn coded_place(definition: &Definition, scope: Scope, language: Language) ->
     Some(format!("{} {code}", language.say("station")))
 }
 
-/// Returns a station's title, unless it is empty or only repeats the station's code.
+/// Returns a station's title without a trailing code, unless that leaves nothing which its label does not say.
 #[must_use]
 pub fn distinct_title(definition: &Definition, station: u32) -> Option<&str> {
     let title = definition.station(station)?.title.as_str();
-    let label = definition.station_label(station);
-    let is_code = label.is_some_and(|label| title == label.code || title == definition.station_code(station));
-    (!title.is_empty() && !is_code).then_some(title)
+    let Some(label) = definition.station_label(station) else { return (!title.is_empty()).then_some(title) };
+    let title = title.strip_suffix(&label.code).and_then(|rest| rest.strip_suffix([' ', '/'])).unwrap_or(title);
+    (!title.is_empty() && title != label.code && title != label.district).then_some(title)
 }
 
 /// Returns the cell that identifies a station in a table: its code as text, or else its number.
