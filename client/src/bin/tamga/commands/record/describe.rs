@@ -8,6 +8,8 @@ use tamga_client::author::{BrokenRelation, Draft, rotation_word, sealed_in_words
 use tamga_client::report::issuer_word;
 use tamga_client::verify::{VerifiedSource, definition};
 use tamga_commission::warnings::confirmation_notice;
+use tamga_labels::{ballot, places};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, LegalAct, NodeKeys, OutcomeClaim,
@@ -244,6 +246,32 @@ impl<'a> RecordSummary<'a> {
             outlook: None,
             description,
         })
+    }
+
+    /// Adds the station's code and the ballot numbers. The record itself has neither, so the text also says how it
+    /// reads to a signer who has no ledger.
+    pub(super) fn add_labels(&mut self, record: &Record, definition: &Definition, language: Language) {
+        if let Some(coded) = places::coded_place(definition, record.scope, language) {
+            let numbered = TextOptions::new(language).describe_place(record.scope);
+            let note = say!(language, "signers without the ledger see {coded} as {numbered}", coded, numbered);
+            self.description = format!("{}\n  {note}", self.description.replacen(&numbered, &coded, 1));
+        }
+        let Scope::Constituency(number) = record.scope else { return };
+        let Some(known) = definition.constituency(number).filter(|one| ballot::has_own_numbers(definition, one)) else {
+            return;
+        };
+        let Ok(act) = LegalAct::from_record(record) else { return };
+        let positions = match act.effect {
+            ActEffect::Strike { position } | ActEffect::Withdraw { position } => vec![position],
+            ActEffect::Lot { order: positions } | ActEffect::Elect { positions } => positions,
+            ActEffect::Succeed { vacated, successor } => vec![vacated, successor],
+            _ => return,
+        };
+        for one in known.candidates.iter().filter(|one| positions.contains(&one.position)) {
+            let name = language.select(&one.name_ky, &one.name_ru, &one.name_ru);
+            let printed = definition.ballot_number(number, one.position);
+            self.description += &format!("\n  {} {} = № {printed}, {name}", language.say("position"), one.position);
+        }
     }
 
     /// Formats the summary, with `done` as its last line.

@@ -10,6 +10,7 @@ use crate::support::args::NodeArgs;
 use crate::support::documents::DocumentSender;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::files::write_file;
+use crate::support::ledger::read_labels;
 use crate::support::output::Output;
 use crate::support::preview::{DraftOutlook, number_draft};
 use crate::support::signers::signer_names;
@@ -59,6 +60,9 @@ pub(super) fn propose(
     let wording = read_wording(opened, std::slice::from_ref(&draft), language);
     let mut content = RecordSummary::new(family, &draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
     content.names = signer_names(opened, &draft, labels);
+    if draft.record().scope != tamga_ledger::record::Scope::Election {
+        content.add_labels(draft.record(), &read_labels(opened)?, language);
+    }
     content.outlook = Some(outlook);
     if !signers.is_empty() {
         output.print_early(&content.text(&format!("→ {}", out.display()), language));
