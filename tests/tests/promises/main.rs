@@ -24,6 +24,7 @@ macro_rules! methods {
 }
 
 mod client;
+mod commit_4c3ac42;
 mod commit_b40eb4a;
 mod consensus;
 mod device;
