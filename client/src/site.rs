@@ -7,7 +7,7 @@
 //! pages.
 
 use crate::mirror::{MirrorError, Put};
-use crate::verify::VerifiedSource;
+use crate::verify::{VerifiedSource, VerifyError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -28,10 +28,9 @@ use tamga_site::moments::{COUNTING_INTERVAL_MS, KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, RoundAddress, SeenNode};
+use tamga_verify::stored::StoredFile;
 
 const HOUR_MS: u64 = 3_600_000;
-/// Maximum size of the site's state file. This is enough for thousands of page digests and 96 snapshots.
-const FILE_BYTES_MAX: u64 = 256 << 20;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
 const UNKNOWN_ADDRESS: &str = "URL";
 
@@ -124,8 +123,9 @@ impl MirrorSite {
         if self.files.is_some() && before.is_some() {
             return;
         }
-        let saved = self.disk.read(&self.file, FILE_BYTES_MAX).ok().filter(|_| before.is_some());
-        let saved: SavedState = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        // Damaged snapshots would put false figures on the pages, so the site is rebuilt without them.
+        let saved = StoredFile::new(&*self.disk, &self.file).read_json::<SavedState>().ok().flatten();
+        let saved = saved.filter(|_| before.is_some()).unwrap_or_default();
         let supplements = Arc::clone(self.views.supplements());
         let published = |SavedSnapshot { note, view, supplement }: SavedSnapshot| {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
@@ -175,9 +175,7 @@ impl MirrorSite {
             moments: self.moments.all().iter().filter_map(|one| site.moment(one.size)).map(|one| slim(&one)).collect(),
             shown: self.shown.as_ref().map(whole),
         };
-        let disk_error = |error: std::io::Error| MirrorError::Disk { path: self.file.clone(), error };
-        let bytes = serde_json::to_vec(&saved).map_err(|error| disk_error(error.into()))?;
-        self.disk.replace(&self.file, &bytes).map_err(disk_error)?;
+        StoredFile::new(&*self.disk, &self.file).write_json(&saved).map_err(VerifyError::Stored)?;
         self.files = Some(saved.written);
         Ok(())
     }

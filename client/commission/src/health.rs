@@ -10,6 +10,7 @@ use std::sync::Arc;
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, DiskFile, LockGuard, Open};
+use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_web::admin::Metrics;
 use tamga_words::{Language, say};
 
@@ -23,7 +24,6 @@ const WARN_EVERY_MS: u64 = 10_000;
 const WARNINGS_MAX: usize = 1_024;
 /// If the ledger has not been read for this long, the program reports that it is not ready.
 const LEDGER_AGE_MS_MAX: u64 = 30_000;
-const DAMAGED_BYTES_MAX: u64 = 256 << 20;
 
 /// A fault that the operator must hear about, although the program continues.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub enum FolderWarning {
     DiskFull(PathBuf),
     /// A file could not be written, for this reason.
     WriteFailed(PathBuf, Message),
-    /// A file could not be read or decoded at startup.
+    /// A file could not be read or decoded.
     Damaged(PathBuf, DamagedFile),
 }
 
@@ -51,6 +51,8 @@ pub enum DamagedFile {
     Access,
     /// An item of the console's queue.
     Draft,
+    /// Another of the console's files, such as a document or a delegated key.
+    Other,
 }
 
 impl FolderWarning {
@@ -94,6 +96,7 @@ impl DamagedFile {
             Self::Members => language.say("Import the table of members again."),
             Self::Access => language.say("Issue a new access file with tamga enrolment access."),
             Self::Draft => language.say("If its record is not in the ledger, draft it again."),
+            Self::Other => language.say("Restore it from a backup, or create it again."),
         };
         remedy.to_owned()
     }
@@ -133,14 +136,22 @@ impl WatchedFolder {
     /// Warns of a damaged file, and copies it to a name that ends in `.damaged`. Returns whether the copy was made. The
     /// caller may overwrite or remove the original only if it was.
     pub(crate) fn report_damage(&self, path: &Path, contents: DamagedFile) -> bool {
-        let mut copy = path.as_os_str().to_owned();
-        copy.push(".damaged");
-        let copy = PathBuf::from(copy);
-        let is_copied = self.read(path, DAMAGED_BYTES_MAX).and_then(|bytes| self.replace(&copy, &bytes)).is_ok();
+        let copy = StoredFile::new(self, path).keep_damaged().ok().flatten();
+        let is_copied = copy.is_some();
+        let kept = copy.unwrap_or_else(|| path.to_owned());
         let mut faults = self.faults.lock();
-        faults.damaged.push(if is_copied { copy } else { path.to_owned() });
-        faults.warnings.push(FolderWarning::Damaged(path.to_owned(), contents));
+        if !faults.damaged.contains(&kept) {
+            faults.damaged.push(kept);
+            faults.warnings.push(FolderWarning::Damaged(path.to_owned(), contents));
+        }
         is_copied
+    }
+
+    /// Passes on the result of reading a file, and warns if it is an error.
+    pub(crate) fn watch<T>(&self, read: Result<T, StoredError>) -> Result<T, StoredError> {
+        read.inspect_err(|error| {
+            self.report_damage(error.path(), DamagedFile::Other);
+        })
     }
 
     pub(crate) fn take_warnings(&self) -> Vec<FolderWarning> {
@@ -175,7 +186,7 @@ impl WatchedFolder {
         metrics.add_to_counter("tamga_service_write_failures_total", "Failed writes.", None, write_failures);
         metrics.set_gauge(
             "tamga_service_damaged_files",
-            "Damaged files that were found at startup and have not been deleted.",
+            "Damaged files that were found and have not been deleted.",
             damaged.len() as u64,
         );
         if let Ok(free) = self.disk.free_bytes(&self.path) {
@@ -235,6 +246,16 @@ impl Disk for WatchedFolder {
     }
 
     fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        self.disk.replace(path, bytes).inspect_err(|error| self.note_write_failure(path, error))
+        let replace = || {
+            // A file that could not be read or copied may hold the only version of its contents.
+            if self.faults.lock().damaged.iter().any(|kept| kept == path) {
+                let copy = StoredFile::new(&*self.disk, path).keep_damaged()?;
+                let mut faults = self.faults.lock();
+                faults.damaged.retain(|kept| kept != path);
+                faults.damaged.extend(copy);
+            }
+            self.disk.replace(path, bytes)
+        };
+        replace().inspect_err(|error| self.note_write_failure(path, error))
     }
 }

@@ -196,6 +196,12 @@ impl Device {
         Ok((device, opened))
     }
 
+    /// Makes later starts fail if the spool has lost records at its end. This costs one more write for each record.
+    #[doc(hidden)]
+    pub fn guard_spool(&self) {
+        self.spool.lock().unwrap_or_else(PoisonError::into_inner).start_noting_length();
+    }
+
     /// Returns the underlying client, for inquiries, checkpoints and streams.
     #[must_use]
     pub const fn client(&self) -> &DeviceClient {

@@ -12,8 +12,10 @@ use tamga_ledger::evidence::{Evidence, VerifiedEvidence, genesis_of_entry};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_platform::disk::Disk;
+use tamga_verify::monitor::is_damaged_promise;
 use tamga_verify::monitor::{PromiseStatus, check_promise};
 use tamga_verify::source::Source;
+use tamga_verify::stored::StoredError;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// A folder that stores the nodes' promises. Writes are blocking, small and synced to disk.
@@ -128,16 +130,21 @@ impl PromiseBook {
             move |error| PromiseBookError::Disk { path, error }
         };
         let mut broken = Vec::new();
+        let mut damaged = None;
         for name in self.disk.list(&self.folder).map_err(fault(&self.folder))? {
             let path = self.folder.join(&name);
             if path.extension().is_none_or(|extension| extension != "promise") {
                 continue;
             }
             let bytes = self.disk.read(&path, PROMISE_BYTES_MAX as u64).map_err(fault(&path))?;
-            let Ok(promise) = Promise::verify(&bytes, |id| ledger.trust.registry().promise_keys(id)) else { continue };
-            if promise.election != *pinned {
-                continue;
-            }
+            let promise = match Promise::verify(&bytes, |id| ledger.trust.registry().promise_keys(id)) {
+                Ok(promise) if promise.election == *pinned => promise,
+                Err(error) if is_damaged_promise(&path, &bytes, &error, pinned) => {
+                    damaged = Some(path);
+                    continue;
+                }
+                _ => continue,
+            };
             let lookup_error = |what| PromiseBookError::Look { record: promise.record, what };
             match check_promise(&ledger, &promise, &bytes).map_err(lookup_error)? {
                 PromiseStatus::Pending => continue,
@@ -156,6 +163,10 @@ impl PromiseBook {
             // After a crash before this line, the promise is checked again with the same result.
             self.disk.remove(&path).map_err(fault(&path))?;
         }
-        Ok(broken)
+        // A broken promise is reported only once, so it comes first. The next check finds the damaged file again.
+        match damaged.filter(|_| broken.is_empty()) {
+            Some(path) => Err(fault(&self.folder)(StoredError::Damaged { path }.into())),
+            None => Ok(broken),
+        }
     }
 }

@@ -8,6 +8,7 @@
 //!
 //! Kind 1 stores a submission, and kind 2 removes a record by id. Every append is synced before it returns, so only the
 //! last frame can be torn. A bad frame followed by a valid one is corruption, which is reported and never skipped.
+//! If the spool has a note of its synced length, as a station's does, damage at its end is reported too.
 //!
 //! Each author's newest record stays in the file after removal, because the author's next record continues from its
 //! numbers. Otherwise a device would sign number 1 again after a restart, and the ledger would reject it.
@@ -20,6 +21,7 @@ use tamga_ledger::ids::{ElectionId, KeyId, RecordId};
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::{Disk, DiskFile, Open};
+use tamga_verify::stored::{StoredError, SyncedLength};
 
 /// The maximum size of a spool file, in bytes.
 pub const SPOOL_BYTES_MAX: u64 = 64 << 20;
@@ -84,6 +86,10 @@ pub enum SpoolError {
     /// An earlier write failed, so the spool accepts no more writes.
     #[error("an earlier write failed; reopen the spool")]
     Failed,
+    /// The file has lost records at its end, or the note of its length cannot be used.
+    #[doc(hidden)]
+    #[error(transparent)]
+    Stored(#[from] StoredError),
 }
 
 /// The state of the spool when it was opened.
@@ -119,6 +125,8 @@ pub struct Spool {
     next: u64,
     /// Each author's record with the highest sequence number, whether or not it still awaits delivery.
     newest: BTreeMap<KeyId, NewestRecord>,
+    /// Whether the spool keeps a note of its synced length.
+    notes_length: bool,
     failed: bool,
 }
 
@@ -150,12 +158,29 @@ impl Spool {
             orders: BTreeMap::new(),
             next: 0,
             newest: BTreeMap::new(),
+            notes_length: false,
             failed: false,
         };
         let cut_bytes = spool.recover()?;
         spool.disk.sync_dir(folder).map_err(io("sync the folder of"))?;
         let opened = SpoolOpened { waiting: spool.waiting.len(), cut_bytes };
         Ok((spool, opened))
+    }
+
+    /// Starts a note of the synced length, which every later owner of the file checks and keeps up to date.
+    pub(crate) fn start_noting_length(&mut self) {
+        self.notes_length = true;
+        self.note_length();
+    }
+
+    fn note_length(&self) {
+        if self.notes_length {
+            self.synced_length().advance(self.end);
+        }
+    }
+
+    fn synced_length(&self) -> SyncedLength<'_> {
+        SyncedLength::new(&*self.disk, &self.path)
     }
 
     /// Stores a submission durably. Storing the same record again has no effect.
@@ -326,6 +351,7 @@ impl Spool {
         self.failed = false;
         let location = FrameLocation { offset: self.end + FRAME_HEAD_BYTES as u64, length: body.len() };
         self.end += frame.len() as u64;
+        self.note_length();
         Ok(location)
     }
 
@@ -351,6 +377,9 @@ impl Spool {
             bytes.extend_from_slice(&frame(KEPT, &body));
         }
         self.failed = true;
+        if self.notes_length {
+            self.synced_length().reset()?;
+        }
         // Where possible, the old file stays open, so that its records can still be delivered if replacing it fails.
         if !tamga_platform::disk::CAN_REPLACE_OPEN_FILES {
             self.file = None;
@@ -359,6 +388,7 @@ impl Spool {
         self.file = Some(self.disk.open(&self.path, Open::ReadWrite).map_err(|error| self.io("open", error))?);
         self.failed = false;
         (self.waiting, self.newest, self.end) = (places, newest, bytes.len() as u64);
+        self.note_length();
         Ok(())
     }
 
@@ -371,6 +401,11 @@ impl Spool {
         let length = self.file()?.len().map_err(|error| self.io("read", error))?;
         if length > SPOOL_BYTES_MAX + BODY_BYTES_MAX as u64 {
             return Err(self.damaged(SPOOL_BYTES_MAX, "longer than a spool can be"));
+        }
+        let synced = self.synced_length().read()?;
+        self.notes_length = synced.is_some();
+        if Some(length) < synced {
+            return Err(self.synced_length().shortfall().into());
         }
         if length < HEADER_BYTES {
             // The file is new, or a crash interrupted its creation. Either way, it holds no records.
@@ -392,6 +427,9 @@ impl Spool {
             return Err(self.damaged(at as u64, "a frame is damaged, and whole ones follow it"));
         }
         self.end = at as u64;
+        if Some(self.end) < synced {
+            return Err(self.synced_length().shortfall().into());
+        }
         if self.end < length {
             self.file()?.set_len(self.end).map_err(|error| self.io("cut", error))?;
         }

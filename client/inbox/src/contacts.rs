@@ -8,7 +8,7 @@
 //! overwrites the only version.
 
 use crate::images::erase_files;
-use crate::inbox::{CONTACTS_FOLDER, JSON_BYTES_MAX};
+use crate::inbox::CONTACTS_FOLDER;
 use crate::{Inbox, InboxError};
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,7 @@ use std::path::Path;
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
+use tamga_verify::stored::{StoredError, StoredFile};
 use zeroize::Zeroizing;
 
 const CONTEXT: &str = "tamga 2026-12 inbox contacts";
@@ -60,19 +61,27 @@ impl Inbox {
 
     /// Decrypts the contact details that are stored for a coordinator's link.
     pub(crate) fn read_contacts(&self, token: &str) -> Result<Contacts, InboxError> {
+        Ok(self.read_contacts_and_faults(token)?.0)
+    }
+
+    /// Also returns an error for each unusable file. Such a file costs its names, but must not lock the coordinator
+    /// out of the pages.
+    pub(crate) fn read_contacts_and_faults(&self, token: &str) -> Result<(Contacts, Vec<StoredError>), InboxError> {
         let reader = self.find_link(token)?.id;
         let key = derive_key(token);
         let folder = self.folder().join(CONTACTS_FOLDER);
         let mut contacts = Contacts::new();
+        let mut faults = Vec::new();
+        let decode =
+            |bytes: Vec<u8>| serde_json::from_slice::<Contacts>(&key.decrypt(&bytes, CONTEXT.as_bytes()).ok()?).ok();
         // A name with an extension is a file that was being written or erased.
         for name in self.disk().list(&folder)?.iter().filter(|name| is_for_reader(name, reader) && !name.contains('.'))
         {
-            let path = folder.join(name);
-            let plain = key.decrypt(&self.disk().read(&path, JSON_BYTES_MAX)?, CONTEXT.as_bytes());
-            // A damaged file costs its names, but must not lock the coordinator out of the pages.
-            let batch = plain.ok().and_then(|plain| serde_json::from_slice::<Contacts>(&plain).ok());
-            contacts.extend(batch.into_iter().flatten());
+            match StoredFile::new(self.disk(), folder.join(name)).read_with(decode) {
+                Ok(batch) => contacts.extend(batch.into_iter().flatten()),
+                Err(fault) => faults.push(fault),
+            }
         }
-        Ok(contacts)
+        Ok((contacts, faults))
     }
 }

@@ -4,6 +4,7 @@ use std::io;
 use tamga_analysis::AnalysisError;
 use tamga_author::document::Problems;
 use tamga_ledger::documents::DocumentError;
+use tamga_verify::stored::StoredError;
 
 /// The reason that the inbox refused a request, or could not carry it out.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -73,6 +74,17 @@ pub enum InboxError {
     SameTypist,
     #[error("a sample is drawn only once, before the first copy arrives")]
     SampleTooLate,
+    #[error(transparent)]
+    Stored(StoredError),
+}
+
+impl From<StoredError> for InboxError {
+    fn from(error: StoredError) -> Self {
+        match error {
+            StoredError::Damaged { path } => Self::Damaged { file: path.display().to_string() },
+            other => Self::Stored(other),
+        }
+    }
 }
 
 impl InboxError {
@@ -82,6 +94,7 @@ impl InboxError {
         matches!(
             self,
             Self::Io(_)
+                | Self::Stored(_)
                 | Self::Damaged { .. }
                 | Self::BallotChanged { .. }
                 | Self::Failed

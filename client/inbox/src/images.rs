@@ -12,6 +12,7 @@ use tamga_ledger::documents::{Document, FILE_BYTES_MAX, digest_file};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tamga_platform::entropy::random_bytes;
+use tamga_verify::stored::StoredFile;
 
 /// Photographs are refused when less space is free, so that the typists' work can still be saved.
 const FREE_BYTES_MIN: u64 = 64 << 20;
@@ -80,10 +81,8 @@ impl Inbox {
 
     /// Reads a photograph, and checks it against its digest.
     pub fn read_image(&self, digest: &Digest) -> Result<Vec<u8>, InboxError> {
-        let path = self.image_path(digest);
-        let bytes = self.disk().read(&path, FILE_BYTES_MAX as u64).map_err(explain_missing)?;
-        let is_intact = digest_file(&bytes) == *digest;
-        if is_intact { Ok(bytes) } else { Err(InboxError::Damaged { file: path.display().to_string() }) }
+        let file = StoredFile::new(self.disk(), self.image_path(digest)).with_limit(FILE_BYTES_MAX as u64);
+        file.read_with(|bytes| (digest_file(&bytes) == *digest).then_some(bytes))?.ok_or(InboxError::MissingImage)
     }
 
     /// Fails unless a photograph is stored. Within a transaction, this excludes a race with [`erase`](Self::erase).

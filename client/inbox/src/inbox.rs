@@ -5,7 +5,6 @@ use crate::journal::{JOURNAL_FILE, Journal};
 use crate::people::People;
 use crate::{Election, InboxError};
 use parking_lot::Mutex;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -19,6 +18,7 @@ use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _, BoxFuture, Th
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{Entropy, OsEntropy};
+use tamga_verify::stored::StoredFile;
 
 pub(crate) const MAIN_FILE: &str = "election.toml";
 pub(crate) const CONTACTS_FOLDER: &str = "contacts";
@@ -29,7 +29,6 @@ const ELECTION_FOLDER: &str = "election";
 const SETTINGS_FILE: &str = "settings.json";
 const SAMPLE_FILE: &str = "sample.json";
 const LOCK_FILE: &str = "lock";
-pub(crate) const JSON_BYTES_MAX: u64 = 64 << 20;
 /// How often and how long a writer waits for another process to release the lock file.
 const LOCK_ATTEMPTS: u32 = 12_000;
 const LOCK_PAUSE: Duration = Duration::from_millis(5);
@@ -142,7 +141,7 @@ impl Inbox {
         }
         disk.replace(&folder.join(JOURNAL_FILE), b"")?;
         People::default().save(&**disk, folder)?;
-        write_json(&**disk, &folder.join(SETTINGS_FILE), &Settings { url })?;
+        StoredFile::new(&**disk, folder.join(SETTINGS_FILE)).write_json(&Settings { url })?;
         Self::open(platform, folder)
     }
 
@@ -153,12 +152,10 @@ impl Inbox {
 
     pub fn open(platform: Platform, folder: &Path) -> Result<Self, InboxError> {
         let disk = &*platform.disk;
-        let Settings { url } = read_json(disk, &folder.join(SETTINGS_FILE)).map_err(|error| match error {
-            InboxError::Io(error) if error.kind() == io::ErrorKind::NotFound => {
-                InboxError::NoInbox { folder: folder.display().to_string() }
-            }
-            other => other,
-        })?;
+        let settings = StoredFile::new(disk, folder.join(SETTINGS_FILE)).read_json()?;
+        let Some(Settings { url }) = settings else {
+            return Err(InboxError::NoInbox { folder: folder.display().to_string() });
+        };
         let (source, main) = DefinitionFolder::from_main_file(disk, &folder.join(ELECTION_FOLDER).join(MAIN_FILE));
         let election = Election::new(ElectionPlan::read(&source, &main)?);
         let journal = Journal::open(disk, folder)?;
@@ -169,8 +166,14 @@ impl Inbox {
         let folder = folder.to_owned();
         let shared = OpenFolder { platform, folder, election, url: Mutex::new(url), journal, state: Mutex::default() };
         let inbox = Self(Arc::new(shared));
+        // A running server may append at any time, so the noted length must be read before the journal.
+        let note = inbox.journal().synced_length(inbox.disk());
+        let synced = note.read()?;
         // Most of the journal is read without the lock file, so that a running server is not held up.
         inbox.read(|_| ())?;
+        if Some(inbox.journal().length()) < synced {
+            return Err(note.shortfall().into());
+        }
         inbox.write(|_| Ok(inbox.journal().write_again()?))?;
         Ok(inbox)
     }
@@ -204,7 +207,7 @@ impl Inbox {
     /// Sets the address of the links that are made from now on.
     pub fn set_url(&self, url: &str) -> Result<(), InboxError> {
         let settings = Settings { url: parse_url(url)? };
-        self.write(|_| write_json(self.disk(), &self.folder().join(SETTINGS_FILE), &settings))?;
+        self.write(|_| Ok(StoredFile::new(self.disk(), self.folder().join(SETTINGS_FILE)).write_json(&settings)?))?;
         *self.0.url.lock() = settings.url;
         Ok(())
     }
@@ -238,8 +241,8 @@ impl Inbox {
     /// Returns the sample with the file that proves how it was drawn.
     pub(crate) fn sample(&self) -> Result<Option<Sample>, InboxError> {
         let read = |_| {
-            let bytes = self.disk().read(&self.folder().join(SAMPLE_FILE), SAMPLE_BYTES_MAX)?;
-            Ok(Sample::from_bytes(bytes, None)?)
+            let file = StoredFile::new(self.disk(), self.folder().join(SAMPLE_FILE)).with_limit(SAMPLE_BYTES_MAX);
+            Ok(file.read_with(|bytes| Sample::from_bytes(bytes, None).ok())?.ok_or_else(|| file.absence())?)
         };
         self.drawn_sample()?.map(read).transpose()
     }
@@ -275,7 +278,7 @@ impl Inbox {
             self.journal().cut_tail(self.disk(), &tail)?;
             decide(&mut Transaction { inbox: self, state: &mut state })?
         };
-        self.journal().sync()?;
+        self.journal().sync(self.disk())?;
         Ok(decided)
     }
 
@@ -350,13 +353,4 @@ pub fn read_plan(files: &BTreeMap<String, impl AsRef<[u8]>>) -> Result<ElectionP
         }
     }
     ElectionPlan::read(&InMemory(files), MAIN_FILE)
-}
-
-pub(crate) fn read_json<T: DeserializeOwned>(disk: &dyn Disk, path: &Path) -> Result<T, InboxError> {
-    let bytes = disk.read(path, JSON_BYTES_MAX)?;
-    serde_json::from_slice(&bytes).map_err(|_| InboxError::Damaged { file: path.display().to_string() })
-}
-
-pub(crate) fn write_json(disk: &dyn Disk, path: &Path, content: &impl Serialize) -> Result<(), InboxError> {
-    Ok(disk.replace(path, &serde_json::to_vec(content).map_err(io::Error::from)?)?)
 }

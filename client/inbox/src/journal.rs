@@ -9,6 +9,8 @@
 //! | whole lines that were not synced | keeps them; they were never acknowledged, and a repeated upload finds them |
 //! | an invalid line, and perhaps valid ones after it | moves them to `journal.cut-OFFSET` |
 //! | an invalid line that a later line says was synced | refuses to continue, because this is damage |
+//!
+//! An inbox also refuses to open if the valid lines end before the length that `journal.synced` notes.
 
 use crate::InboxError;
 use crate::copies::Event;
@@ -18,6 +20,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use tamga_platform::disk::{Disk, DiskFile, Open};
+use tamga_verify::stored::{StoredError, SyncedLength};
 use tokio::sync::watch;
 
 pub(crate) const JOURNAL_FILE: &str = "journal";
@@ -44,13 +47,17 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    pub(crate) fn open(disk: &dyn Disk, folder: &Path) -> io::Result<Self> {
+    pub(crate) fn open(disk: &dyn Disk, folder: &Path) -> Result<Self, StoredError> {
         let path = folder.join(JOURNAL_FILE);
         // The file is created with the inbox. If it has been lost, starting an empty one would hide that.
-        disk.open(&path, Open::Read)?;
-        let file = disk.open(&path, Open::ReadWrite)?;
+        let file = disk.open(&path, Open::Read).and_then(|_| disk.open(&path, Open::ReadWrite));
+        let file = file.map_err(|error| StoredError::Unreadable { path: path.clone(), error })?;
         let has_failed = watch::Sender::new(false);
         Ok(Self { path, file, length: 0.into(), synced: 0.into(), syncing: Mutex::new(()), has_failed })
+    }
+
+    pub(crate) fn synced_length<'a>(&'a self, disk: &'a dyn Disk) -> SyncedLength<'a> {
+        SyncedLength::new(disk, &self.path)
     }
 
     pub(crate) fn length(&self) -> u64 {
@@ -69,7 +76,10 @@ impl Journal {
         let start = self.length();
         let new = self.file.len()?.checked_sub(start).filter(|new| *new <= BYTES_MAX).ok_or_else(|| self.damage())?;
         let mut bytes = vec![0; new as usize];
-        let read = self.file.read_at(&mut bytes, start)?;
+        let read = self
+            .file
+            .read_at(&mut bytes, start)
+            .map_err(|error| StoredError::Unreadable { path: self.path.clone(), error })?;
         bytes.truncate(read);
         for text in bytes.split_inclusive(|byte| *byte == b'\n') {
             let Some(json) = verify_line(text) else { break };
@@ -89,7 +99,7 @@ impl Journal {
         if later.filter_map(|json| serde_json::from_slice::<Line<Event>>(json).ok()).any(|line| line.synced > length) {
             return Err(self.damage());
         }
-        // Damage to the very last lines looks like a crash, so their bytes are kept.
+        // Damage to the very last lines can look like a crash, so their bytes are kept.
         disk.replace(&self.path.with_extension(format!("cut-{length}")), tail)?;
         self.file.set_len(length)?;
         // Otherwise another crash could bring the old lines back, after new ones.
@@ -111,7 +121,7 @@ impl Journal {
     }
 
     /// Makes every event that this process has seen durable.
-    pub(crate) fn sync(&self) -> Result<(), InboxError> {
+    pub(crate) fn sync(&self, disk: &dyn Disk) -> Result<(), InboxError> {
         let needed = self.length();
         let _syncing = self.syncing.lock();
         self.check_health()?;
@@ -119,6 +129,7 @@ impl Journal {
             let length = self.length();
             self.stop_on_error(self.file.sync_data())?;
             self.synced.store(length, Ordering::SeqCst);
+            self.synced_length(disk).advance(length);
         }
         Ok(())
     }

@@ -6,7 +6,7 @@
 use crate::contacts::{self, Contact, Contacts};
 use crate::copies::Event;
 use crate::images::erase_files;
-use crate::inbox::{CONTACTS_FOLDER, IMAGES_FOLDER, read_json, write_json};
+use crate::inbox::{CONTACTS_FOLDER, IMAGES_FOLDER};
 use crate::{Inbox, InboxError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -15,6 +15,7 @@ use tamga_author::election::import::list_rows;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::random_bytes;
+use tamga_verify::stored::StoredFile;
 
 const PEOPLE_FILE: &str = "people.json";
 pub(crate) const PEOPLE_MAX: usize = 20_000;
@@ -100,11 +101,12 @@ pub(crate) struct People(Vec<Person>);
 
 impl People {
     pub(crate) fn load(disk: &dyn Disk, folder: &Path) -> Result<Self, InboxError> {
-        read_json(disk, &folder.join(PEOPLE_FILE))
+        let file = StoredFile::new(disk, folder.join(PEOPLE_FILE));
+        Ok(file.read_json()?.ok_or_else(|| file.absence())?)
     }
 
     pub(crate) fn save(&self, disk: &dyn Disk, folder: &Path) -> Result<(), InboxError> {
-        write_json(disk, &folder.join(PEOPLE_FILE), self)
+        Ok(StoredFile::new(disk, folder.join(PEOPLE_FILE)).write_json(self)?)
     }
 
     pub(crate) fn all(&self) -> &[Person] {
@@ -234,7 +236,7 @@ impl Inbox {
         self.write(|transaction| {
             transaction.record(Event::OriginalsErased)?;
             // The masks must be durable before the originals go.
-            self.journal().sync()?;
+            self.journal().sync(self.disk())?;
             let copies = transaction.state.copies.all();
             let kept: BTreeSet<String> = copies.iter().flat_map(|copy| &copy.images).map(Digest::to_string).collect();
             let photographs =

@@ -34,7 +34,7 @@ impl Inbox {
     /// file. Returns the copy's number if it is durable already.
     pub(crate) fn check_submission(&self, person: u32, submission: &Submission) -> Result<Option<u32>, InboxError> {
         let known = self.read(|state| self.check_against(state, person, submission))??;
-        known.map(|copy| self.journal().sync().map(|()| copy)).transpose()
+        known.map(|copy| self.journal().sync(self.disk()).map(|()| copy)).transpose()
     }
 
     fn check_against(&self, state: &State, person: u32, submission: &Submission) -> Result<Option<u32>, InboxError> {
@@ -75,7 +75,7 @@ impl Inbox {
     pub(crate) fn copies_from(&self, person: u32) -> Result<Vec<(ProtocolCopy, CopyStatus)>, InboxError> {
         let mut copies: Vec<_> =
             self.read(|state| state.copies.sent_by(person).map(|copy| with_status(&state.copies, copy)).collect())?;
-        self.journal().sync()?;
+        self.journal().sync(self.disk())?;
         copies.sort_by_key(|(copy, _)| copy.id);
         Ok(copies)
     }
@@ -180,7 +180,7 @@ impl Inbox {
             let all = state.copies.all().iter();
             all.filter(|copy| state.copies.status(copy) == CopyStatus::Confirmed).cloned().collect()
         })?;
-        self.journal().sync()?;
+        self.journal().sync(self.disk())?;
         Ok(confirmed)
     }
 

@@ -56,7 +56,7 @@ impl TlsIdentity {
     pub fn open(disk: &dyn Disk, folder: &Path) -> Result<Self, IdentityError> {
         let path = folder.join(NAME);
         if let Some(pem) = read_pem(disk, &path)? {
-            return Self::from_key(KeyPair::from_pem(&pem)?);
+            return Self::from_key(KeyPair::from_pem(&pem).map_err(|error| name_damage(&path, error))?);
         }
         let key = KeyPair::generate()?;
         write_pem(disk, folder, &Zeroizing::new(key.serialize_pem()))?;
@@ -80,7 +80,7 @@ impl TlsIdentity {
             Some(pem) if is_encrypted(&pem) => {
                 return Self::from_key(KeyPair::from_pem(&unprotect_pem(&pem, passphrase).map_err(failure)?)?);
             }
-            Some(pem) => KeyPair::from_pem(&pem)?,
+            Some(pem) => KeyPair::from_pem(&pem).map_err(|error| name_damage(&path, error))?,
             None => KeyPair::generate()?,
         };
         let encrypted = protect_pem(&Zeroizing::new(key.serialize_pem()), passphrase, entropy).map_err(failure)?;
@@ -122,9 +122,18 @@ impl TlsIdentity {
 /// Reads the key file, or returns `None` if it does not exist.
 fn read_pem(disk: &dyn Disk, path: &Path) -> Result<Option<Zeroizing<String>>, IdentityError> {
     match disk.read(path, BYTES_MAX) {
-        Ok(bytes) => Ok(Some(decode_text(&Zeroizing::new(bytes)).ok_or(rcgen::Error::CouldNotParseKeyPair)?)),
+        Ok(bytes) => Ok(Some(
+            decode_text(&Zeroizing::new(bytes)).ok_or_else(|| name_damage(path, rcgen::Error::CouldNotParseKeyPair))?,
+        )),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(IdentityError::File { path: path.to_owned(), error }),
+    }
+}
+
+fn name_damage(path: &Path, error: rcgen::Error) -> IdentityError {
+    IdentityError::File {
+        path: path.to_owned(),
+        error: io::Error::new(io::ErrorKind::InvalidData, IdentityError::Key(error)),
     }
 }
 

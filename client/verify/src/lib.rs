@@ -56,5 +56,7 @@ pub mod monitor;
 #[cfg(feature = "reports")]
 pub mod report;
 pub mod source;
+#[doc(hidden)]
+pub mod stored;
 pub mod verify;
 pub mod words;

@@ -63,11 +63,11 @@ pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseEr
     erase_class(disk, data_dir, ConfidentialClass::Shares)
 }
 
-/// Returns whether the ledger in a node's data folder has files of encrypted shares.
+/// Returns whether the ledger in a node's data folder may have files of encrypted shares. An unreadable folder may.
 #[must_use]
 pub fn holds_shares(disk: &dyn Disk, data_dir: &Path) -> bool {
     let folder = data_dir.join("ledger").join("confidential").join((ConfidentialClass::Shares as u8).to_string());
-    disk.list(&folder).is_ok_and(|names| !names.is_empty())
+    disk.list(&folder).map_or_else(|error| error.kind() != io::ErrorKind::NotFound, |names| !names.is_empty())
 }
 
 fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -> Result<u64, EraseError> {
@@ -83,8 +83,11 @@ fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -
 /// whose contents a court may need.
 #[must_use]
 pub fn not_erased(disk: &dyn Disk, data_dir: &Path) -> Vec<PathBuf> {
-    let names = disk.list(data_dir).unwrap_or_default().into_iter();
-    let holding = names.filter(|name| {
+    let names = match disk.list(data_dir) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return vec![data_dir.to_owned()],
+        names => names.unwrap_or_default(),
+    };
+    let holding = names.into_iter().filter(|name| {
         matches!(name.as_str(), "evidence" | "outbox" | "quarantine" | "raft") || name.starts_with("before-epoch-")
     });
     let is_empty = |folder: &PathBuf| disk.list(folder).is_ok_and(|names| names.is_empty());

@@ -5,6 +5,7 @@
 //! leaves at most a key that nobody has heard of.
 
 use super::BoardMember;
+use crate::health::{DamagedFile, WatchedFolder};
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::io;
@@ -19,6 +20,7 @@ use tamga_ledger::sign::public_key;
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_verify::stored::{StoredError, StoredFile, list_folder};
 use zeroize::Zeroizing;
 
 /// The maximum size of a request file.
@@ -103,15 +105,25 @@ impl KeyRequest {
     }
 }
 
-/// Reads the requests that were saved in `folder`. Skips those that are damaged or belong to another election, such as
-/// the first round.
+/// Reads the requests that were saved in `folder`. Skips those of other elections, such as the first round.
 pub(crate) fn read_requests(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> io::Result<Vec<KeyRequest>> {
     disk.create_dir_all(folder)?;
-    let mut requests = Vec::new();
-    for name in disk.list(folder)?.into_iter().filter(|name| name.ends_with(REQUEST_EXTENSION)) {
-        requests.extend(KeyRequest::from_bytes(&disk.read(&folder.join(name), REQUEST_BYTES_MAX)?, election).ok());
+    Ok(read_each_request(disk, folder, election).into_iter().collect::<Result<_, _>>()?)
+}
+
+fn read_each_request(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Vec<Result<KeyRequest, StoredError>> {
+    let decode = |bytes: Vec<u8>| {
+        let stated = serde_json::from_slice::<KeyRequest>(&bytes).ok()?.election;
+        KeyRequest::from_bytes(&bytes, &stated).ok()
+    };
+    let read = |name: &String| {
+        let request = StoredFile::new(disk, folder.join(name)).with_limit(REQUEST_BYTES_MAX).read_with(decode);
+        request.map(|request| request.filter(|request| request.election == *election)).transpose()
+    };
+    match list_folder(disk, folder) {
+        Ok(names) => names.iter().filter(|name| name.ends_with(REQUEST_EXTENSION)).filter_map(read).collect(),
+        Err(error) => vec![Err(error)],
     }
-    Ok(requests)
 }
 
 /// The folder in which a board keeps its members' keys, each encrypted under its owner's passphrase.
@@ -136,6 +148,20 @@ impl KeyFolder {
 
     pub(crate) fn members(&self) -> Result<Vec<BoardMember>, BoardKeyError> {
         self.requests()?.into_iter().map(|request| self.read_member(request)).collect()
+    }
+
+    /// Returns the members whose files are intact, and has `watched` warn of the others.
+    pub(crate) fn intact_members(&self, watched: &WatchedFolder) -> Vec<BoardMember> {
+        let read = |request: Result<KeyRequest, StoredError>| {
+            let request = watched.watch(request).ok()?;
+            let key = request.key;
+            let member = self.read_member(request).ok().filter(|member| member.key.public_key() == key);
+            if member.is_none() {
+                watched.report_damage(&self.key_folder(&key).join(Purpose::Record.file()), DamagedFile::Other);
+            }
+            member
+        };
+        read_each_request(&*self.disk, &self.path, &self.election).into_iter().filter_map(read).collect()
     }
 
     /// Creates and stores a key for a member of `organisation`.

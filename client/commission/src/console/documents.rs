@@ -22,6 +22,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_verify::stored::{StoredError, StoredFile};
 use tokio::time::{Instant, sleep, timeout};
 
 const FILE_BYTES_MAX: u64 = 32 << 20;
@@ -30,12 +31,15 @@ const RETRY_AFTER: Duration = Duration::from_secs(20);
 /// How long a page waits for the nodes to send a file.
 const FETCH_WITHIN: Duration = Duration::from_secs(20);
 
-fn read(console: &Console, digest: &Digest, suffix: &str) -> Option<Vec<u8>> {
-    console
-        .plan
-        .disk
-        .read(&console.plan.folder.join("documents").join(format!("{digest}{suffix}")), FILE_BYTES_MAX)
-        .ok()
+/// Reads and decodes a file. If that fails, the folder warns the operator and keeps a copy.
+fn read<T>(
+    console: &Console,
+    digest: &Digest,
+    suffix: &str,
+    decode: impl FnOnce(Vec<u8>) -> Option<T>,
+) -> Result<Option<T>, StoredError> {
+    let path = console.plan.folder.join("documents").join(format!("{digest}{suffix}"));
+    console.folder.watch(StoredFile::new(&*console.plan.disk, path).with_limit(FILE_BYTES_MAX).read_with(decode))
 }
 
 fn write(console: &Console, digest: &Digest, suffix: &str, bytes: &[u8]) -> io::Result<()> {
@@ -44,14 +48,15 @@ fn write(console: &Console, digest: &Digest, suffix: &str, bytes: &[u8]) -> io::
     console.plan.disk.replace(&folder.join(format!("{digest}{suffix}")), bytes)
 }
 
-fn read_packed(console: &Console, digest: &Digest) -> Option<Document> {
-    Document::from_bytes(&read(console, digest, ".packed")?).ok().filter(|document| document.digest() == *digest)
+fn read_packed(console: &Console, digest: &Digest) -> Result<Option<Document>, StoredError> {
+    let decode = |packed: Vec<u8>| Document::from_bytes(&packed).ok().filter(|document| document.digest() == *digest);
+    read(console, digest, ".packed", decode)
 }
 
 /// Stores a document that a draft names.
 pub(super) fn save(console: &Console, document: &Document) -> io::Result<()> {
     let digest = document.digest();
-    if read_packed(console, &digest).is_some() {
+    if matches!(read_packed(console, &digest), Ok(Some(_))) {
         Ok(())
     } else {
         write(console, &digest, ".packed", &document.to_bytes())
@@ -74,18 +79,21 @@ pub(super) fn save_if_matching(console: &Console, digest: &Digest, bytes: &[u8])
 
 /// Returns the documents that an item's drafts name, as far as this console has them.
 pub(super) fn list_attached(console: &Console, item: &QueueItem) -> Vec<Document> {
-    item.documents().iter().filter_map(|digest| read_packed(console, digest)).collect()
+    item.documents().iter().filter_map(|digest| read_packed(console, digest).ok()?).collect()
 }
 
 /// Returns a document's readable pages. The list is empty if this console lacks it or has not decrypted it.
 pub(super) fn read_pages(console: &Console, digest: &Digest) -> Vec<Vec<u8>> {
-    let opened = read(console, digest, ".opened").and_then(|packed| Document::from_bytes(&packed).ok());
-    match opened.or_else(|| read_packed(console, digest)) {
+    let opened = read(console, digest, ".opened", |packed| Document::from_bytes(&packed).ok()).ok().flatten();
+    match opened.or_else(|| read_packed(console, digest).ok()?) {
         Some(document) if document.is_encrypted() => Vec::new(),
         Some(document) => {
             document.pages().iter().filter_map(|page| document.file(&page.digest)).map(<[u8]>::to_vec).collect()
         }
-        None => read(console, digest, "").filter(|bytes| digest_file(bytes) == *digest).into_iter().collect(),
+        None => {
+            let file = read(console, digest, "", |bytes| (digest_file(&bytes) == *digest).then_some(bytes));
+            file.into_iter().flatten().collect()
+        }
     }
 }
 
@@ -156,8 +164,13 @@ async fn upload(console: &Arc<Console>, state: &State, item: &QueueItem) -> Resu
         let Some(digest) = named_digest(draft.record()) else { continue };
         let Some(named) = state.document_named_by(&draft.id()).filter(|_| handled.insert(digest)) else { continue };
         let own = Arc::clone(console);
-        let unsent = move || read(&own, &digest, ".sent").is_none().then(|| read_packed(&own, &digest)).flatten();
-        let Some(document) = console.plan.blocking.run(unsent).await else { continue };
+        let unsent = move || match read(&own, &digest, ".sent", Some) {
+            Ok(Some(_)) => Ok(None),
+            _ => read_packed(&own, &digest),
+        };
+        let Some(document) = console.plan.blocking.run(unsent).await.map_err(|error| error.to_message())? else {
+            continue;
+        };
         let nodes = console.node_client()?;
         let uploaded = nodes.upload_document(draft.id(), &document, state.document_secrecy(named)).await;
         if let Some((_, reason)) = uploaded.map_err(|error| error.to_message())?.withheld.first() {

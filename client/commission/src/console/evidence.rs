@@ -9,13 +9,13 @@ use super::Console;
 use super::queue::QueueItem;
 use crate::service::{Appointee, MemberTable};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 use tamga_station::enrolment::{EnrolmentRequest, RequestedMember};
 use tamga_tables::read::same;
+use tamga_verify::stored::{StoredError, StoredFile};
 
 /// The sample has one in this many forms, and at least [`SAMPLE_MIN`].
 const SAMPLE_ONE_IN: usize = 10;
@@ -148,38 +148,35 @@ fn draw_sample(forms: &mut [CheckedForm<'_>], seed: &[u8; 32]) {
 /// Returns the secret behind the samples. It is stored, so that a restart does not ask for other forms.
 fn sample_secret(console: &Console) -> &[u8; 32] {
     console.signer.sample_secret.get_or_init(|| {
-        let plan = &console.plan;
-        let path = plan.folder.join(SECRET_FILE);
-        let stored = read_if_present(console, SECRET_FILE, 32);
-        let is_readable = stored.is_ok();
-        stored.ok().flatten().and_then(|bytes| bytes.try_into().ok()).unwrap_or_else(|| {
-            let secret: [u8; 32] = random_bytes(&*plan.entropy);
+        let file = locate(console, SECRET_FILE);
+        let stored = console.folder.watch(file.read_with(|bytes| <[u8; 32]>::try_from(bytes).ok()));
+        let is_readable = !matches!(stored, Err(StoredError::Unreadable { .. }));
+        stored.ok().flatten().unwrap_or_else(|| {
+            let secret: [u8; 32] = random_bytes(&*console.plan.entropy);
             if is_readable {
                 // The folder reports a failure. The secret still works until the console stops.
-                let _ = plan.disk.replace(&path, &secret);
+                let _ = file.write(&secret);
             }
             secret
         })
     })
 }
 
-/// Reads a file in the console's folder. A read error must not pass for a missing file, which callers overwrite.
-fn read_if_present(console: &Console, name: &str, bytes_max: u64) -> io::Result<Option<Vec<u8>>> {
-    match console.plan.disk.read(&console.plan.folder.join(name), bytes_max) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
+fn locate<'a>(console: &'a Console, name: &str) -> StoredFile<'a> {
+    StoredFile::new(&*console.plan.disk, console.plan.folder.join(name))
 }
 
-/// Reads this console's own copy of the appointments. A damaged copy counts as none, so that an import can replace it.
-pub(super) fn read_appointments(console: &Console) -> io::Result<Option<MemberTable>> {
-    let bytes = read_if_present(console, APPOINTMENTS_FILE, APPOINTMENTS_BYTES_MAX)?;
-    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+/// Reads this console's own copy of the appointments.
+pub(super) fn read_appointments(console: &Console) -> Result<Option<MemberTable>, StoredError> {
+    console.folder.watch(locate(console, APPOINTMENTS_FILE).with_limit(APPOINTMENTS_BYTES_MAX).read_json())
 }
 
-/// Replaces the appointments of the stations that `table` lists.
-pub(super) fn import_appointments(console: &Console, table: MemberTable) -> io::Result<()> {
-    let mut merged = read_appointments(console)?.unwrap_or_default();
+/// Replaces the appointments of the stations that `table` lists. A damaged table is set aside and replaced entirely.
+pub(super) fn import_appointments(console: &Console, table: MemberTable) -> Result<(), StoredError> {
+    let mut merged = match read_appointments(console) {
+        Err(StoredError::Damaged { .. }) => MemberTable::default(),
+        read => read?.unwrap_or_default(),
+    };
     merged.0.extend(table.0);
-    console.plan.disk.replace(&console.plan.folder.join(APPOINTMENTS_FILE), &serde_json::to_vec(&merged)?)
+    locate(console, APPOINTMENTS_FILE).write_json(&merged)
 }

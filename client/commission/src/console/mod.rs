@@ -139,7 +139,7 @@ impl Console {
         let folder_lock = plan.disk.lock(&plan.folder.join("lock"))?;
         let queue = Queue::open(&folder, plan.election)?;
         Ok(Arc::new(Self {
-            signer: signing::SignerState::new(&plan),
+            signer: signing::SignerState::new(&plan, &folder),
             plan,
             view: Mutex::default(),
             queue: Mutex::new(queue),

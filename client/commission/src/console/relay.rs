@@ -19,6 +19,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::letter::{LETTER_BYTES_MAX, Letter};
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_verify::stored::StoredFile;
 use tokio::time::{Instant, sleep};
 
 /// The maximum size of a letter's packet. The rest is room for the key and the signature.
@@ -80,11 +81,14 @@ pub(super) async fn keep_relaying(console: &Arc<Console>) -> Infallible {
 
 /// Posts this console's letter about an item. Returns `false` if there is none yet, or if no node has taken it.
 async fn post(console: &Console, nodes: &DeviceClient, item: Digest) -> bool {
-    let disk = Arc::clone(&console.plan.disk);
+    let folder = Arc::clone(&console.folder);
     let path = outbox(console).join(item.to_string());
-    let Ok(letter) = console.plan.blocking.run(move || disk.read(&path, LETTER_BYTES_MAX as u64)).await else {
-        return false;
+    let election = console.plan.election;
+    let read = move || {
+        let file = StoredFile::new(&*folder, path).with_limit(LETTER_BYTES_MAX as u64);
+        folder.watch(file.read_with(|letter| Letter::from_bytes(&letter, &election).is_some().then_some(letter)))
     };
+    let Ok(Some(letter)) = console.plan.blocking.run(read).await else { return false };
     let posted = nodes.post_letter(letter).await;
     let mut deliveries = console.deliveries.lock();
     if posted.is_ok() {

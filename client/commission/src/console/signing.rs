@@ -7,6 +7,7 @@ use super::queue::QueueItem;
 use super::{Console, ConsolePlan, relay};
 use crate::audit_board::BoardMember;
 use crate::audit_board::keys::KeyFolder;
+use crate::health::WatchedFolder;
 use crate::service::Party;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -42,16 +43,9 @@ pub(super) struct SignerState {
 }
 
 impl SignerState {
-    pub(super) fn new(plan: &ConsolePlan) -> Self {
-        let state = Self::default();
-        // Reading the keys creates their folder, which a console on a full disk must not need.
-        if plan.disk.list(&plan.folder.join(DELEGATED_FOLDER)).is_ok() {
-            match key_folder(plan).members() {
-                Ok(keys) => state.delegated.lock().extend(keys.into_iter().map(Arc::new)),
-                Err(error) => tracing::warn!(%error, "could not read the delegated keys"),
-            }
-        }
-        state
+    pub(super) fn new(plan: &ConsolePlan, folder: &WatchedFolder) -> Self {
+        let delegated = key_folder(plan).intact_members(folder).into_iter().map(Arc::new).collect();
+        Self { delegated: Mutex::new(delegated), ..Self::default() }
     }
 
     pub(super) fn add_delegated_key(&self, key: BoardMember) {

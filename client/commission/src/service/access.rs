@@ -4,7 +4,7 @@
 //! file for each party, and reads it at every call. A new access file therefore works at once, and withdraws the
 //! party's earlier one.
 
-use super::store::{ServiceSettings, read_json, write_json};
+use super::store::ServiceSettings;
 use crate::health::{DamagedFile, WatchedFolder};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -13,6 +13,7 @@ use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_station::enrolment::EnrolmentError;
+use tamga_verify::stored::{StoredFile, list_folder};
 
 /// The maximum size of an access file.
 pub const ACCESS_BYTES_MAX: u64 = 4_096;
@@ -59,6 +60,12 @@ pub(super) struct AccessFile {
 }
 
 impl AccessFile {
+    /// Writes the file without a checksum, because people carry it and may correct its address.
+    fn write(&self, disk: &dyn Disk, path: &Path) -> Result<(), EnrolmentError> {
+        let bytes = serde_json::to_vec(self).map_err(std::io::Error::other);
+        bytes.and_then(|bytes| disk.replace(path, &bytes)).map_err(EnrolmentError::in_file(path))
+    }
+
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         serde_json::from_str(&tamga_keys::decode_text(bytes)?).ok()
     }
@@ -116,10 +123,10 @@ fn issue(
     let grant = AccessGrant { party: party.clone(), token_hash: Digest(blake3::hash(token.0.as_bytes()).into()) };
     let ServiceSettings { address, service_key, election, .. } = settings.clone();
     // The file comes first, so that a mistyped path does not withdraw a working access file.
-    write_json(disk, out, &AccessFile { address, service_key, election, party: party.clone(), token })?;
+    AccessFile { address, service_key, election, party: party.clone(), token }.write(disk, out)?;
     let grants = folder.join(GRANTS_FOLDER);
     disk.create_dir_all(&grants).map_err(EnrolmentError::in_file(&grants))?;
-    write_json(disk, &grant_path(folder, &id), &grant)
+    Ok(StoredFile::new(disk, grant_path(folder, &id)).write_json(&grant)?)
 }
 
 /// Reports damaged access files, and writes the central commission's if it has none. Later starts update the address in
@@ -129,21 +136,21 @@ pub(super) fn prepare_access(
     settings: &ServiceSettings,
     entropy: &dyn Entropy,
 ) -> Result<(), EnrolmentError> {
-    let ids = folder.list(&folder.path.join(GRANTS_FOLDER)).unwrap_or_default();
+    let ids = list_folder(folder, &folder.path.join(GRANTS_FOLDER))?;
     for path in ids.iter().filter(|id| id.len() == PARTY_ID_DIGITS).map(|id| grant_path(&folder.path, id)) {
-        if read_json::<AccessGrant>(folder, &path).is_err() {
+        if StoredFile::new(folder, &path).read_json::<AccessGrant>().is_err() {
             folder.report_damage(&path, DamagedFile::Access);
         }
     }
     let path = folder.path.join(CENTRAL_ACCESS_FILE);
     let central = grant_path(&folder.path, &party_id(&Party::Central));
-    if matches!(read_json::<AccessGrant>(folder, &central), Ok(None)) {
+    if matches!(StoredFile::new(folder, &central).read_json::<AccessGrant>(), Ok(None)) {
         return issue(folder, &folder.path, settings, &Party::Central, &path, entropy);
     }
-    match read_json::<AccessFile>(folder, &path) {
+    match StoredFile::new(folder, &path).read_json::<AccessFile>() {
         Ok(Some(file)) if file.address != settings.address => {
             // The folder reports a failure, and the next start tries again.
-            let _ = write_json(folder, &path, &AccessFile { address: settings.address.clone(), ..file });
+            let _ = AccessFile { address: settings.address.clone(), ..file }.write(folder, &path);
         }
         Ok(_) => {}
         Err(_) => {
@@ -156,6 +163,6 @@ pub(super) fn prepare_access(
 /// Returns the party that `token` belongs to, or `None` if the token is not currently valid.
 pub(super) fn authenticate(disk: &dyn Disk, folder: &Path, token: &str) -> Option<Party> {
     let id = token.get(..PARTY_ID_DIGITS).filter(|id| id.bytes().all(|digit| digit.is_ascii_hexdigit()))?;
-    let grant: AccessGrant = read_json(disk, &grant_path(folder, id)).ok()??;
+    let grant: AccessGrant = StoredFile::new(disk, grant_path(folder, id)).read_json().ok()??;
     (blake3::hash(token.as_bytes()) == grant.token_hash.0).then_some(grant.party)
 }

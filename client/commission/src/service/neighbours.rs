@@ -7,7 +7,7 @@ use super::access::authenticate;
 use super::client::ServiceClient;
 use super::key_index::KeyStatus;
 use super::server::{EnrolmentService, encode_result, run_blocking};
-use super::store::{MEMBERS_FILE, ServiceSettings, StationFile, read_json, station_path, write_json};
+use super::store::{MEMBERS_FILE, ServiceSettings, StationFile, station_path};
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::State;
@@ -20,6 +20,7 @@ use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, Rejection, SignedMessage};
+use tamga_verify::stored::StoredFile;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -44,13 +45,13 @@ pub fn link_rounds(disk: &dyn Disk, first: &Path, second: &Path) -> Result<(), E
     ServiceSettings::read_existing(disk, first)?;
     disk.create_dir_all(second).map_err(EnrolmentError::in_file(second))?;
     let members = second.join(MEMBERS_FILE);
-    if matches!(read_json::<serde_json::Value>(disk, &members), Ok(None))
-        && let Some(table) = read_json::<serde_json::Value>(disk, &first.join(MEMBERS_FILE))?
+    if matches!(StoredFile::new(disk, &members).read_json::<serde_json::Value>(), Ok(None))
+        && let Some(table) = StoredFile::new(disk, first.join(MEMBERS_FILE)).read_json::<serde_json::Value>()?
     {
-        write_json(disk, &members, &table)?;
+        StoredFile::new(disk, &members).write_json(&table)?;
     }
     let second = std::path::absolute(second).map_err(EnrolmentError::in_file(second))?;
-    write_json(disk, &first.join(NEXT_ROUND_FILE), &second)
+    Ok(StoredFile::new(disk, first.join(NEXT_ROUND_FILE)).write_json(&second)?)
 }
 
 impl EnrolmentService {
@@ -65,11 +66,15 @@ impl EnrolmentService {
         }
         let disk = &*self.folder;
         let unreadable = |_| Rejection::StorageFailed;
-        let folder = read_json::<PathBuf>(disk, &disk.path.join(NEXT_ROUND_FILE)).map_err(unreadable)?;
+        let folder =
+            StoredFile::new(disk, disk.path.join(NEXT_ROUND_FILE)).read_json::<PathBuf>().map_err(unreadable)?;
         let Some(folder) = folder else { return Ok(None) };
-        let next = read_json::<ServiceSettings>(disk, &ServiceSettings::path(&folder)).map_err(unreadable)?;
+        let next =
+            StoredFile::new(disk, ServiceSettings::path(&folder)).read_json::<ServiceSettings>().map_err(unreadable)?;
         let Some(next) = next.filter(|next| next.election != self.settings.election) else { return Ok(None) };
-        let file = read_json::<StationFile>(disk, &station_path(&folder, unit.station)).map_err(unreadable)?;
+        let file = StoredFile::new(disk, station_path(&folder, unit.station))
+            .read_json::<StationFile>()
+            .map_err(unreadable)?;
         let file = file.unwrap_or_default();
         // A commission reissues a code when it distrusts whoever has the old one, so a reissued code needs its sheet.
         if file.generation != 0 {

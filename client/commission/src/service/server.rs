@@ -4,7 +4,7 @@ use super::access::{Party, authenticate, prepare_access};
 use super::calls::{COMMISSION_PATH, Contact};
 use super::key_index::{KeyIndex, KeyStatus};
 use super::mailbox::Mailbox;
-use super::store::{CONTACTS_FILE, ServiceSettings, Store, read_contacts, write_json};
+use super::store::{CONTACTS_FILE, ServiceSettings, Store, read_contacts};
 use crate::health::WatchedFolder;
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -36,6 +36,7 @@ use tamga_station::enrolment::{
     Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
     STATION_PATH,
 };
+use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_web::tls::{TlsServer, TlsTimeouts};
 use tokio::net::TcpListener;
@@ -233,7 +234,7 @@ impl EnrolmentService {
     fn save_contacts(&self) {
         let contacts = self.contacts.lock().clone();
         // The folder reports a failure. A full disk must not take the board away on election day.
-        let _ = write_json(&*self.folder, &self.folder.path.join(CONTACTS_FILE), &contacts);
+        let _ = StoredFile::new(&*self.folder, self.folder.path.join(CONTACTS_FILE)).write_json(&contacts);
     }
 }
 

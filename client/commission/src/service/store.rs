@@ -17,22 +17,20 @@ use super::access::Party;
 use super::calls::Contact;
 use super::member_table::MemberTable;
 use crate::health::{DamagedFile, WatchedFolder};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, EnrolmentRequest, Rejection};
+use tamga_verify::stored::{StoredError, StoredFile};
 
 const SETTINGS_FILE: &str = "service.json";
 pub(super) const MEMBERS_FILE: &str = "members.json";
 pub(super) const CONTACTS_FILE: &str = "contacts.json";
 const STATIONS_FOLDER: &str = "stations";
-const FILE_BYTES_MAX: u64 = 256 << 20;
 /// The generation of a registered computer whose code is not in the station's file.
 pub(super) const UNKNOWN_GENERATION: u32 = u32::MAX;
 
@@ -54,27 +52,27 @@ impl ServiceSettings {
     }
 
     pub(super) fn read_existing(disk: &dyn Disk, folder: &Path) -> Result<Self, EnrolmentError> {
-        let path = Self::path(folder);
-        read_json(disk, &path)?.ok_or_else(|| EnrolmentError::File { path, error: io::ErrorKind::NotFound.into() })
+        let file = StoredFile::new(disk, Self::path(folder));
+        Ok(file.read_json()?.ok_or_else(|| file.absence())?)
     }
 
     /// Takes over the secret that is saved in the folder, and saves these settings if they differ from the saved ones.
     pub(super) fn merge_saved(mut self, folder: &WatchedFolder) -> Result<Self, EnrolmentError> {
         let path = Self::path(&folder.path);
-        let must_save = match read_json::<Self>(folder, &path) {
+        let must_save = match StoredFile::new(folder, &path).read_json::<Self>() {
             // A first start must fail if the secret cannot be saved, or the sheets would be useless after a restart.
-            Ok(None) => return write_json(folder, &path, &self).map(|()| self),
+            Ok(None) => return StoredFile::new(folder, &path).write_json(&self).map(|()| self).map_err(Into::into),
             Ok(Some(saved)) if saved.election == self.election && saved.service_key == self.service_key => {
                 self.secret = saved.secret;
                 saved != self
             }
             Ok(Some(_)) => return Err(EnrolmentError::Damaged { path }),
-            Err(EnrolmentError::Damaged { .. }) => folder.report_damage(&path, DamagedFile::Settings),
-            Err(error) => return Err(error),
+            Err(StoredError::Damaged { .. }) => folder.report_damage(&path, DamagedFile::Settings),
+            Err(error) => return Err(error.into()),
         };
         if must_save {
             // The folder reports a failure, and the next start tries again.
-            let _ = write_json(folder, &path, &self);
+            let _ = StoredFile::new(folder, &path).write_json(&self);
         }
         Ok(self)
     }
@@ -113,7 +111,7 @@ impl StationFile {
     /// Reads a station's file. If it is damaged, any earlier code may have been cancelled, so a new one is issued.
     fn load(folder: &WatchedFolder, path: &Path, station: u32, entropy: &dyn Entropy) -> Self {
         let is_consistent = |file: &Self| file.salts.last_key_value().is_none_or(|(last, _)| *last <= file.generation);
-        if let Some(file) = read_json::<Self>(folder, path).ok().flatten().filter(is_consistent) {
+        if let Some(file) = StoredFile::new(folder, path).read_json::<Self>().ok().flatten().filter(is_consistent) {
             return file;
         }
         let mut file = Self::default();
@@ -121,7 +119,7 @@ impl StationFile {
         // The damaged file is overwritten and never removed: without a file, the first code would be valid again.
         if folder.report_damage(path, DamagedFile::Station(station)) {
             // The folder reports a failure, and the next start cancels the code again.
-            let _ = write_json(folder, path, &file);
+            let _ = StoredFile::new(folder, path).write_json(&file);
         }
         file
     }
@@ -158,7 +156,7 @@ impl Store {
             }
         }
         let path = folder.path.join(MEMBERS_FILE);
-        let members = read_json(&*folder, &path).unwrap_or_else(|_| {
+        let members = StoredFile::new(&*folder, &path).read_json().unwrap_or_else(|_| {
             folder.report_damage(&path, DamagedFile::Members);
             None
         });
@@ -190,7 +188,7 @@ impl Store {
     }
 
     fn save(&self, path: &Path, value: &impl Serialize) -> Result<(), Rejection> {
-        write_json(&*self.folder, path, value).map_err(|_| Rejection::StorageFailed)
+        StoredFile::new(&*self.folder, path).write_json(value).map_err(|_| Rejection::StorageFailed)
     }
 }
 
@@ -200,21 +198,5 @@ pub(super) fn station_path(folder: &Path, station: u32) -> PathBuf {
 
 /// Reads the saved heartbeats. They are only a convenience, so a damaged file is ignored.
 pub(super) fn read_contacts(disk: &dyn Disk, folder: &Path) -> BTreeMap<u32, Contact> {
-    read_json(disk, &folder.join(CONTACTS_FILE)).ok().flatten().unwrap_or_default()
-}
-
-/// Reads a JSON file, or returns `None` if it does not exist.
-pub(super) fn read_json<T: DeserializeOwned>(disk: &dyn Disk, path: &Path) -> Result<Option<T>, EnrolmentError> {
-    match disk.read(path, FILE_BYTES_MAX) {
-        Ok(bytes) => {
-            serde_json::from_slice(&bytes).map(Some).map_err(|_| EnrolmentError::Damaged { path: path.into() })
-        }
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(EnrolmentError::File { path: path.to_owned(), error }),
-    }
-}
-
-pub(super) fn write_json(disk: &dyn Disk, path: &Path, value: &impl Serialize) -> Result<(), EnrolmentError> {
-    let bytes = serde_json::to_vec(value).map_err(io::Error::other);
-    bytes.and_then(|bytes| disk.replace(path, &bytes)).map_err(EnrolmentError::in_file(path))
+    StoredFile::new(disk, folder.join(CONTACTS_FILE)).read_json().ok().flatten().unwrap_or_default()
 }

@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_ledger::documents::{Document, PACKED_BYTES_MAX, Secrecy, Withheld};
 use tamga_ledger::ids::RecordId;
 use tamga_platform::disk::Disk;
+use tamga_verify::stored::StoredFile;
 
 /// Why a document is still in the queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,8 +72,8 @@ impl DocumentQueue {
     /// # Errors
     /// `NotFound` if it is not queued, and `InvalidData` if its file is damaged.
     pub fn read(&self, record: &RecordId) -> io::Result<Document> {
-        let packed = self.disk.read(&self.path(record), PACKED_BYTES_MAX as u64)?;
-        Document::from_bytes(&packed).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+        let file = StoredFile::new(&*self.disk, self.path(record)).with_limit(PACKED_BYTES_MAX as u64);
+        Ok(file.read_with(|packed| Document::from_bytes(&packed).ok())?.ok_or_else(|| file.absence())?)
     }
 
     /// Removes a document from the queue, if it is there.

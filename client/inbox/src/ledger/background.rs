@@ -6,7 +6,7 @@
 use super::filing::file_batch;
 use super::report::{FilingReport, REPORT_FILE, in_all_languages};
 use super::session::{Connection, wait_for_lock};
-use super::{FilingError, read_json, write_json};
+use super::{FilingError, ledger_file};
 use crate::{FilingPanel, Inbox};
 use maud::{Markup, html};
 use std::sync::Arc;
@@ -65,16 +65,18 @@ impl BatchSchedule {
 
 fn record_failure(inbox: &Inbox, error: &FilingError) -> Result<(), FilingError> {
     let _lock = wait_for_lock(inbox)?;
-    let mut report: FilingReport = read_json(inbox, REPORT_FILE).ok().flatten().unwrap_or_default();
+    // The next pass rebuilds a damaged report.
+    let mut report: FilingReport = ledger_file(inbox, REPORT_FILE).read_json().ok().flatten().unwrap_or_default();
     report.failure = Some(in_all_languages(|language| language.translate_error(error)));
-    write_json(inbox, REPORT_FILE, &report)
+    Ok(ledger_file(inbox, REPORT_FILE).write_json(&report)?)
 }
 
 struct FilingStatus(Inbox);
 
 impl FilingPanel for FilingStatus {
     fn render(&self, language: Language) -> Markup {
-        match Connection::read(&self.0).and_then(|_| read_json::<FilingReport>(&self.0, REPORT_FILE)) {
+        match Connection::read(&self.0).and_then(|_| Ok(ledger_file(&self.0, REPORT_FILE).read_json::<FilingReport>()?))
+        {
             Ok(report) => report.unwrap_or_default().render(language),
             Err(FilingError::NotConnected) => html! {
                 p { (language.say("The inbox is not connected to a ledger, so no copy leaves it.")) }

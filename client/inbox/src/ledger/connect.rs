@@ -5,7 +5,7 @@ use super::journal::{FilingJournal, SignedRecord};
 use super::matching::{BallotMatcher, has_form};
 use super::report::Notices;
 use super::session::{CONNECTION_FILE, Connection, LedgerSession, sign, wait_for_lock};
-use super::{FilingError, file_error, write_json};
+use super::{FilingError, file_error, ledger_file};
 use crate::Inbox;
 use ed25519_dalek::SigningKey;
 use std::io::ErrorKind;
@@ -63,7 +63,7 @@ pub fn connect(
         sign_and_publish(&mut session, record_key, draft)?;
     }
     prepare_sample_reveal(&session, record_key)?;
-    write_json(inbox, CONNECTION_FILE, &session.connection)?;
+    ledger_file(inbox, CONNECTION_FILE).write_json(&session.connection)?;
     Ok((public.id(), notices))
 }
 

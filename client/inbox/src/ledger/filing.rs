@@ -13,7 +13,7 @@ use super::journal::{FilingJournal, JournalEntry, SignedRecord};
 use super::matching::{BallotMatcher, has_form};
 use super::report::{FilingReport, Notices, REPORT_FILE};
 use super::session::{LedgerSession, sign};
-use super::{FilingError, write_json};
+use super::{FilingError, ledger_file};
 use crate::{CopyStatus, Inbox, InboxError, ProtocolCopy};
 use std::collections::BTreeMap;
 use tamga_author::author::time_in_words;
@@ -53,7 +53,7 @@ pub(super) fn file_batch(inbox: &Inbox, records_min: usize) -> Result<FilingRepo
     }
     let (mut report, upload_failure) = pass.complete(plan)?;
     pass.reveal_sample(&mut report.held)?;
-    write_json(inbox, REPORT_FILE, &report)?;
+    ledger_file(inbox, REPORT_FILE).write_json(&report)?;
     upload_failure.map_or(Ok(report), |error| Err(error.into()))
 }
 

@@ -1,6 +1,6 @@
 //! Turns an inbox's lists into the definition of a parallel count.
 
-use super::{FilingError, file_error, ledger_folder, read_json, write_json};
+use super::{FilingError, file_error, ledger_file, ledger_folder};
 use crate::Inbox;
 use std::collections::BTreeSet;
 use std::io;
@@ -86,7 +86,7 @@ fn make_unofficial(document: &mut DocumentMut) {
 pub fn remember_definition(inbox: &Inbox, parts: &[DefinitionPart]) -> Result<(), FilingError> {
     let mut definitions = read_definitions(inbox)?;
     definitions.insert(parts.iter().map(|part| hex::encode(part.to_bytes())).collect());
-    write_json(inbox, PARTS_FILE, &definitions)
+    Ok(ledger_file(inbox, PARTS_FILE).write_json(&definitions)?)
 }
 
 /// Returns whether a parallel count has been founded from this inbox.
@@ -112,5 +112,5 @@ pub(super) fn find_definition(inbox: &Inbox, digests: &[Digest]) -> Result<Vec<D
 }
 
 fn read_definitions(inbox: &Inbox) -> Result<BTreeSet<Vec<String>>, FilingError> {
-    Ok(read_json(inbox, PARTS_FILE)?.unwrap_or_default())
+    Ok(ledger_file(inbox, PARTS_FILE).read_json()?.unwrap_or_default())
 }

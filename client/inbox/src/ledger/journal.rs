@@ -2,7 +2,7 @@
 //! bytes again and the ledger holds them once.
 
 use super::session::LedgerSession;
-use super::{FilingError, read_json, write_json};
+use super::{FilingError, ledger_file};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -65,11 +65,11 @@ impl FilingJournal {
     }
 
     pub(super) fn read(session: &LedgerSession) -> Result<Self, FilingError> {
-        Ok(read_json(&session.inbox, Self::path(session))?.unwrap_or_default())
+        Ok(ledger_file(&session.inbox, Self::path(session)).read_json()?.unwrap_or_default())
     }
 
     pub(super) fn save(&self, session: &LedgerSession) -> Result<(), FilingError> {
-        write_json(&session.inbox, Self::path(session), self)
+        Ok(ledger_file(&session.inbox, Self::path(session)).write_json(self)?)
     }
 
     pub(super) fn get(&self, unit: UnitId) -> Option<&JournalEntry> {

@@ -45,17 +45,13 @@ pub use report::{FilingReport, Notices};
 pub use session::{Connection, LedgerSession};
 
 use crate::{Inbox, InboxError};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
 use tamga_device::DeviceError;
 use tamga_keys::KeyFileError;
+use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::VerifyError;
-
-/// The maximum size of a JSON file. A journal takes about 1 KB for each unit.
-const JSON_BYTES_MAX: u64 = 256 << 20;
 
 /// The reason why an inbox cannot use its ledger.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -109,6 +105,17 @@ impl From<VerifyError> for FilingError {
     }
 }
 
+impl From<StoredError> for FilingError {
+    fn from(error: StoredError) -> Self {
+        match error {
+            StoredError::Unreadable { path, error } | StoredError::Unwritable { path, error } => {
+                file_error(&path, error)
+            }
+            damage => Self::Inbox(damage.into()),
+        }
+    }
+}
+
 fn file_error(path: &Path, error: impl Into<io::Error>) -> FilingError {
     FilingError::File { path: path.display().to_string(), error: error.into() }
 }
@@ -117,21 +124,7 @@ fn ledger_folder(inbox: &Inbox) -> PathBuf {
     inbox.folder().join("ledger")
 }
 
-/// Reads a JSON file below `ledger/`, or returns `None` if it does not exist.
-fn read_json<T: DeserializeOwned>(inbox: &Inbox, name: impl AsRef<Path>) -> Result<Option<T>, FilingError> {
-    let path = ledger_folder(inbox).join(name);
-    match inbox.platform().disk.read(&path, JSON_BYTES_MAX) {
-        Ok(bytes) => serde_json::from_slice(&bytes).map(Some).map_err(|error| file_error(&path, error)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(file_error(&path, error)),
-    }
-}
-
-/// Replaces a JSON file below `ledger/`, atomically and durably.
-fn write_json(inbox: &Inbox, name: impl AsRef<Path>, value: &impl Serialize) -> Result<(), FilingError> {
-    let disk = &inbox.platform().disk;
-    let path = ledger_folder(inbox).join(name);
-    let bytes = serde_json::to_vec(value).map_err(|error| file_error(&path, error))?;
-    let created = path.parent().map_or(Ok(()), |folder| disk.create_dir_all(folder));
-    created.and_then(|()| disk.replace(&path, &bytes)).map_err(|error| file_error(&path, error))
+/// Returns a file below `ledger/`.
+fn ledger_file(inbox: &Inbox, name: impl AsRef<Path>) -> StoredFile<'_> {
+    StoredFile::new(inbox.disk(), ledger_folder(inbox).join(name))
 }

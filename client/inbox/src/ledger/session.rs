@@ -1,6 +1,6 @@
 //! Exclusive access to an inbox's ledger. Decisions rest on the audited state, never on one node's word.
 
-use super::{FilingError, file_error, ledger_folder, read_json};
+use super::{FilingError, file_error, ledger_file, ledger_folder};
 use crate::Inbox;
 use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
@@ -44,7 +44,7 @@ pub struct Connection {
 
 impl Connection {
     pub(super) fn read(inbox: &Inbox) -> Result<Self, FilingError> {
-        read_json(inbox, CONNECTION_FILE)?.ok_or(FilingError::NotConnected)
+        ledger_file(inbox, CONNECTION_FILE).read_json()?.ok_or(FilingError::NotConnected)
     }
 
     fn folder(&self, inbox: &Inbox) -> PathBuf {

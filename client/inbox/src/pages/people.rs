@@ -18,10 +18,11 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
     let language = visit.language;
     let action = url(language, "/people");
     let people = visit.inbox.read(|state| state.people.all().to_vec())?;
-    let contacts = visit.inbox.read_contacts(&visit.token)?;
+    let (contacts, faults) = visit.inbox.read_contacts_and_faults(&visit.token)?;
     let roles = ROLES.map(|(value, role)| (value.to_owned(), describe_role(role, language).to_owned()));
     let main = html! {
         (form.render_errors(language))
+        @for fault in &faults { p.notice.bad { (language.translate_error(fault)) } }
         div.columns {
             form method="post" action=(action) autocomplete="off" {
                 h2 { (language.say("One person")) }

@@ -88,6 +88,8 @@ fn changed_byte_in_the_journal_is_reported_unless_it_is_in_the_last_line_which_i
     let last_line = bytes[..bytes.len() - 1].iter().rposition(|byte| *byte == b'\n').unwrap();
     for offset in (0..bytes.len()).step_by(29).filter(|offset| *offset != last_line) {
         let disk = test.disk.fork(1);
+        // A crash can lose the note of the synced length, which would reveal damage to the last line too.
+        disk.replace(Path::new("/inbox/journal.synced"), b"").unwrap();
         assert!(disk.rot(Path::new(JOURNAL), offset as u64, 1 << (offset % 8)));
         match reopen(&disk) {
             Ok(inbox) => {

@@ -175,6 +175,7 @@ impl Desk {
         let election = *client.trust().election_id();
         let offline_max = client.trust().election().offline_identifications_max;
         let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
+        device.guard_spool();
         let storage = Storage::open(disk, &entropy, folder, &key, &election)?;
         let builder = RecordBuilder::new(election, Arc::clone(&entropy));
         let author = sign::public_key(&key).id();

@@ -19,6 +19,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_registry::RegistryFailover;
+use tamga_verify::stored::StoredError;
 use tamga_words::Language;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -274,7 +275,7 @@ impl App {
         let Some(session) = self.session().filter(|session| session.can_open_desk() && self.desk().is_none()) else {
             return Ok(());
         };
-        if self.saved_voter_list(&session).is_none() {
+        if !matches!(self.saved_voter_list(&session), Ok(Some(_))) {
             // If this fails, the list is fetched in the background.
             let _ = timeout(VOTER_LIST_WITHIN, sync::await_voter_list(self)).await;
         }
@@ -296,6 +297,11 @@ impl App {
             rehearsal: session.is_rehearsal(),
         });
         station.add_link(pages::MEMBERS_PATH, |language| language.say("Members"));
+        if desk.listed().is_none()
+            && let Err(error) = self.saved_voter_list(&session)
+        {
+            station.report_unusable_list(error.path().to_owned());
+        }
         station.set_after_finish(pages::render_next_election);
         // The stage stays locked, so that no change of members is missed and no page sees a half-open desk.
         if let Stage::Unlocked(session) = &*self.stage() {
@@ -307,9 +313,9 @@ impl App {
         Ok(())
     }
 
-    /// Returns the saved offline voter list. A damaged list is treated as missing, so that it is fetched again.
-    fn saved_voter_list(&self, session: &Session) -> Option<OfflineVoterList> {
-        session.open_voter_list(&self.folder.read_voter_list().ok()??).ok()
+    /// Reads the saved offline voter list. If that fails, the pages name the file until it has been fetched again.
+    fn saved_voter_list(&self, session: &Session) -> Result<Option<OfflineVoterList>, StoredError> {
+        self.folder.voter_list_file().read_with(|bytes| session.open_voter_list(&bytes).ok())
     }
 
     fn plan_desk(&self, session: &Session) -> Result<Option<DeskPlan>, EnrolmentError> {
@@ -344,7 +350,7 @@ impl App {
             key: session.device.clone(),
             client: client.map_err(|error| DeskError::from(DeliveryError::from(error)))?,
             attestor: (!registries.is_empty()).then(failover),
-            pack: self.saved_voter_list(session),
+            pack: self.saved_voter_list(session).ok().flatten(),
             disk: Arc::clone(&self.folder.disk),
             clock: Arc::clone(&self.computer.clock),
             entropy,

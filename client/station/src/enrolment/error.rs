@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tamga_keys::KeyFileError;
 use tamga_registry::IdentityError;
+use tamga_verify::stored::StoredError;
 
 /// The reason the enrolment service refused a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, tamga_message::ToMessage)]
@@ -142,5 +143,16 @@ impl EnrolmentError {
     /// Returns a function that attaches `path` to an I/O error.
     pub fn in_file(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |error| Self::File { path: path.to_owned(), error }
+    }
+}
+
+impl From<StoredError> for EnrolmentError {
+    fn from(error: StoredError) -> Self {
+        match error {
+            StoredError::Damaged { path } | StoredError::Shortened { path, .. } => Self::Damaged { path },
+            StoredError::Unreadable { path, error } | StoredError::Unwritable { path, error } => {
+                Self::File { path, error }
+            }
+        }
     }
 }

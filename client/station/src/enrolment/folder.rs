@@ -29,6 +29,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_verify::stored::{StoredError, StoredFile};
 use zeroize::Zeroizing;
 
 const SETTINGS_FILE: &str = "enrolment.json";
@@ -120,13 +121,12 @@ pub(super) struct Folder {
 
 impl Folder {
     pub(super) fn read_settings(&self) -> Result<Option<SettingsFile>, EnrolmentError> {
-        let bytes = self.read(SETTINGS_FILE, FILE_BYTES_MAX)?;
-        bytes.map(|bytes| serde_json::from_slice(&bytes).map_err(|_| self.damaged(SETTINGS_FILE))).transpose()
+        Ok(self.file(SETTINGS_FILE).read_json()?)
     }
 
     pub(super) fn write_settings(&self, settings: &Settings, device: &SigningKey) -> Result<(), EnrolmentError> {
         let file = SettingsFile { settings: settings.clone(), mac: Digest(authenticate(settings, device).into()) };
-        self.write(SETTINGS_FILE, to_json(&file).as_bytes())
+        Ok(self.file(SETTINGS_FILE).write_json(&file)?)
     }
 
     pub(super) fn remove_settings(&self) -> Result<(), EnrolmentError> {
@@ -137,18 +137,18 @@ impl Folder {
         }
     }
 
-    /// Returns the saved election data, or `None` if it is missing or invalid. The enrolment service can send it again.
-    pub(super) fn read_election(&self, pinned: &ElectionId) -> Option<VerifiedElection> {
-        let bytes = self.read(ELECTION_FILE, FILE_BYTES_MAX).ok()??;
-        serde_json::from_slice::<ElectionData>(&bytes).ok()?.verify(pinned).ok()
+    /// Reads the saved election data. If that fails, the enrolment service can send it again.
+    pub(super) fn read_election(&self, pinned: &ElectionId) -> Result<Option<VerifiedElection>, StoredError> {
+        self.file(ELECTION_FILE)
+            .read_with(|bytes| serde_json::from_slice::<ElectionData>(&bytes).ok()?.verify(pinned).ok())
     }
 
     pub(super) fn write_election(&self, election: &ElectionData) -> Result<(), EnrolmentError> {
         self.write(ELECTION_FILE, to_json(election).as_bytes())
     }
 
-    pub(super) fn read_voter_list(&self) -> Result<Option<Vec<u8>>, EnrolmentError> {
-        self.read(VOTER_LIST_FILE, VOTER_LIST_BYTES_MAX)
+    pub(super) fn voter_list_file(&self) -> StoredFile<'_> {
+        self.file(VOTER_LIST_FILE).with_limit(VOTER_LIST_BYTES_MAX)
     }
 
     pub(super) fn write_voter_list(&self, bytes: &[u8]) -> Result<(), EnrolmentError> {
@@ -217,17 +217,15 @@ impl Folder {
     }
 
     pub(super) fn write(&self, name: &str, bytes: &[u8]) -> Result<(), EnrolmentError> {
-        let path = self.path.join(name);
-        self.disk.replace(&path, bytes).map_err(EnrolmentError::in_file(&path))
+        Ok(self.file(name).write(bytes)?)
     }
 
     pub(super) fn read(&self, name: &str, bytes_max: u64) -> Result<Option<Vec<u8>>, EnrolmentError> {
-        let path = self.path.join(name);
-        match self.disk.read(&path, bytes_max) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(EnrolmentError::File { path, error }),
-        }
+        Ok(self.file(name).with_limit(bytes_max).read()?)
+    }
+
+    fn file(&self, name: &str) -> StoredFile<'_> {
+        StoredFile::new(&*self.disk, self.path.join(name)).with_limit(FILE_BYTES_MAX)
     }
 
     fn key_folder(&self, key: &PublicKey) -> PathBuf {

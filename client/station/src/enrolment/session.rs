@@ -43,7 +43,8 @@ impl Session {
     /// Resumes an enrolment session from its saved settings.
     pub(super) fn new(folder: Folder, settings: Settings, device: SigningKey) -> Result<Self, EnrolmentError> {
         let identity = Arc::new(TlsIdentity::open(&*folder.disk, &folder.path)?);
-        let election = folder.read_election(&settings.election).map(Arc::new);
+        // The pages name a damaged file until the service has sent it again.
+        let election = folder.read_election(&settings.election).ok().flatten().map(Arc::new);
         Ok(Self { folder, device, identity, settings, election, is_confirmed: true })
     }
 

@@ -7,6 +7,7 @@ use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
+use std::path::Path;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_ledger::record::UnitId;
@@ -86,8 +87,23 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
             (render_delivery_status(desk.not_sent(), &desk.waiting(), language))
             script src="/station.js" defer {}
         });
-    let main = html! { (recount::render_order(site, language)) (main) };
+    let unusable_list = site.unusable_list.get().filter(|_| desk.listed().is_none());
+    let main = html! {
+        @if let Some(list) = unusable_list { (render_unusable_file(list, language)) }
+        (recount::render_order(site, language))
+        (main)
+    };
     pages.into_iter().fold(layout, |layout, (path, title)| layout.link(path, title)).render(&main)
+}
+
+/// Renders a warning about a file that the commission's services can send again.
+pub(crate) fn render_unusable_file(path: &Path, language: Language) -> Markup {
+    let warning = say!(
+        language,
+        "{path} is damaged or unreadable. Keep this computer online until it has fetched the file again.",
+        path = path.display()
+    );
+    html! { p.notice.bad { (warning) } }
 }
 
 /// Renders a notice that says whether all signed records have reached the ledger. A record that only one node has

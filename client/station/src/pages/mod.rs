@@ -50,7 +50,7 @@ pub(crate) mod seats;
 
 #[doc(hidden)]
 pub use crate::compat::pages::*;
-pub(crate) use layout::{place_title, place_title_of_desk};
+pub(crate) use layout::{place_title, place_title_of_desk, render_unusable_file};
 pub use members::{MemberRole, SigningMember};
 #[doc(hidden)]
 pub use tamga_web as kit;
@@ -108,6 +108,8 @@ struct PageState {
     links: Mutex<Vec<ExtraLink>>,
     /// A callback that renders extra content for the end-of-day checklist once the day is finished.
     after_finish: OnceLock<fn(Language) -> Markup>,
+    /// The path of the offline voter list, if it could not be read when the desk was opened.
+    unusable_list: OnceLock<PathBuf>,
     notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
     /// The personal numbers that have been typed and are awaiting confirmation, oldest first.
@@ -163,6 +165,7 @@ impl StationPages {
             members_without_keys: Mutex::default(),
             links: Mutex::default(),
             after_finish: OnceLock::new(),
+            unusable_list: OnceLock::new(),
             notices: Mutex::default(),
             answers: Mutex::default(),
             pending: Mutex::default(),
@@ -206,6 +209,11 @@ impl StationPages {
     /// Adds a link to the navigation. `path` has no language code.
     pub fn add_link(&self, path: &'static str, title: fn(Language) -> &'static str) {
         lock(&self.0.links).push((path, title));
+    }
+
+    /// Names the damaged offline voter list on every page, until the desk has a list again.
+    pub(crate) fn report_unusable_list(&self, path: PathBuf) {
+        self.0.unusable_list.get_or_init(|| path);
     }
 
     /// Adds a section to the end-of-day checklist. The section appears once every step is done.

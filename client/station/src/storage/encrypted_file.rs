@@ -9,6 +9,7 @@ use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
+use tamga_verify::stored::StoredFile;
 
 const BYTES_MAX: u64 = 64 << 20;
 
@@ -42,11 +43,10 @@ impl<T: FileContent> EncryptedFile<T> {
         let path = folder.join(T::FILE_NAME);
         let key = OpeningKey::from_record_key(device);
         let associated_data = [T::HEADER, election.as_ref()].concat();
-        let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
-        let content = match disk.read(&path, BYTES_MAX) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => T::default(),
-            Err(error) => return Err(error),
-            Ok(bytes) => {
+        let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, format!("{}: {what}", path.display()));
+        let content = match StoredFile::new(&**disk, &path).with_limit(BYTES_MAX).read()? {
+            None => T::default(),
+            Some(bytes) => {
                 let ciphertext = bytes.strip_prefix(T::HEADER).ok_or_else(|| damaged("this is no station's book"))?;
                 let plain = key.decrypt(ciphertext, &associated_data);
                 let plain = plain.map_err(|_| damaged("the book is of another device or election, or damaged"))?;

@@ -42,6 +42,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
+use tamga_verify::stored::StoredFile;
 use zeroize::Zeroizing;
 
 /// A desk's folder. Every change is durable before its method returns.
@@ -79,11 +80,7 @@ impl Storage {
     }
 
     pub(crate) fn read_if_present(&self, name: &str, bytes_max: u64) -> io::Result<Option<Zeroizing<Vec<u8>>>> {
-        match self.disk.read(&self.folder.join(name), bytes_max) {
-            Ok(bytes) => Ok(Some(Zeroizing::new(bytes))),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        Ok(StoredFile::new(&*self.disk, self.folder.join(name)).with_limit(bytes_max).read()?.map(Zeroizing::new))
     }
 
     /// Creates or replaces a file atomically.

@@ -3,13 +3,13 @@
 use super::{Mirror, MirrorError, SiteGenerator};
 use crate::documents::{CopiedDocuments, DocumentFolder, FetchedFile, fetch_file};
 use crate::source::Source;
+use crate::stored::StoredFile;
 use crate::verify::VerifyError;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::state::State;
 
 /// The file in the work folder that lists the digests of the files that the source did not supply.
 const UNAVAILABLE_FILE: &str = "unavailable-documents";
-const UNAVAILABLE_BYTES_MAX: u64 = 64 << 20;
 
 impl Mirror {
     /// Brings the documents in line with the audited `state`, and tells `site` which pages are there.
@@ -26,19 +26,16 @@ impl Mirror {
 
     /// Notes the files that are still to come. Call this last, so that an interrupted update is repeated.
     pub(super) fn save_unavailable(&self, copied: &CopiedDocuments) -> Result<(), MirrorError> {
-        let digests: Vec<u8> = copied.unavailable.iter().flat_map(|digest| digest.0).collect();
-        let path = self.work.join(UNAVAILABLE_FILE);
-        self.disk.replace(&path, &digests).map_err(self.disk_error(&path))
+        let file = StoredFile::new(&*self.disk, self.work.join(UNAVAILABLE_FILE));
+        Ok(file.write_json(&copied.unavailable).map_err(VerifyError::Stored)?)
     }
 
-    /// Returns whether the source now has a file that it lacked at the last update.
+    /// Returns whether the source may now have a file that it lacked at the last update.
     pub(super) fn has_new_documents(&self, source: &dyn Source) -> bool {
-        let digests = self.disk.read(&self.work.join(UNAVAILABLE_FILE), UNAVAILABLE_BYTES_MAX).unwrap_or_default();
-        let mut fetched = digests
-            .as_chunks::<{ Digest::LEN }>()
-            .0
-            .iter()
-            .map_while(|digest| fetch_file(source, &Digest(*digest)).ok());
+        // An update rebuilds a list that is damaged or has an earlier format.
+        let list = StoredFile::new(&*self.disk, self.work.join(UNAVAILABLE_FILE));
+        let Ok(digests) = list.read_json::<Vec<Digest>>() else { return true };
+        let mut fetched = digests.iter().flatten().map_while(|digest| fetch_file(source, digest).ok());
         fetched.any(|file| matches!(file, FetchedFile::Intact(_)))
     }
 }

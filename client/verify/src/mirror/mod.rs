@@ -4,6 +4,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `mod` | the steps of an update |
+//! | `damage` | tells damage in the published files from a false source |
 //! | `documents` | copies the public files that records name |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
 //! | `publish` | moves files into place and cleans up |
@@ -20,6 +21,7 @@
 //! Every file in the published folder has been verified, including those left by an interrupted update. A tile or
 //! bundle is never overwritten. Downloaded data that fails verification is discarded, except for its checkpoint.
 
+mod damage;
 mod documents;
 mod layered;
 pub(crate) mod pages;
@@ -238,13 +240,7 @@ impl Mirror {
             held => held.ok(),
         };
         let published = DirectorySource::new(Arc::clone(&self.disk), &self.folder);
-        let there = self.folder.join(Resource::Checkpoint.to_string());
-        let before = match self.disk.read(&there, Resource::Checkpoint.bytes_max() as u64) {
-            Ok(_) => Some(VerifiedSource::open(&published, &self.pinned)?),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            Err(error) => return Err(MirrorError::Disk { path: there, error }),
-        };
-        let before = before.map(|ledger| (ledger.checkpoint, ledger.trust));
+        let before = self.open_published(&published)?.map(|ledger| (ledger.checkpoint, ledger.trust));
         let done = self.fetch_and_audit(source, &published, before, site, &mut progress);
         if let Err(error) = &done {
             site.forget();
@@ -290,7 +286,8 @@ impl Mirror {
         }
         let mut memory = AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
         // Entries that were audited but never published may not be on disk, so their new download must be audited.
-        if memory.entries() > here.map(TreeSize::get) {
+        // A cache that cannot say how far it got is rebuilt too: the published checkpoint guards against a rewrite.
+        if memory.entries().is_none_or(|entries| Some(entries) > here.map(TreeSize::get)) {
             memory.discard().map_err(self.disk_error(&self.work.join("memory")))?;
         }
         let incoming = self.work.join("incoming");
@@ -356,10 +353,7 @@ impl Mirror {
         let mut erased = None;
         if let Some(path) = TilePath::in_tree(TileKind::Entries, last, here) {
             for of in [Resource::Entries, Resource::Confidential] {
-                let Ok(old) = self.disk.read(&self.folder.join(of(path).to_string()), of(path).bytes_max() as u64)
-                else {
-                    continue;
-                };
+                let Some(old) = self.published_file(of(path)).read().map_err(VerifyError::Stored)? else { continue };
                 let Some(wider) = TilePath::in_tree(TileKind::Entries, last, ledger.size()) else { continue };
                 let new = ledger.files.fetch_required(of(wider))?;
                 if old.starts_with(&new) && new.len() < old.len() {

@@ -29,6 +29,8 @@ mod round;
 mod state;
 
 pub use alarm::{Alarm, AlarmKind, Event};
+#[doc(hidden)]
+pub use promises::is_damaged_promise;
 pub use promises::{PromiseStatus, check_promise};
 pub use round::{Round, SourceView};
 pub use state::MonitorError;
@@ -108,6 +110,8 @@ pub struct Monitor {
     last_poll: (u64, u64),
     /// The contradictions already reported, as hashes of the two checkpoints' texts.
     accused: BTreeSet<[u8; 32]>,
+    /// The paths of the promises that were damaged or unreadable in the last round.
+    unusable_promises: BTreeSet<String>,
     /// The number of evidence files written by this process.
     files: u32,
     /// The checkpoints already checked for consistency with the newest checkpoint, by size.
@@ -151,6 +155,7 @@ impl Monitor {
             due: BTreeMap::new(),
             last_poll: (now_ms, 0),
             accused: BTreeSet::new(),
+            unusable_promises: BTreeSet::new(),
             files: 0,
             known: BTreeMap::new(),
             newest_seen_ms: now_ms,

@@ -3,13 +3,14 @@
 
 use super::{AlarmKind, Event, Monitor, incident};
 use crate::source::{LedgerFiles, Source};
+use crate::stored::{StoredError, StoredFile};
 use crate::verify::{FailureKind, VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, INLINE_BYTES_MAX};
-use tamga_ledger::ids::RecordId;
+use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
+use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise, PromiseError};
 use tamga_ledger::trust::Trust;
 
 /// The maximum number of files that are checked in the folder of promises.
@@ -108,6 +109,22 @@ fn entries_without(ledger: &VerifiedSource<'_>, record: &RecordId) -> Result<Opt
     )
 }
 
+/// Returns whether a file that failed verification with `error` is a damaged promise of this election. A folder of
+/// promises may also hold other files, such as receipts and the promises of other elections.
+#[doc(hidden)]
+#[must_use]
+pub fn is_damaged_promise(path: &Path, bytes: &[u8], error: &PromiseError, election: &ElectionId) -> bool {
+    if matches!(error, PromiseError::Codec(_)) {
+        return is_named_as_promise(path);
+    }
+    // The damage may be in the election's id, so half of that is enough.
+    election.0.chunks(ElectionId::LEN / 2).any(|half| bytes.windows(half.len()).any(|window| window == half))
+}
+
+fn is_named_as_promise(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "promise")
+}
+
 impl Monitor {
     /// Checks every promise in the folder whose outcome is not yet known.
     pub(super) fn check_promises(
@@ -125,8 +142,18 @@ impl Monitor {
                 return self.set(AlarmKind::Unreachable, &folder.display().to_string(), Some(text), now_ms, events);
             }
         };
+        self.set(AlarmKind::Unreachable, &folder.display().to_string(), None, now_ms, events);
+        let mut resolved = std::mem::take(&mut self.unusable_promises);
         for name in names.into_iter().take(FILES_MAX) {
-            self.check_promise_file(&folder.join(name), checkpoint, source, now_ms, events);
+            if let Err(error) = self.check_promise_file(&folder.join(name), checkpoint, source, now_ms, events) {
+                let about = error.path().display().to_string();
+                self.set(AlarmKind::Unreachable, &about, Some(error.to_string()), now_ms, events);
+                resolved.remove(&about);
+                self.unusable_promises.insert(about);
+            }
+        }
+        for about in resolved {
+            self.set(AlarmKind::Unreachable, &about, None, now_ms, events);
         }
     }
 
@@ -137,11 +164,17 @@ impl Monitor {
         source: &dyn Source,
         now_ms: u64,
         events: &mut Vec<Event>,
-    ) {
-        let Ok(bytes) = self.disk.read(path, PROMISE_BYTES_MAX as u64) else { return };
+    ) -> Result<(), StoredError> {
+        let bytes = match StoredFile::new(&*self.disk, path).with_limit(PROMISE_BYTES_MAX as u64).read() {
+            // Large files and folders are not promises.
+            Err(StoredError::Damaged { .. }) if !is_named_as_promise(path) => None,
+            Err(_) if !is_named_as_promise(path) && self.disk.list(path).is_ok() => None,
+            read => read?,
+        };
+        let Some(bytes) = bytes else { return Ok(()) };
         let digest = blake3::hash(&bytes).to_hex().to_string();
         if self.saved.settled.contains_key(&digest) {
-            return;
+            return Ok(());
         }
         let about = path.display().to_string();
         let read = |trust: &Trust| Promise::verify(&bytes, |id| trust.registry().promise_keys(id));
@@ -151,8 +184,10 @@ impl Monitor {
         }
         let promise = match promise {
             Ok(promise) if promise.election == *self.trust.election_id() => promise,
-            // Skip other files, such as receipts or another election's promises.
-            _ => return,
+            Err(error) if is_damaged_promise(path, &bytes, &error, self.trust.election_id()) => {
+                return Err(StoredError::Damaged { path: path.to_owned() });
+            }
+            _ => return Ok(()),
         };
         let ledger = VerifiedSource {
             files: LedgerFiles::new(source),
@@ -189,6 +224,7 @@ impl Monitor {
                 self.set(kind, source.name(), Some(error.to_string()), now_ms, events);
             }
         }
+        Ok(())
     }
 
     /// Writes an evidence file for `claim`. Returns the alarm text and the file's path. The alarm text is `text`,

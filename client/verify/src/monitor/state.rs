@@ -4,6 +4,7 @@
 //! crash before `state.json` is replaced leaves the previous checkpoint, and later ones are still compared with that.
 
 use crate::source::{LedgerFiles, Source, SourceError};
+use crate::stored::{StoredError, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
@@ -49,6 +50,19 @@ pub enum MonitorError {
     Trust(#[from] TrustError),
 }
 
+impl From<StoredError> for MonitorError {
+    fn from(error: StoredError) -> Self {
+        match error {
+            StoredError::Unreadable { path, error } | StoredError::Unwritable { path, error } => {
+                Self::Disk { path, error }
+            }
+            StoredError::Damaged { path } | StoredError::Shortened { path, .. } => {
+                Self::State { path, what: io::ErrorKind::InvalidData.to_string() }
+            }
+        }
+    }
+}
+
 /// The state that the monitor saves between runs. Checkpoints are verified again when they are loaded.
 #[derive(Debug, Default)]
 pub(super) struct MonitorState {
@@ -88,13 +102,9 @@ impl MonitorState {
 
     pub(super) fn read(disk: &dyn Disk, folder: &Path, trust: &Trust) -> Result<Self, MonitorError> {
         let path = state_path(folder);
-        let bytes = match disk.read(&path, STATE_BYTES_MAX) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
-            Err(error) => return Err(MonitorError::Disk { path, error }),
-        };
+        let stored = StoredFile::new(disk, &path).with_limit(STATE_BYTES_MAX);
+        let Some(file) = stored.read_json::<StateFile>()? else { return Ok(Self::default()) };
         let damaged = |what: String| MonitorError::State { path: path.clone(), what };
-        let file: StateFile = serde_json::from_slice(&bytes).map_err(|error| damaged(error.to_string()))?;
         if file.version != 1 || file.election != *trust.election_id() {
             return Err(damaged("it is of another version or election".to_owned()));
         }
@@ -121,21 +131,15 @@ impl MonitorState {
             sources: self.last.iter().map(|(source, checkpoint)| (source.clone(), note(checkpoint))).collect(),
             settled: self.settled.clone(),
         };
-        let path = state_path(folder);
-        let bytes = serde_json::to_vec_pretty(&file)
-            .map_err(|error| MonitorError::State { path: path.clone(), what: error.to_string() })?;
-        disk.replace(&path, &bytes).map_err(|error| MonitorError::Disk { path, error })
+        Ok(StoredFile::new(disk, state_path(folder)).write_json(&file)?)
     }
 }
 
 /// Loads the saved governance decisions, and returns them with the resulting trust state.
 pub(super) fn history(disk: &dyn Disk, folder: &Path, genesis: &Trust) -> Result<(History, Trust), MonitorError> {
     let path = folder.join(HISTORY_FILE);
-    let history = match disk.read(&path, HISTORY_BYTES_MAX as u64) {
-        Ok(bytes) => History::from_bytes(&bytes),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(History::default()),
-        Err(error) => return Err(MonitorError::Disk { path, error }),
-    };
+    let bytes = StoredFile::new(disk, &path).with_limit(HISTORY_BYTES_MAX as u64).read()?;
+    let history = bytes.map_or_else(|| Ok(History::default()), |bytes| History::from_bytes(&bytes));
     let walked = history.and_then(|history| Ok((genesis.follow(&history)?, history)));
     let (trust, history) = walked.map_err(|error| MonitorError::State { path, what: error.to_string() })?;
     Ok((history, trust))
@@ -154,15 +158,15 @@ pub(super) fn genesis(
     pinned: &ElectionId,
     sources: &[Box<dyn Source>],
 ) -> Result<(Vec<u8>, Trust), MonitorError> {
-    let path = folder.join("genesis");
-    let fault = |error| MonitorError::Disk { path: path.clone(), error };
-    match disk.read(&path, ENTRY_BYTES_MAX as u64) {
-        Ok(entry) => {
-            let trust = Trust::from_entry(&entry, pinned)?;
-            return Ok((entry, trust));
-        }
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(fault(error)),
+    let file = StoredFile::new(disk, folder.join("genesis")).with_limit(ENTRY_BYTES_MAX as u64);
+    if let Some(entry) = file.read()? {
+        return match Trust::from_entry(&entry, pinned) {
+            Ok(trust) => Ok((entry, trust)),
+            Err(error @ TrustError::OtherElection { found, .. }) if Trust::from_entry(&entry, &found).is_ok() => {
+                Err(error.into())
+            }
+            Err(_) => Err(file.damage().into()),
+        };
     }
     let mut last_error = "no source was named".to_owned();
     for source in sources {
@@ -170,8 +174,7 @@ pub(super) fn genesis(
         match read {
             Ok(entry) => match Trust::from_entry(&entry, pinned) {
                 Ok(trust) => {
-                    disk.create_dir_all(folder).map_err(fault)?;
-                    disk.replace(&path, &entry).map_err(fault)?;
+                    file.write(&entry)?;
                     return Ok((entry, trust));
                 }
                 Err(error) => last_error = format!("{}: {error}", source.name()),

@@ -8,6 +8,7 @@ use super::files::bundle_count;
 use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
 use super::narrow::remove_partial_tiles;
 use super::{Archive, FetchOutcome, LedgerFiles, Resource, Source, SourceError, Tree, archive};
+use crate::stored::{StoredError, StoredFile};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -239,7 +240,12 @@ impl Downloader<'_> {
     /// entries, which is the size of the source's ledger.
     fn refuse_shrinking(&self, there: TreeSize) -> Result<Option<TreeSize>, DownloadError> {
         let path = self.folder.join(Resource::Checkpoint.to_string());
-        let Ok(note) = self.disk.read(&path, Resource::Checkpoint.bytes_max() as u64) else { return Ok(None) };
+        let note = match StoredFile::new(self.disk, path).with_limit(Resource::Checkpoint.bytes_max() as u64).read() {
+            Ok(Some(note)) => note,
+            Err(StoredError::Unreadable { path, error }) => return Err(DownloadError::Disk { path, error }),
+            // A download repairs a damaged copy.
+            _ => return Ok(None),
+        };
         match self.trust.verify_checkpoint(&note).map(|here| here.checkpoint().size) {
             Ok(here) if here > there => Err(DownloadError::Smaller { here, there }),
             here => Ok(here.ok()),

@@ -35,6 +35,8 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
         | VerifyError::OtherElection { .. }
         | VerifyError::Practice
         | VerifyError::Scratch(_)
+        | VerifyError::Stored(_)
+        | VerifyError::CacheDamaged(_)
         | VerifyError::NotCovered { .. }
         | VerifyError::NoSuchRecord { .. } => false,
     };

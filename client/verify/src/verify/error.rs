@@ -3,6 +3,8 @@
 use super::bundle::BundleFileError;
 use super::file::NoReceipt;
 use crate::source::{DownloadError, SourceError};
+use crate::stored::StoredError;
+use std::path::PathBuf;
 use tamga_ledger::audit::Check;
 use tamga_ledger::court::{CourtError, CourtFileError};
 use tamga_ledger::evidence::EvidenceError;
@@ -126,6 +128,16 @@ pub enum VerifyError {
         /// The record asked for.
         asked: RecordId,
     },
+    /// One of the program's own files is damaged or unreadable.
+    #[doc(hidden)]
+    #[error(transparent)]
+    Stored(StoredError),
+    /// The record of what earlier audits saw is damaged, so a rewritten history could go unnoticed.
+    #[error(
+        "{0} is damaged, so the source cannot be compared with what earlier audits saw. Restore it from a backup, or \
+         move it elsewhere to continue without it"
+    )]
+    CacheDamaged(PathBuf),
 }
 
 /// Formats an election's name, such as `“A tiny election”, a rehearsal`.
@@ -167,7 +179,9 @@ impl VerifyError {
     pub const fn is_out_of_reach(&self) -> bool {
         match self {
             Self::Source(error) | Self::Download(DownloadError::Source(error)) => !error.is_malformed(),
-            Self::Download(DownloadError::Disk { .. }) | Self::Scratch(_) => true,
+            Self::Download(DownloadError::Disk { .. }) | Self::Scratch(_) | Self::Stored(_) | Self::CacheDamaged(_) => {
+                true
+            }
             _ => false,
         }
     }

@@ -11,6 +11,7 @@ use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
+use std::collections::BTreeSet;
 use tamga_author::author::{Draft, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_keys::grouped;
@@ -20,6 +21,7 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{GRANTS_MAX, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, Stage};
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
+use tamga_verify::stored::{StoredError, StoredFile, list_folder};
 use tamga_verify::words::class_word;
 use tamga_words::say;
 
@@ -44,27 +46,48 @@ async fn submit(page: Page, form: FormData) -> Response {
     }
 }
 
-fn read_files(page: &Page, extension: &str) -> Vec<Vec<u8>> {
+fn read_files<T>(page: &Page, extension: &str, decode: fn(&Page, &[u8]) -> Option<T>) -> Vec<Result<T, StoredError>> {
     let plan = &page.console.plan;
     let folder = plan.folder.join("requests");
-    let mut names = plan.disk.list(&folder).unwrap_or_default();
-    names.retain(|name| name.ends_with(extension));
-    names.sort_unstable();
-    names.iter().filter_map(|name| plan.disk.read(&folder.join(name), REQUEST_BYTES_MAX as u64).ok()).collect()
+    let read = |name: &String| {
+        let file = StoredFile::new(&*plan.disk, folder.join(name)).with_limit(REQUEST_BYTES_MAX as u64);
+        file.read_with(|bytes| decode(page, &bytes)).transpose()
+    };
+    match list_folder(&*plan.disk, &folder) {
+        Ok(names) => names.iter().filter(|name| name.ends_with(extension)).filter_map(read).collect(),
+        Err(error) => vec![Err(error)],
+    }
+}
+
+/// Names the requests that the page cannot offer, so that nobody takes them for requests that have not arrived.
+fn describe_unusable(page: &Page) -> BTreeSet<String> {
+    let describe = |error: StoredError| match error {
+        StoredError::Damaged { path } => say!(
+            page.language,
+            "{path} is damaged, or is not a valid request for this election.",
+            path = path.display()
+        ),
+        other => page.language.translate_error(&other),
+    };
+    let grants = read_files(page, ".request", decode_grant).into_iter().filter_map(Result::err);
+    let holders = read_files(page, ".holder", decode_holder).into_iter().filter_map(Result::err);
+    grants.chain(holders).map(describe).collect()
+}
+
+fn decode_grant(page: &Page, bytes: &[u8]) -> Option<KeyGrant> {
+    let grant: KeyGrant = codec::decode(bytes, REQUEST_BYTES_MAX).ok()?;
+    let problems =
+        check_key_requests(&page.console.plan.election, Some(page.definition()), std::slice::from_ref(&grant));
+    problems.is_empty().then_some(grant)
 }
 
 /// Returns the valid requests for keys that are not registered yet.
 fn list_grants(page: &Page) -> Vec<KeyGrant> {
-    let files = read_files(page, ".request");
-    let grants = files.iter().filter_map(|bytes| codec::decode::<KeyGrant>(bytes, REQUEST_BYTES_MAX).ok());
-    let is_valid = |grant: &KeyGrant| {
-        let problems =
-            check_key_requests(&page.console.plan.election, Some(page.definition()), std::slice::from_ref(grant));
+    let is_waiting = |grant: &KeyGrant| {
         matches!(HolderClass::from_number(grant.class), Some(HolderClass::Registry | HolderClass::Territorial))
             && page.state().key(&grant.key.id()).is_none()
-            && problems.is_empty()
     };
-    grants.filter(is_valid).collect()
+    read_files(page, ".request", decode_grant).into_iter().flatten().filter(is_waiting).collect()
 }
 
 fn decode_holder(page: &Page, bytes: &[u8]) -> Option<Holder> {
@@ -74,7 +97,7 @@ fn decode_holder(page: &Page, bytes: &[u8]) -> Option<Holder> {
 }
 
 fn list_holders(page: &Page) -> Vec<Holder> {
-    read_files(page, ".holder").iter().filter_map(|bytes| decode_holder(page, bytes)).collect()
+    read_files(page, ".holder", decode_holder).into_iter().flatten().collect()
 }
 
 fn is_ticked(form: &FormData, key: &PublicKey) -> bool {
@@ -147,6 +170,7 @@ fn render(page: &Page, form: &FormData) -> Response {
     let grants = list_grants(page);
     let main = html! {
         (form.render_errors(language))
+        @for warning in describe_unusable(page) { p.notice.bad { (warning) } }
         p { (language.say("Telephone each owner, and tick their key only if they read out the same fingerprint.")) }
         div.columns.cards {
             div { section {

@@ -10,17 +10,17 @@ use super::checkpoint_view::{CheckpointView, EarlierAudit};
 use super::output::{Output, advance};
 use super::pins::Pins;
 use std::io;
-use std::path::PathBuf;
+use std::path::Path;
 use std::sync::Arc;
 use tamga_client::verify::{
     AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
 };
-use tamga_ledger::ids::ElectionId;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::{cache_folder, config_folder};
+use tamga_verify::stored::{StoredError, StoredFile};
 
 const CACHE_KEY_FILE: &str = "memory.key";
 /// The subfolder that caches one earlier state of the ledger: the one that the user most recently asked for.
@@ -34,42 +34,45 @@ struct LockedCache {
     _lock: Option<LockGuard>,
 }
 
-/// Opens the audit cache. Returns `None` if the election is not pinned or another process is using the cache.
-fn open_cache(cache: &AuditCacheArgs, election: &ElectionId) -> Option<LockedCache> {
+/// Opens the audit cache. Returns `None` if the election is not pinned, or if the cache is in use or cannot be written.
+/// The source must then still continue the checkpoint that the cache has saved.
+fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<LockedCache>, VerifyError> {
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
-    let now_ms = SystemClock.now_ms();
-    if let Some(folder) = &cache.memory {
-        let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
-        return Some(LockedCache { memory: AuditCache::new(disk, folder).at(now_ms), earlier, _lock: None });
+    let election = opened.trust.election_id();
+    let own_folder = || Some(cache_folder()?.join("audits").join(election.to_string()));
+    let Some(folder) = cache.memory.clone().or_else(own_folder) else { return Ok(None) };
+    let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms());
+    let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
+    if cache.memory.is_some() {
+        return Ok(Some(LockedCache { memory, earlier, _lock: None }));
     }
-    if !Pins::read(&*disk).ok()?.has(election) {
-        return None;
+    if Pins::read(&*disk).is_ok_and(|pins| pins.has(election))
+        && let Some(key) = load_cache_key(&*disk).map_err(VerifyError::Stored)?
+        && let Ok(lock) = lock_folder(&*disk, &folder)
+    {
+        return Ok(Some(LockedCache { memory: memory.sealed(key), earlier: earlier.sealed(key), _lock: lock }));
     }
-    let folder: PathBuf = cache_folder()?.join("audits").join(election.to_string());
-    let key = load_cache_key(&*disk).ok()?;
-    disk.create_dir_all(&folder).ok()?;
-    let lock = match disk.lock(&folder.join("lock")) {
-        Ok(lock) => Some(lock),
-        Err(error) if error.kind() == io::ErrorKind::Unsupported => None,
-        Err(_) => return None,
-    };
-    let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER)).sealed(key);
-    Some(LockedCache { memory: AuditCache::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
+    // A service's user may have no access to any home folder, and then has no cache.
+    if folder.exists() {
+        memory.require_continuation(opened)?;
+    }
+    Ok(None)
 }
 
-/// Returns this user's secret key for the audit cache, creating it on first use.
-fn load_cache_key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
-    let folder = config_folder().ok_or(io::ErrorKind::NotFound)?;
-    let path = folder.join(CACHE_KEY_FILE);
-    match disk.read(&path, 32) {
-        Ok(bytes) => return bytes.try_into().map_err(|_| io::ErrorKind::InvalidData.into()),
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        Err(_) => {}
+fn lock_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Option<LockGuard>> {
+    disk.create_dir_all(folder)?;
+    match disk.lock(&folder.join("lock")) {
+        Err(error) if error.kind() == io::ErrorKind::Unsupported => Ok(None),
+        lock => lock.map(Some),
     }
-    let key = random_bytes(&OsEntropy);
-    disk.create_dir_all(&folder)?;
-    disk.replace(&path, &key)?;
-    Ok(key)
+}
+
+/// Returns this user's secret key for the audit cache, creating it on first use, or `None` if it cannot be created.
+fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> {
+    let Some(folder) = config_folder() else { return Ok(None) };
+    let file = StoredFile::new(disk, folder.join(CACHE_KEY_FILE));
+    let create = || Some(random_bytes::<32>(&OsEntropy)).filter(|key| file.write(key).is_ok());
+    Ok(file.read_with(|bytes| <[u8; 32]>::try_from(bytes).ok())?.or_else(create))
 }
 
 /// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
@@ -111,15 +114,18 @@ fn run_audit(
     earlier: Option<TreeSize>,
     output: &Output,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+    let locked = open_cache(cache, opened)?;
     let bar = output.progress("auditing entries");
     let progress = |done, all| advance(&bar, done, all);
-    let (audited, time_ms) = match open_cache(cache, opened.trust.election_id()) {
+    let (audited, time_ms) = match locked {
         Some(LockedCache { memory, earlier: mut kept, _lock }) => {
             let mut memory = if cache.afresh { memory.afresh() } else { memory };
             let time_ms = memory.time_ms();
             let audited = match earlier {
                 None => audit_with_cache(opened, &mut memory, progress),
-                Some(size) if cache.afresh => audit_keeping(opened, Some(size), progress),
+                Some(size) if cache.afresh => {
+                    memory.require_continuation(opened).and_then(|()| audit_keeping(opened, Some(size), progress))
+                }
                 Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, progress),
             };
             (audited, time_ms)

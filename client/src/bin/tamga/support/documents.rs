@@ -26,6 +26,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_words::say;
 
 const FOLDER: &str = "tamga-documents";
@@ -72,7 +73,7 @@ impl DocumentFile {
         let folder = folder_beside(draft);
         let note = folder.join(format!("{}.{}", self.digest, author.id()));
         let earlier = disk.read(&note, Digest::LEN as u64).ok().and_then(|digest| Digest::try_from(&digest[..]).ok());
-        let encrypted = match earlier.and_then(|digest| read_waiting(&folder, &digest, &**disk)) {
+        let encrypted = match earlier.and_then(|digest| read_waiting(&folder, &digest, &**disk).ok()?) {
             Some(encrypted) => encrypted,
             None => tamga_author::parties::encrypt(plain, &find_parties(), &OsEntropy)
                 .map_err(|error| invalid_file(&self.path, error))?,
@@ -103,9 +104,9 @@ impl DocumentFile {
     }
 }
 
-fn read_waiting(folder: &Path, digest: &Digest, disk: &dyn Disk) -> Option<Document> {
-    let packed = disk.read(&folder.join(digest.to_string()), PACKED_BYTES_MAX as u64).ok()?;
-    Document::from_bytes(&packed).ok().filter(|document| document.digest() == *digest)
+fn read_waiting(folder: &Path, digest: &Digest, disk: &dyn Disk) -> Result<Option<Document>, StoredError> {
+    let file = StoredFile::new(disk, folder.join(digest.to_string())).with_limit(PACKED_BYTES_MAX as u64);
+    file.read_with(|packed| Document::from_bytes(&packed).ok().filter(|document| document.digest() == *digest))
 }
 
 /// Returns the ledger's state, or `None` if it cannot be audited.
@@ -197,9 +198,10 @@ impl DocumentSender<'_> {
             let id = RecordId::from_record_bytes(&record.to_bytes());
             let upload = || {
                 let folder = folder_beside(self.file);
-                let document = read_waiting(&folder, digest, &**self.disk).ok_or_else(|| {
-                    usage_error!("cli.document_not_here", "it is not in {folder}", folder = folder.display())
-                })?;
+                let document =
+                    read_waiting(&folder, digest, &**self.disk).map_err(library_error)?.ok_or_else(|| {
+                        usage_error!("cli.document_not_here", "it is not in {folder}", folder = folder.display())
+                    })?;
                 let secrecy = self.find_secrecy(&latest, &id, &state)?;
                 client.upload_document(id, &document, secrecy).map_err(library_error)
             };

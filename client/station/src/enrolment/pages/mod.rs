@@ -25,6 +25,7 @@ use super::messages::{Role, Seat};
 use super::request::NAME_BYTES_MAX;
 use crate::pages::kit::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
 use crate::pages::place_title_of_desk;
+use crate::pages::render_unusable_file;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
@@ -83,6 +84,10 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
             (main, Some(&session.settings), session.is_rehearsal())
         }
     };
+    let lacks_election = !matches!(&stage, Stage::Unlocked(session) if session.election.is_some());
+    let registered = settings.filter(|settings| lacks_election && settings.registration.is_some());
+    let damage = registered.and_then(|settings| app.folder.read_election(&settings.election).err());
+    let main = html! { @if let Some(damage) = damage { (render_unusable_file(damage.path(), language)) } (main) };
     let title = language.say("Station enrolment");
     let place = settings.map(|settings| place_title_of_desk(settings.unit, settings.desk, language));
     let layout = Layout::new(language, "", title).place(html! { strong { (place.as_deref().unwrap_or(title)) } });
@@ -105,6 +110,10 @@ fn action(language: Language, name: &str) -> String {
 /// Translates an error and formats it as a sentence.
 fn describe(error: &impl ToMessage, language: Language) -> String {
     let text = language.translate_error(error);
+    // A capital letter would change a file's path.
+    if text.split(' ').next().is_some_and(|word| word.contains(std::path::is_separator)) {
+        return text + ".";
+    }
     let mut letters = text.chars();
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
 }

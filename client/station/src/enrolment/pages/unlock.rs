@@ -38,7 +38,7 @@ pub(super) fn render(app: &App, settings: &Settings, language: Language, form: &
     let options = settings.members.iter().enumerate().filter_map(option).collect();
     html! {
         h1 { (language.say("Unlock this computer")) }
-        @if let Some(election) = app.folder.read_election(&settings.election) {
+        @if let Ok(Some(election)) = app.folder.read_election(&settings.election) {
             @let title = &election.trust.election().title;
             p #election { strong { (language.select(&title.ky, &title.ru, &title.en)) } }
         }

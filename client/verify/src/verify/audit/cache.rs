@@ -18,6 +18,7 @@
 
 use super::cache_error::CacheError;
 use super::{ReadPosition, Scratch};
+use crate::verify::error::VerifyError;
 use crate::verify::open::VerifiedSource;
 use serde::{Deserialize, Serialize};
 use std::io;
@@ -263,10 +264,16 @@ impl AuditCache {
     }
 
     /// Loads the previous audit's state for comparison with the source's ledger, which need not be an extension of the
-    /// ledger audited then. Returns `None` if the audit cache is unusable.
-    pub(super) fn load_for_comparison(&mut self, ledger: &VerifiedSource<'_>) -> Option<(State, Progress)> {
-        let file = self.file().ok()??;
-        self.load_file(file, ledger).ok().map(|(state, progress, _)| (state, progress))
+    /// ledger audited then. Returns `None` if no audit of this election has saved a state.
+    pub(super) fn load_for_comparison(
+        &mut self,
+        ledger: &VerifiedSource<'_>,
+    ) -> Result<Option<(State, Progress)>, VerifyError> {
+        match self.file().and_then(|file| file.map(|file| self.load_file(file, ledger)).transpose()) {
+            Ok(loaded) => Ok(loaded.map(|(state, progress, _)| (state, progress))),
+            Err(CacheError::Other) => Ok(None),
+            Err(_) => Err(VerifyError::CacheDamaged(self.folder.clone())),
+        }
     }
 
     fn load_file(

@@ -35,6 +35,7 @@ pub fn audit_as_of(
     let mut audited = if cache.entries().is_none_or(|entries| entries <= size.get()) {
         audit_cached(ledger, cache, Some(size), progress)?
     } else {
+        cache.require_continuation(ledger)?;
         audit_keeping(ledger, Some(size), progress)?
     };
     if audited.report.is_ledger_sound()

@@ -90,8 +90,8 @@ pub fn audit_keeping(
 /// covers fewer entries, the source is audited in full and the cache is left unchanged.
 ///
 /// # Errors
-/// Same as [`audit`]. An unreadable or unwritable cache is not an error. It is reported in the result, and forces a
-/// full audit on this run or the next.
+/// Same as [`audit`]. Also fails if the cache is too damaged for that comparison. Any other fault of the cache is
+/// reported in the result, and forces a full audit on this run or the next.
 pub fn audit_with_cache(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
@@ -122,7 +122,7 @@ fn audit_cached(
             (None, CacheError::Contradicted)
         }
         CheckpointRelation::Smaller(size) => {
-            (cache.load_for_comparison(ledger), CacheError::Smaller { shown: ledger.size(), seen: size })
+            (cache.load_for_comparison(ledger)?, CacheError::Smaller { shown: ledger.size(), seen: size })
         }
     };
     let mut audited = walk(ledger, auditor, cache.first_position(), CacheUse { cache: None, known }, &mut progress)?;

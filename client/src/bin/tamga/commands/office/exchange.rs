@@ -3,8 +3,9 @@
 //! A party can write only its own files, under fixed names and within fixed sizes. Every file is on disk before its
 //! upload is answered.
 
+use super::files::{list_exchanged, read_checked};
 use super::party::{DEFINITION_BYTES_MAX, Host, Index, Invitation, Item, Role, digest_of};
-use super::{read_json, write, write_json};
+use super::{stored, write};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::live_pages::lock;
 use axum::Router;
@@ -90,11 +91,12 @@ impl Exchange {
     fn open(folder: PathBuf, address: String, tls_key: Digest) -> Result<Self, Failure> {
         let mut files = BTreeMap::new();
         // An office uploads a file again if it is missing here, or differs.
-        for name in OsDisk.list(&folder.join("files")).unwrap_or_default() {
-            let bytes = OsDisk.read(&folder.join("files").join(&name), DEFINITION_BYTES_MAX as u64);
-            files.extend(bytes.ok().map(|bytes| (name, digest_of(&bytes))));
+        for name in list_exchanged(&folder.join("files")).map_err(library_error)? {
+            let bytes = read_checked(&stored(folder.join("files").join(&name))).map_err(library_error)?;
+            files.extend(bytes.map(|bytes| (name, digest_of(&bytes))));
         }
-        let parties = Mutex::new(read_json(&folder.join(PARTIES_FILE))?.unwrap_or_default());
+        let parties =
+            Mutex::new(stored(folder.join(PARTIES_FILE)).read_json().map_err(library_error)?.unwrap_or_default());
         Ok(Self { folder, address, tls_key, parties, files: Mutex::new(files), changed: watch::channel(()).0 })
     }
 
@@ -153,7 +155,7 @@ impl Exchange {
         let mut parties = lock(&self.parties);
         let mut changed = parties.clone();
         change(&mut changed);
-        write_json(&self.folder.join(PARTIES_FILE), &changed)?;
+        stored(self.folder.join(PARTIES_FILE)).write_json(&changed).map_err(library_error)?;
         *parties = changed;
         self.changed.send_replace(());
         Ok(())
@@ -193,8 +195,8 @@ impl Exchange {
         if !self.list_for(caller).files.contains_key(name) {
             return Err(Rejection::AccessDenied);
         }
-        let bytes = OsDisk.read(&self.folder.join("files").join(name), DEFINITION_BYTES_MAX as u64);
-        bytes.map(HexBytes).map_err(|_| Rejection::StorageFailed)
+        let bytes = read_checked(&stored(self.folder.join("files").join(name)));
+        bytes.ok().flatten().map(HexBytes).ok_or(Rejection::StorageFailed)
     }
 
     fn upload(&self, caller: &Role, round: u8, item: Item, bytes: &[u8]) -> Result<(), Rejection> {

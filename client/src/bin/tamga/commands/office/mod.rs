@@ -9,6 +9,7 @@
 //! | `party` | roles, invitations, and the names of the files that offices exchange |
 //! | `exchange` | the service on the commission's server that passes those files on |
 //! | `sync` | uploads this office's files, and downloads the others' |
+//! | `files` | writes the office's files, and finds damaged ones |
 //! | `steps` | each role's steps, for either round |
 //! | `pages` | the first page, and the list of steps |
 //!
@@ -19,28 +20,27 @@
 
 pub(super) mod args;
 mod exchange;
+mod files;
 mod pages;
 mod party;
 mod steps;
 mod sync;
 
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
+use crate::support::error::{CliResult, invalid_file, library_error, usage_error, write_error};
 use crate::support::live_pages::{Translations, lock, serve_pages};
 use crate::support::output::Output;
 use crate::support::programs::Services;
 use args::OfficeArgs;
 use exchange::Exchange;
+use files::{stored, write};
 use party::{Index, Settings};
-use serde::de::DeserializeOwned;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::paths::config_folder;
 
 const SETTINGS_FILE: &str = "office.json";
-const JSON_BYTES_MAX: u64 = 4 << 20;
 /// How often the office looks for steps that need nobody's input.
 const ADVANCE_EVERY: Duration = Duration::from_millis(500);
 
@@ -61,9 +61,7 @@ struct Office {
 
 impl Office {
     /// Starts the office's background work. It must be called inside the runtime.
-    fn start(folder: PathBuf, settings: Settings, exchange: Option<Arc<Exchange>>) -> Arc<Self> {
-        // A damaged listing is downloaded again.
-        let listing = read_json(&folder.join(sync::LISTING_FILE)).ok().flatten().unwrap_or_default();
+    fn start(folder: PathBuf, settings: Settings, exchange: Option<Arc<Exchange>>, listing: Index) -> Arc<Self> {
         let office = Arc::new(Self {
             folder,
             settings,
@@ -90,25 +88,6 @@ impl Office {
     }
 }
 
-/// Reads a JSON file, or returns `None` if it does not exist.
-fn read_json<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
-    match OsDisk.read(path, JSON_BYTES_MAX) {
-        Ok(bytes) => serde_json::from_slice(&bytes).map(Some).map_err(|error| invalid_file(path, error.to_string())),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(invalid_file(path, error)),
-    }
-}
-
-/// Replaces a file atomically, and creates its folder if that is missing.
-fn write(path: &Path, bytes: impl AsRef<[u8]>) -> CliResult {
-    let created = path.parent().map_or(Ok(()), |folder| OsDisk.create_dir_all(folder));
-    created.and_then(|()| OsDisk.replace(path, bytes.as_ref())).map_err(|error| write_error(path, error))
-}
-
-fn write_json(path: &Path, value: &impl serde::Serialize) -> CliResult {
-    write(path, serde_json::to_vec_pretty(value).map_err(|error| write_error(path, error.to_string()))?)
-}
-
 pub(crate) fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("office"))).ok_or_else(|| {
         usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
@@ -116,7 +95,8 @@ pub(crate) fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
     let folder = std::path::absolute(&folder).map_err(|error| invalid_file(&folder, error))?;
     OsDisk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
     let _lock = OsDisk.lock(&folder.join("lock")).map_err(|error| invalid_file(&folder, error))?;
-    let settings: Option<Settings> = read_json(&folder.join(SETTINGS_FILE))?;
+    let settings: Option<Settings> = stored(folder.join(SETTINGS_FILE)).read_json().map_err(library_error)?;
+    let listing = files::check_folder(&folder, output).map_err(library_error)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let runtime = runtime.map_err(library_error)?;
     let served = runtime.block_on(async {
@@ -126,7 +106,7 @@ pub(crate) fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
                 Some(host) => Some(Exchange::listen(&folder, host).await?),
                 None => None,
             };
-            office = Some(Office::start(folder.clone(), settings, exchange));
+            office = Some(Office::start(folder.clone(), settings, exchange, listing));
         }
         serve_pages("office", &arguments.browser, pages::router(folder, office), output).await
     });

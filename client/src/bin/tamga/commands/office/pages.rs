@@ -1,10 +1,10 @@
 //! The office's page: first the choice of a role, and from then on that role's steps.
 
 use super::exchange::{Call, Exchange};
-use super::party::{Host, Invitation, Role, Settings, is_short_name};
+use super::party::{Host, Index, Invitation, Role, Settings, is_short_name};
 use super::steps::{ShownStep, Status, change_invitations, render_invitations, show_steps, submit_step};
-use super::{Office, SETTINGS_FILE, sync, write_json};
-use crate::support::error::{Failure, describe_failure};
+use super::{Office, SETTINGS_FILE, stored, sync};
+use crate::support::error::{Failure, describe_failure, library_error};
 use crate::support::live_pages::{LivePage, lock, render_part};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
@@ -163,8 +163,8 @@ async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Op
         return Ok(None);
     }
     let settings = Settings { role, invitation, host, language: language_code(language).to_owned() };
-    write_json(&app.folder.join(SETTINGS_FILE), &settings)?;
-    Ok(Some(Office::start(app.folder.clone(), settings, exchange)))
+    stored(app.folder.join(SETTINGS_FILE)).write_json(&settings).map_err(library_error)?;
+    Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default())))
 }
 
 fn render_office(office: &Office, form: &FormData, language: Language) -> Response {

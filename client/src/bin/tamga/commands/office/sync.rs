@@ -4,18 +4,17 @@
 //! still has everything that it downloaded before.
 
 use super::exchange::{Call, PATH};
+use super::files::{LISTING_FILE, read_checked};
 use super::party::{Index, Invitation, Item, Role, digest_of};
-use super::{Office, write, write_json};
+use super::{Office, stored, write};
 use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::live_pages::{Translations, lock};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::station::enrolment::{EnrolmentError, HexBytes, ServiceConnection};
-use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::say;
 
-pub(super) const LISTING_FILE: &str = "listing.json";
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 const PARTIES_MAX: usize = 1_024;
 
@@ -64,9 +63,8 @@ async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
     let own = &office.settings.role;
     for (round, item) in [1, 2].into_iter().flat_map(|round| Item::PUBLIC.map(|item| (round, item))) {
         let name = item.file_name(own, round);
-        let Ok(bytes) = OsDisk.read(&office.folder.join("outbox").join(&name), item.bytes_max() as u64) else {
-            continue;
-        };
+        let file = stored(office.folder.join("outbox").join(&name)).with_limit(item.bytes_max() as u64);
+        let Some(bytes) = read_checked(&file).map_err(library_error)? else { continue };
         if listing.files.get(&name) != Some(&digest_of(&bytes)) {
             call::<()>(invitation, &Call::Upload { round, item, bytes: HexBytes(bytes) }).await?;
         }
@@ -95,7 +93,7 @@ async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
         downloaded.files.insert(name, digest);
     }
     if downloaded != *earlier {
-        write_json(&office.folder.join(LISTING_FILE), &downloaded)?;
+        stored(office.folder.join(LISTING_FILE)).write_json(&downloaded).map_err(library_error)?;
         *lock(&office.listing) = Arc::new(downloaded);
     }
     Ok(())

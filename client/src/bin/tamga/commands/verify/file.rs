@@ -31,6 +31,7 @@ use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 use tamga_verify::documents::NamingRecord;
+use tamga_verify::stored::StoredFile;
 use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 
@@ -220,8 +221,9 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
             (files.genesis(None)?, files.history()?)
         }
         (None, None, Some(path)) => {
-            let history = disk.read(&companion_path(&arguments.file, "history"), HISTORY_BYTES_MAX as u64);
-            (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.ok())
+            let history = StoredFile::new(&**disk, companion_path(&arguments.file, "history"))
+                .with_limit(HISTORY_BYTES_MAX as u64);
+            (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.read().map_err(VerifyError::Stored)?)
         }
         (None, None, None) => {
             let what =

@@ -1,8 +1,9 @@
 //! An organisation's part in the ceremony. The exchange only carries the files: each office checks them with
 //! `tamga ceremony`, and signs only the id that its people have heard read aloud.
 
+use super::super::files::TITLE_FILE;
 use super::super::party::{Item, Role, digest_of};
-use super::super::{read_json, write, write_json};
+use super::super::{stored, write};
 use super::common::{pin_election, read_id, render_id, render_id_field};
 use super::definition::unpack;
 use super::round::{Round, clear, passphrase, read, read_text, render_output};
@@ -48,7 +49,6 @@ pub(super) static GENESIS: Step = Step {
     take: take_genesis,
 };
 
-const TITLE_FILE: &str = "title.json";
 /// The id of the draft that this organisation has signed.
 const SIGNED_FILE: &str = "signed.id";
 
@@ -87,7 +87,7 @@ fn create_keys(round: &Round<'_>, form: &mut FormData) -> CliResult {
         write_key(&OsDisk, &folder, purpose, &key, Some((&passphrase, &OsEntropy as &dyn Entropy)))
             .map_err(library_error)?;
     }
-    write_json(&round.office.folder.join(TITLE_FILE), &Title { ky, ru, en })
+    stored(round.office.folder.join(TITLE_FILE)).write_json(&Title { ky, ru, en }).map_err(library_error)
 }
 
 fn find_server<'r>(round: &'r Round<'_>) -> Option<&'r Role> {
@@ -99,7 +99,7 @@ fn show_card(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     let node = find_server(round).and_then(|server| round.shared(server, Item::NodeCard));
     let vouched = read(&round.path("node.card.json")).ok().map(|bytes| digest_of(&bytes));
-    let card: Option<OrganisationCard> = read_json(&round.own(Item::Card)).ok().flatten();
+    let card: Option<OrganisationCard> = stored(round.own(Item::Card)).read_json().ok().flatten();
     if let Some(card) =
         card.filter(|_| round.id().is_some() || node.as_ref().is_none_or(|node| Some(node.digest) == vouched))
     {
@@ -121,7 +121,9 @@ fn show_card(round: &Round<'_>, form: &FormData) -> Card {
 
 fn create_card(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let Some(node) = find_server(round).and_then(|server| round.shared(server, Item::NodeCard)) else { return Ok(()) };
-    let Some(title) = read_json::<Title>(&round.office.folder.join(TITLE_FILE))? else { return Ok(()) };
+    let Some(title) = stored(round.office.folder.join(TITLE_FILE)).read_json::<Title>().map_err(library_error)? else {
+        return Ok(());
+    };
     let node = read(&node.path)?;
     let digits = |text: &str| text.split_whitespace().collect::<String>().to_lowercase();
     if digits(form.text("code")) != digits(&node_code(&node)) {
@@ -272,7 +274,8 @@ fn collect_signatures<'r>(round: &'r Round<'_>) -> Option<(GenesisDraft, Vec<Sha
     let mut shares = Vec::new();
     let mut missing = Vec::new();
     for party in round.listing.organisations() {
-        let share = round.shared(party, Item::Signature).and_then(|file| read_json::<Share>(&file.path).ok()?);
+        let share =
+            round.shared(party, Item::Signature).and_then(|file| stored(&file.path).read_json::<Share>().ok()?);
         match share.filter(|share| draft.is_signed_by(share)) {
             Some(share) => shares.push(share),
             None => missing.push(party),

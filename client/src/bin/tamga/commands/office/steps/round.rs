@@ -38,6 +38,8 @@ pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
 }
 
 /// Reads a text file. A missing file counts as empty.
+///
+/// The office checks at startup that those it relies on are intact.
 pub(super) fn read_text(path: &Path) -> String {
     read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
 }

@@ -2,7 +2,7 @@
 
 use super::super::exchange::Exchange;
 use super::super::party::{Item, Port, Role, digest_of, is_short_name};
-use super::super::{Office, read_json, write, write_json};
+use super::super::{Office, stored, write};
 use super::definition::{read_plan, unpack};
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::{Card, Step};
@@ -213,7 +213,7 @@ fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
 fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     let Some(packed) = round.of_commission(Item::Definition) else { return Ok(Vec::new()) };
     let cache = round.path("districts.json");
-    if let Ok(Some((digest, districts))) = read_json::<(String, _)>(&cache)
+    if let Ok(Some((digest, districts))) = stored(&cache).read_json::<(String, _)>().map_err(library_error)
         && digest == packed.digest.to_string()
     {
         return Ok(districts);
@@ -223,7 +223,7 @@ fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     let territories = plan.definition().territories().iter();
     let districts: Vec<Role> =
         territories.map(|one| Role::District { territory: one.number, title: one.title.ru.clone() }).collect();
-    write_json(&cache, &(packed.digest.to_string(), &districts))?;
+    stored(&cache).write_json(&(packed.digest.to_string(), &districts)).map_err(library_error)?;
     Ok(districts)
 }
 
