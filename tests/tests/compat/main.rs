@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod client;
+mod damage;
 mod services;
 mod site;
 mod version_4;

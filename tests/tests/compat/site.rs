@@ -1,9 +1,11 @@
 //! Runs the current programs on the stored folders of an earlier commit's services.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::time::Duration;
 
 use serde_json::Value;
 use tamga_tests::http::{self, Answer};
@@ -27,8 +29,15 @@ pub(super) struct Site {
 impl Site {
     /// Unpacks the folder `name`. Its files name the loopback address `host`, which no other test may use.
     pub(super) async fn unpack(name: &str, host: &'static str) -> Self {
-        // The stored addresses are fixed, so a run in another checkout must finish first.
-        let ports_lock = until("the fixed ports", async || TcpListener::bind((host, 24_000))).await;
+        // The stored addresses are fixed, so any other test of this folder must finish first.
+        let ports_lock = loop {
+            match TcpListener::bind((host, 24_000)) {
+                Err(error) if error.kind() == ErrorKind::AddrInUse => {
+                    tokio::time::sleep(Duration::from_millis(100)).await
+                }
+                bound => break bound.unwrap(),
+            }
+        };
         let folder = tempfile::tempdir().unwrap();
         unpack(&folders().join(name), folder.path());
         let facts = serde_json::from_slice(&fs::read(folders().join(name).join("facts.json")).unwrap()).unwrap();
@@ -112,11 +121,7 @@ impl Site {
 
     pub(super) async fn open_pages(&mut self, arguments: &str) -> Pages {
         let url = self.serve(&format!("{arguments} --no-browser"), "?start=").await;
-        let (address, query) = url.trim_start_matches("http://").split_once('/').unwrap();
-        let address = address.parse().unwrap();
-        let answer = http::get(address, &format!("/{query}")).await.unwrap();
-        let cookie = answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned();
-        Pages { address, cookie }
+        Pages::from_url(&url).await
     }
 }
 
@@ -127,21 +132,41 @@ pub(super) struct Pages {
 }
 
 impl Pages {
+    /// Follows the address that a program printed.
+    pub(super) async fn from_url(url: &str) -> Self {
+        let (address, query) = url.trim_start_matches("http://").split_once('/').unwrap();
+        let address = address.parse().unwrap();
+        let answer = http::get(address, &format!("/{query}")).await.unwrap();
+        let cookie = answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned();
+        Self { address, cookie }
+    }
+
+    pub(super) async fn from_inbox_token(address: &str, token: &str) -> Self {
+        let pages = Self { address: address.parse().unwrap(), cookie: String::new() };
+        let answer = pages.post("/s", &format!("token={token}")).await;
+        let cookie = answer.split_once("set-cookie: ").unwrap().1.split_once(';').unwrap().0.to_owned();
+        Self { cookie, ..pages }
+    }
+
     pub(super) async fn get(&self, path: &str) -> Answer {
         http::ask(self.address, "GET", path, &[("Cookie", &self.cookie)]).await.unwrap()
     }
 
     /// Submits a form, which must redirect, and returns the whole response.
     pub(super) async fn post(&self, path: &str, form: &str) -> String {
+        let answer = self.submit(path, form).await;
+        assert!(answer.starts_with("HTTP/1.1 303"), "{path}: {answer}");
+        answer
+    }
+
+    pub(super) async fn submit(&self, path: &str, form: &str) -> String {
         let Self { address, cookie } = self;
         let request = format!(
             "POST {path} HTTP/1.1\r\nHost: {address}\r\nOrigin: http://{address}\r\nCookie: {cookie}\r\n\
              Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{form}",
             form.len()
         );
-        let answer = String::from_utf8(http::exchange(*address, request.as_bytes()).await.unwrap()).unwrap();
-        assert!(answer.starts_with("HTTP/1.1 303"), "{path}: {answer}");
-        answer
+        String::from_utf8(http::exchange(*address, request.as_bytes()).await.unwrap()).unwrap()
     }
 
     pub(super) async fn wait_for(&self, path: &str, part: &str) {

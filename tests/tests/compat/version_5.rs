@@ -112,10 +112,7 @@ async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
     // Git does not store empty folders, so the inbox has to create `incoming/` again.
     let address = "127.58.0.1:24030";
     site.serve(&format!("inbox start inbox --listen {address}"), address).await;
-    let mut coordinator = Pages { address: address.parse().unwrap(), cookie: String::new() };
-    let answer = coordinator.post("/s", &format!("token={}", text(&site.facts, "coordinator"))).await;
-    let cookie = answer.split_once("set-cookie: ").unwrap().1.split_once(';').unwrap().0;
-    cookie.clone_into(&mut coordinator.cookie);
+    let coordinator = Pages::from_inbox_token(address, text(&site.facts, "coordinator")).await;
     check_pages(&site, "inbox", &coordinator).await;
 }
 
