@@ -81,7 +81,7 @@ impl Computer {
     }
 
     /// Defines the rehearsal `demo` from a table, and starts it without publishing anything.
-    async fn found(&mut self, table: &str, options: &str) -> Value {
+    async fn start_rehearsal(&mut self, table: &str, options: &str) -> Value {
         self.write("stations.csv", table);
         self.run(0, &format!("protocols define stations.csv --out demo {options}")).await;
         self.serve("protocols rehearse demo").await

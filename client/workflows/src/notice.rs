@@ -1,4 +1,4 @@
-//! What a step tells its user besides its result.
+//! The notices and problems that a step reports besides its result.
 
 use serde::{Serialize, Serializer};
 use tamga_message::Message;
@@ -56,6 +56,8 @@ pub enum Problem {
     OtherConstituency { name: String },
     #[error("“{name}” is also in row {other}")]
     Repeated { name: String, other: u64 },
+    #[error("station “{name}” is also in row {other}; if their districts differ, use --column district=COLUMN")]
+    RepeatedCode { name: String, other: u64 },
     #[error("the column “{heading}” has votes, but is not on this ballot")]
     NotOnBallot { heading: String },
     #[error("exactly one column must hold the votes for “{name}”")]

@@ -54,7 +54,7 @@ pub fn check_plan(plan: &ElectionPlan) -> Result<(), WorkflowError> {
 
 impl RehearsalFolder<'_> {
     /// Founds the election, unless the folder has it already.
-    pub fn found(&self, plan: &ElectionPlan, entropy: &dyn Entropy) -> Result<Trust, WorkflowError> {
+    pub fn found_election(&self, plan: &ElectionPlan, entropy: &dyn Entropy) -> Result<Trust, WorkflowError> {
         check_plan(plan)?;
         let path = self.path.join("founding/genesis.cbor");
         let genesis = match self.disk.read(&path, FILE_BYTES_MAX) {

@@ -51,7 +51,7 @@ impl ConsoleClient {
 #[tokio::test]
 async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
     let mut computer = Computer::new();
-    computer.found(SAMPLE, "--rule majority").await;
+    computer.start_rehearsal(SAMPLE, "--rule majority").await;
     let served = computer.serve(&format!("commission demo --folder console --key {KEY} --no-browser")).await;
     let console = ConsoleClient::open(served["address"].as_str().unwrap()).await;
     console.wait_for("Table of results").await;

@@ -12,7 +12,7 @@ async fn every_row_of_an_export_is_filed_or_accounted_for() {
     let mut computer = Computer::new();
     let rows = "3,0301,500,1,200,100,\n3,00301,500,2,150,50,\n3,07,40,0,3,2,\n8,11,500,3,90,,210\n8,12,500,0,0,,0\n";
     let table = format!("{HEADING}{rows}");
-    computer.found(&table, "--rule plurality --remote-ceiling 400").await;
+    computer.start_rehearsal(&table, "--rule plurality --remote-ceiling 400").await;
 
     let rows = "3,0301,500,1,200,100,\n3,301,500,2,150,50,\n3,7,40,0,3,2,\n8,11,500,3,9O,,210\n8,12,500,0,0,,0\n";
     let size = computer.read_size().await;
@@ -60,7 +60,7 @@ async fn killed_import_resumes_without_duplicates_and_leads_to_a_second_round() 
     let rows =
         (0..400).map(|row| format!("D{},{},900,{},5,{},150,100", row / 50, row % 50, 355 + row % 90, 100 + row % 90));
     let table = SAMPLE.lines().take(1).map(str::to_owned).chain(rows).collect::<Vec<_>>().join("\n");
-    let served = computer.found(&table, "--rule majority --utc-offset -03:00").await;
+    let served = computer.start_rehearsal(&table, "--rule majority --utc-offset -03:00").await;
     let size = computer.read_size().await;
 
     let line = format!("protocols publish demo stations.csv --count hand --key {KEY}");

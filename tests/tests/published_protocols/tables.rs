@@ -76,6 +76,26 @@ fn rows_of_totals_are_not_stations() {
 }
 
 #[test]
+fn untidy_places_and_a_row_of_units_define_the_same_stations() {
+    let read = |table: &str| define(table, "majority", &[]).unwrap().plan.into_file().definition.stations;
+    let decimals = (1..5).fold(SAMPLE.to_owned(), |table, code| {
+        table
+            .replace(&format!("h,{code},"), &format!("h,{code}.0,"))
+            .replace(&format!("e,{code},"), &format!("e,{code}.0,"))
+    });
+    let merged = (2..5).fold(SAMPLE.to_owned(), |table, code| {
+        ["North", "Lakeside", "South"]
+            .iter()
+            .fold(table, |table, name| table.replace(&format!("{name},{code},"), &format!(",{code},")))
+    });
+    for table in [decimals, merged, SAMPLE.replacen("North", "NORTH.", 1), SAMPLE.replacen('\n', "\n,no.,,,,,,\n", 1)] {
+        assert_eq!(read(&table), read(SAMPLE), "{table}");
+    }
+    assert_eq!(list_names(&SAMPLE.replace("Primerov", "Against Corruption"), &[]).unwrap()[2], "Against Corruption");
+    assert_eq!(list_names(&SAMPLE.replace("Primerov", "Against all"), &[]).unwrap(), NAMES[..2]);
+}
+
+#[test]
 fn russian_and_kyrgyz_headings_are_recognised() {
     for headings in [
         "ТИК,Номер избирательного участка,Число избирателей в списке,Приняли участие,Недействительные бюллетени",
@@ -96,7 +116,6 @@ fn russian_and_kyrgyz_headings_are_recognised() {
 fn guess_without_support_stops_until_the_column_is_named() {
     let cases = [
         ("Took part", "Phone", "unconfirmed_votes", "candidate=Misalova..Primerov"),
-        ("Ulguev", "Against Corruption", "unconfirmed_votes", "candidate=6..8"),
         ("Primerov", "Party of Regions", "unconfirmed_votes", "candidate=6..8"),
         ("Primerov", "Joint List", "several_columns", "candidate=6..8"),
         ("Invalid", "Nuls", "missing_invalid", "invalid=Nuls"),

@@ -1,4 +1,4 @@
-//! Works out who stands in each constituency, and under which name and ballot number.
+//! Works out who is on the ballot in each constituency, and under which name and ballot number.
 
 use super::candidates::{CandidateList, ListedCandidate, find_name, find_number};
 use super::places::Places;
@@ -58,9 +58,9 @@ pub(super) fn list_ballots(
     Ok(ballots)
 }
 
-/// Returns the columns of those who stand in the constituency that has these `rows`.
+/// Returns the columns of the candidates of the constituency that has these `rows`.
 ///
-/// An empty column means that the candidate does not stand there. A column of zeros means the same if the table of
+/// An empty column means that the candidate is not on its ballot. A column of zeros means the same if the table of
 /// candidates lists the constituency (`is_listed`), or if one ballot could not hold all the columns.
 fn find_standing(grid: &Grid, votes: &[usize], rows: &[&GridRow], is_listed: bool) -> Vec<usize> {
     let mut standing = votes.to_vec();

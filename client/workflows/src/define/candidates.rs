@@ -1,12 +1,11 @@
 //! Reads the optional table of candidates, and pairs its rows with the columns of the results.
 
-use crate::table::{Grid, Role, find_ballot_number, find_column, is_named_by};
+use crate::table::{Grid, Role, find_ballot_number, find_column, is_against_all, is_named_by};
 use crate::{Problem, WorkflowError};
 use tamga_author::election::import::{CANDIDATE_COLUMNS, RowFault, parse_is_woman, parse_status};
-use tamga_author::protocols::recognise_heading;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_message::ToMessage as _;
-use tamga_tables::read::{Column, Format, ImportPlan, NotWhole, Noun, Record, Table, TableError, places_of, words};
+use tamga_tables::read::{Column, Format, ImportPlan, NotWhole, Noun, Record, Table, TableError, places_of};
 
 /// Each role, with the title of the same column in `tamga election import` and the further headings accepted here.
 const ROLES: [(&str, &str, &[&str]); 12] = [
@@ -134,11 +133,6 @@ pub(super) fn find_name(grid: &Grid, column: usize) -> &str {
         Some(Role::Candidate(name)) => name,
         _ => &grid.headings[column],
     }
-}
-
-fn is_against_all(name: &str) -> bool {
-    let is_all = |word: &String| matches!(word.as_str(), "all" | "всех" | "баарына" | "бардыгына" | "бардык");
-    words(name).iter().any(is_all) && recognise_heading(name) == Some("against-all")
 }
 
 /// Returns each column's role. Among several headings for one role, the earlier in the vocabulary wins.

@@ -10,7 +10,7 @@ use tamga_ledger::tally::counting::Rule;
 
 pub(super) type Parameters = BTreeMap<String, String>;
 
-pub(super) struct Counting {
+pub(super) struct ChosenRules {
     pub(super) seats: Vec<u32>,
     /// The rule's parameters in each constituency. It is empty for a plain plurality or two rounds, which the seat rule
     /// and the legal choices express, so that succession and `tamga election second-round` work.
@@ -25,7 +25,7 @@ pub(super) fn choose_rules(
     places: &Places,
     ballots: &[Ballot],
     settings: &ElectionSettings,
-) -> Result<Counting, WorkflowError> {
+) -> Result<ChosenRules, WorkflowError> {
     let rule = settings.rule.as_str();
     let has_sex = ballots.iter().flatten().all(|one| one.is_woman.is_some());
     if !has_sex && (rule == "reserved-seats" || settings.same_sex_max > 0) {
@@ -50,7 +50,7 @@ pub(super) fn choose_rules(
     if (rule == "plurality" && fills_seats) || majority_base.is_some() {
         parameters.clear();
     }
-    Ok(Counting { seats, parameters, majority_base, has_sex })
+    Ok(ChosenRules { seats, parameters, majority_base, has_sex })
 }
 
 /// Adds the parameters that come from the tables: the reserved seats, and the position of "yes".

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `candidates` | the optional table of candidates |
 //! | `places` | stations, territories and constituencies |
-//! | `ballots` | who stands in each constituency |
+//! | `ballots` | each constituency's candidates |
 //! | `counting` | seats and counting rules |
 //! | `write` | the files |
 
@@ -32,7 +32,7 @@ pub const MAIN_FILE: &str = "election.toml";
 /// The fewest ballots whose counts are published, unless the law publishes every station.
 const BALLOTS_MIN: u64 = 10;
 
-/// What a table cannot say about its election.
+/// The facts about an election that no table states.
 #[derive(Debug, Clone, Default)]
 pub struct ElectionSettings {
     pub title: String,

@@ -115,7 +115,7 @@ fn check_rows(grid: &Grid, districts: &[String], codes: &[String]) -> Result<(),
         let other = *first_rows.entry(place).or_insert(row.line);
         let problem = match required.iter().find(|column| row.text(**column).is_empty()) {
             Some(column) => Some(Problem::EmptyPlace { heading: grid.label(*column) }),
-            None if other != row.line => Some(Problem::Repeated { name: place.1.clone(), other }),
+            None if other != row.line => Some(Problem::RepeatedCode { name: place.1.clone(), other }),
             None => grid.read_sum(row, &sizes, true).err(),
         };
         problems.extend(problem.map(|problem| problem.in_row(row.line)));

@@ -1,7 +1,7 @@
 //! Formats an election's files (docs/guides/election-files.md).
 
 use super::ballots::Ballot;
-use super::counting::{Counting, Parameters};
+use super::counting::{ChosenRules, Parameters};
 use super::places::{ListedStation, Places, repeat_title};
 use super::{BALLOTS_MIN, ElectionFiles, ElectionSettings, MAIN_FILE};
 use crate::table::{Grid, Role};
@@ -28,7 +28,7 @@ pub(super) struct ElectionOutline<'a> {
     pub(super) settings: &'a ElectionSettings,
     pub(super) places: &'a Places,
     pub(super) ballots: &'a [Ballot],
-    pub(super) counting: &'a Counting,
+    pub(super) counting: &'a ChosenRules,
     pub(super) has_against_all: bool,
 }
 
@@ -111,7 +111,8 @@ impl ElectionOutline<'_> {
         let turnout = if took_part.is_empty() { "all-ballots" } else { "identified-voters" };
         let _ = writeln!(
             text,
-            "\n# Check these against the law: docs/reference/legal-choices.md.\n[law]\n{NEUTRAL_LAW}turnout_base = {turnout:?}"
+            "\n# Check these against the law: docs/reference/legal-choices.md.\n[law]\n\
+             {NEUTRAL_LAW}turnout_base = {turnout:?}"
         );
         let _ = match counting.majority_base {
             Some(base) => {

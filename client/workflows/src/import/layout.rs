@@ -128,7 +128,7 @@ fn identify_columns(grid: &mut Grid, definition: &Definition, form: &Form) {
     }
 }
 
-/// Returns the columns of each line. Figures for which the form has no line are marked as not read.
+/// Returns the columns of each line. Figures that the form lacks are marked as not read.
 fn find_lines(
     grid: &mut Grid,
     definition: &Definition,

@@ -7,7 +7,7 @@
 //! | `layout` | matches the columns with the election's form and ballots |
 //! | `places` | matches the rows with its stations or constituencies |
 //! | `records` | decides what each row files |
-//! | `report` | what the user is told |
+//! | `report` | the fate of every row |
 
 mod layout;
 mod places;
@@ -51,7 +51,7 @@ impl ImportRequest {
     }
 }
 
-/// What an import would file.
+/// The records that an import would file.
 #[must_use]
 pub struct ImportPlan {
     pub report: ImportReport,

@@ -1,4 +1,4 @@
-//! What an import has filed, or would file.
+//! The report of an import or its preview.
 
 use crate::RowProblem;
 use crate::table::TableReading;
@@ -75,7 +75,8 @@ impl ImportReport {
         let Self { new, unchanged, waiting, .. } = self;
         let counts = say!(
             language,
-            "New: {new}; corrected: {corrected}; unchanged: {unchanged}; no figures yet: {waiting}; not filed: {failed}",
+            "New: {new}; corrected: {corrected}; unchanged: {unchanged}; no figures yet: {waiting}; \
+             not filed: {failed}",
             new,
             corrected = self.corrected.len(),
             unchanged,

@@ -3,7 +3,7 @@
 use super::mapping::list_keys;
 use super::{ColumnChoice, ColumnReading, Mapping, Role, TableInput, TableReading};
 use crate::{Notice, Problem, RowProblem, WorkflowError};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use tamga_author::election::STATIONS_MAX;
 use tamga_author::election::import::OmittedView;
@@ -66,6 +66,10 @@ impl GridRow {
             GridCell::Figure(_) => false,
             GridCell::Text(cell) => matches!(&*cell.0, "-" | "–" | "—" | "x" | "X" | "х" | "Х" | "NA" | "N/A" | "n/a"),
         }
+    }
+
+    fn has_digits(&self) -> bool {
+        (0..self.cells.len()).any(|column| self.text(column).contains(char::is_numeric))
     }
 
     /// Returns whether the row is a lone sentence, such as a signature below the table.
@@ -153,6 +157,11 @@ impl Grid {
             skipped: Vec::new(),
         };
         grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect())?;
+        // A first row of words above rows of figures still belongs to the heading: it gives units, or a translation.
+        if matches!(&grid.rows[..], [first, second, ..] if !first.has_digits() && second.text(grid.key).contains(char::is_numeric))
+        {
+            grid.skipped.insert(0, grid.rows.remove(0).line);
+        }
         for row in &grid.rows {
             for (cell, marks) in row.cells.iter().zip(&mut grid.marks) {
                 if let GridCell::Text(cell) = cell
@@ -289,6 +298,32 @@ impl Grid {
     pub(crate) fn has_figures(&self, column: usize) -> bool {
         let filled = || self.rows.iter().filter(|row| !row.is_blank(column));
         filled().filter(|row| self.figure(row, column).is_ok()).count() * 2 >= filled().count()
+    }
+
+    /// Gives all cells that name one place its most common spelling, so that `NORTH` does not become a second `North`.
+    /// Codes stay as they are, unless a program has written them all as `12.0`.
+    pub(super) fn unify_spellings(&mut self, column: usize) {
+        let texts: Vec<String> = self.rows.iter().map(|row| row.text(column)).collect();
+        let whole: Option<Vec<u32>> = texts.iter().map(|text| text.strip_suffix(".0")?.parse().ok()).collect();
+        if let Some(numbers) = whole {
+            self.rows.iter_mut().zip(numbers).for_each(|(row, number)| row.cells[column] = GridCell::Figure(number));
+            return;
+        }
+        let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
+        for text in texts.iter().filter(|text| text.contains(char::is_alphabetic) && !text.contains(char::is_numeric)) {
+            *counts.entry(text).or_default() += 1;
+        }
+        let normalise = |text: &str| text.trim_end_matches('.').to_lowercase();
+        let mut ranked: Vec<&String> = counts.keys().copied().collect();
+        ranked.sort_by_key(|text| counts[text]);
+        let usual: BTreeMap<String, &String> = ranked.into_iter().map(|text| (normalise(text), text)).collect();
+        for row in &mut self.rows {
+            if let GridCell::Text(cell) = &mut row.cells[column]
+                && let Some(text) = usual.get(&normalise(&cell.0))
+            {
+                cell.0.clone_from(text);
+            }
+        }
     }
 
     /// Fills the empty cells of a column of places from above, if the column has merged cells.

@@ -40,6 +40,12 @@ fn is_answer(heading: &str, answers: &[&str]) -> bool {
     matches!(&words[..], [word] if is_one_of(word, answers)) && !heading.contains('%')
 }
 
+/// Returns whether a name is the option "against all", rather than a list such as "Against Corruption".
+pub(crate) fn is_against_all(name: &str) -> bool {
+    let is_all = |word: &String| matches!(word.as_str(), "all" | "всех" | "баарына" | "бардыгына" | "бардык");
+    words(name).iter().any(is_all) && recognise_heading(name) == Some("against-all")
+}
+
 pub(crate) fn is_yes(heading: &str) -> bool {
     is_answer(heading, YES)
 }
@@ -79,6 +85,9 @@ impl Grid {
             self.require_one_guess(role)?;
         }
         self.select(|role| places.contains(role)).into_iter().for_each(|column| self.fill_down(column));
+        for column in self.select(|role| *role == Role::Station || places.contains(role)) {
+            self.unify_spellings(column);
+        }
         Ok(())
     }
 
@@ -106,8 +115,8 @@ impl Grid {
             Some("other/seats") => Role::Seats,
             Some("other/ceiling") => Role::Ceiling,
             Some("invalid") => Role::Invalid,
-            Some("against-all") => Role::AgainstAll,
-            None if !self.is_empty(column) => return None,
+            Some("against-all") if is_against_all(heading) || is_answer(heading, NO) => Role::AgainstAll,
+            None | Some("against-all") if !self.is_empty(column) => return None,
             _ => Role::Ignored,
         })
     }

@@ -19,7 +19,7 @@ mod totals;
 mod votes;
 
 pub(crate) use grid::{Grid, GridRow, PLACE_KEYS, find_column};
-pub(crate) use headings::{find_ballot_number, is_named_by, is_yes};
+pub(crate) use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};
 pub use mapping::{MAPPING_FILE, Mapping};
 pub use role::{ColumnChoice, Role};
 
@@ -41,14 +41,14 @@ pub struct TableInput {
     pub mapping: Mapping,
 }
 
-/// What one column was taken for.
+/// A column, and the role that it was given.
 #[derive(Debug, Serialize)]
 pub struct ColumnReading {
     pub heading: String,
     pub role: Role,
 }
 
-/// What each column and each skipped row of a table was taken for.
+/// An account of a table's columns and skipped rows, for the user to check.
 #[derive(Debug, Serialize)]
 pub struct TableReading {
     pub columns: Vec<ColumnReading>,

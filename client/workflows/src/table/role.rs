@@ -1,4 +1,4 @@
-//! What a column can hold, and how options and mappings spell it.
+//! The columns' roles, and their spelling in options and mappings.
 
 use crate::WorkflowError;
 use serde::{Deserialize, Serialize};
@@ -6,7 +6,7 @@ use std::fmt;
 use std::str::FromStr;
 use tamga_words::{Language, say};
 
-/// What a column holds.
+/// The meaning of a column.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 #[non_exhaustive]

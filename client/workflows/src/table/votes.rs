@@ -132,7 +132,7 @@ impl Grid {
         (votes.len() > 1 && votes.iter().all(|column| !self.headings[*column].is_empty())).then_some(votes)
     }
 
-    /// Finds columns that were taken for something else, but may be a list with a name such as "Against Corruption".
+    /// Finds columns that were taken for something else, but may be a list with a name such as "Party of Regions".
     fn find_overlooked_votes(&self, votes: &[usize], sums: &[StatedSum]) -> Vec<usize> {
         let (Some(first), Some(last)) = (votes.first(), votes.last()) else { return Vec::new() };
         let support = self.find_support(votes, sums);

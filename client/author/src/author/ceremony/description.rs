@@ -105,18 +105,22 @@ pub(super) fn describe_draft(
     let members = election.member_quorum;
     let offline = election.offline_identifications_max;
     let months = election.retention_months;
-    lines.push(if definition.is_protocols_only() { say!(language, "checkpoints every {interval} ms; a station is small below {cell} ballots", interval, cell) } else { say!(
-        language,
-        "checkpoints every {interval} ms; cells with fewer than {cell} ballots stay hidden; attestations are valid for \
-         {validity} ms; member signatures required: {members}; at most {offline} offline identifications; confidential \
-         bodies are kept for {months} months",
-        interval,
-        cell,
-        validity,
-        members,
-        offline,
-        months
-    )});
+    lines.push(if definition.is_protocols_only() {
+        say!(language, "checkpoints every {interval} ms; a station is small below {cell} ballots", interval, cell)
+    } else {
+        say!(
+            language,
+            "checkpoints every {interval} ms; cells with fewer than {cell} ballots stay hidden; attestations are valid \
+             for {validity} ms; member signatures required: {members}; at most {offline} offline identifications; \
+             confidential bodies are kept for {months} months",
+            interval,
+            cell,
+            validity,
+            members,
+            offline,
+            months
+        )
+    });
     let rules = election.rules_version;
     let epoch = election.cluster_epoch;
     lines.push(say!(language, "rules version {rules}, cluster epoch {epoch}", rules, epoch));

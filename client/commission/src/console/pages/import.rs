@@ -204,10 +204,11 @@ const fn name_basis(basis: Basis, language: Language) -> &'static str {
 }
 
 fn render_report(report: &ImportReport, language: Language) -> Markup {
+    let lines = [report.describe_rows(language), report.reading.describe_notices(language)].concat();
     let summary = report.summarise(language);
     html! {
         @if report.is_complete() { (notice(&summary)) } @else { (error_notice(&summary)) }
-        ul { @for line in [report.describe_rows(language), report.reading.describe_notices(language)].concat() { li { (line) } } }
+        ul { @for line in lines { li { (line) } } }
         table {
             caption { (language.say("The columns were read as follows:")) }
             @for (role, headings) in report.reading.describe_columns(language) {

@@ -87,6 +87,15 @@ fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Resul
     })
 }
 
+/// Returns the command that rehearses with the same table. It repeats the options that the mapping does not keep.
+fn suggest_rehearsal(arguments: &ProtocolsDefineArgs) -> String {
+    let mut words = vec![arguments.out.display().to_string(), arguments.table.display().to_string()];
+    words.extend(arguments.reading.input.sheet.iter().map(|sheet| format!("--sheet={sheet}")));
+    words.extend(arguments.reading.skip_rows.iter().map(|row| format!("--skip-rows={row}")));
+    let quote = |word: String| if word.contains(' ') { format!("\"{word}\"") } else { word };
+    format!("tamga protocols rehearse {}", words.into_iter().map(quote).collect::<Vec<_>>().join(" "))
+}
+
 fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language: Language) -> String {
     let definition = defined.plan.definition();
     let all = definition.constituencies();
@@ -98,7 +107,8 @@ fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language
     }
     lines.push(say!(
         language,
-        "Stations: {stations}; constituencies: {constituencies}; seats: {seats}; candidates, lists or options: {options}",
+        "Stations: {stations}; constituencies: {constituencies}; seats: {seats}; \
+         candidates, lists or options: {options}",
         stations = definition.stations().len(),
         constituencies = all.len(),
         seats = all.iter().map(|one| u64::from(one.seats)).sum::<u64>(),
@@ -110,7 +120,7 @@ fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language
     let file = arguments.out.join(MAIN_FILE);
     let command = match arguments.real {
         Some(_) => format!("tamga election show {}", arguments.out.display()),
-        None => format!("tamga protocols rehearse {} {}", arguments.out.display(), arguments.table.display()),
+        None => suggest_rehearsal(arguments),
     };
     lines.push(say!(
         language,

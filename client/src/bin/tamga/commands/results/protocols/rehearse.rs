@@ -71,7 +71,7 @@ fn start(
         arguments.table.as_ref().map(|path| read_table(path, &arguments.reading, mapping.clone(), disk)).transpose()?;
     output.print_early(language.say("Starting three nodes on this machine."));
     create_nodes(folder, arguments.port, language)?;
-    let genesis = *folder.found(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
+    let genesis = *folder.found_election(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
     let servers = start_nodes(folder, nodes, language)?;
     let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
     pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
@@ -81,7 +81,9 @@ fn start(
     let key = folder.read_key(ORGANISATIONS[0]).map_err(workflow_error)?;
     let mut session = open_session(&opened, &[], runtime, disk, output)?;
     show_progress(&output.progress("submitting"), |progress| {
-        session.save_mapping(&mapping)?;
+        if !session.state().is_defined() {
+            session.save_mapping(&mapping)?;
+        }
         submit_definition(&mut session, &plan, key.signer(), progress)
     })?;
     drop(plan);
@@ -168,8 +170,12 @@ async fn serve(info: &RehearsalInfo, folder: &Path, nodes: &Services, output: &O
     let RehearsalInfo { name, address, key, table, .. } = info;
     output.print("protocols", "serving", info, || {
         let report = table.as_ref().map(|report| format_report(report, language) + "\n").unwrap_or_default();
-        let next = say!(language, "The site is at {address} until you press Ctrl+C. In another window, you can run:", address);
-        format!("{report}{next}\n  tamga audit {name}\n  tamga results {name}\n  tamga protocols publish {name} FILE --count hand --key {key}")
+        let next =
+            say!(language, "The site is at {address} until you press Ctrl+C. In another window, you can run:", address);
+        format!(
+            "{report}{next}\n  tamga audit {name}\n  tamga results {name}\n  \
+             tamga protocols publish {name} FILE --count hand --key {key}"
+        )
     });
     while tokio::time::timeout(CHECK_NODES_EVERY, &mut stop).await.is_err() {
         for log in ORGANISATIONS.map(|name| log_path(folder, name)) {
