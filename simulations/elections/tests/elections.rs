@@ -132,6 +132,12 @@ fn auditor_and_python_checker_agree_with_signed_stories() {
 
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
+fn auditor_and_python_checker_agree_under_version_6() {
+    check_signed_stories([1, 2, 45, 97].map(|seed| (6, seed)).into_iter());
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_after_a_recovery() {
     let seed = find_recovery_seed();
     check_signed_stories([(4, seed), (5, seed)].into_iter());
