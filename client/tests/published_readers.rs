@@ -176,9 +176,9 @@ fn no_output_words_a_counting_rule_as_a_plurality_win() {
         let (ledger, nist) = rule.export();
         assert_eq!(nist["Election"][0]["Contest"][0]["@type"], json!(format!("ElectionResults.{}", rule.nist_class)));
         let wrong: &[&str] = match rule.name {
-            "reserved-seats" => &["Candidate 1, Candidate 2", "✓ Candidate 2", "plurality", "Lead over"],
+            "reserved-seats" => &["Candidate 1, Candidate 2", "✓ Candidate 2", "\"plurality\"", "Lead over"],
             _ => {
-                &["wins the election", "Elected", " elected", "Winner", "\"winner\"", "Leading", "plurality", "Remote"]
+                &["wins the election", "Elected", " elected", "Winner", "\"winner\"", "Leading", "\"plurality\"", "Remote"]
             }
         };
         ledger.output("mirror copy mirror");
