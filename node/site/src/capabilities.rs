@@ -41,6 +41,11 @@ impl Scene {
         if self.has_roll() { words::ON_ROLL } else { words::ELECTORATE }
     }
 
+    /// Returns the label of a protocol's short code. Only a station that runs Tamga prints it on the paper.
+    pub(super) fn code_word(&self) -> Phrase {
+        if self.has_roll() { words::PAPER_CODE } else { words::SHORT_CODE }
+    }
+
     /// Returns the heading for the number of people who voted.
     pub(super) fn voters_word(&self) -> Phrase {
         if self.has_roll() { words::IDENTIFIED } else { words::TOOK_PART }

@@ -109,6 +109,8 @@ pub(super) fn page(scene: Scene) -> Response {
 pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     let row = race.row;
     html! {
+        // Where the ranking does not show the outcome, the calculation comes first.
+        @if race.outlook == Outlook::ByRule { (race::calculation(scene, race)) }
         section.panel aria-labelledby="votes" {
             @if race.outlook == Outlook::Nothing {
                 h2 #votes { (scene.choices_heading()) }
@@ -131,7 +133,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 @if scene.has_machine_counts() { (compare_counts(scene, race)) }
             }
         }
-        (race::calculation(scene, race))
+        @if race.outlook != Outlook::ByRule { (race::calculation(scene, race)) }
         (certain::uncounted_section(scene, race))
         (certain::advisory_section(scene, race))
         @if race.certain.is_some() && scene.has_roll() {

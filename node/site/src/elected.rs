@@ -137,7 +137,7 @@ pub(super) fn draw_seats(scene: &Scene, groups: &[(&str, &str, u32)], decided: u
                     });
                     @if count > 0 { path class=(class) d=(path) {} }
                 }
-                text y="4" text-anchor="middle" { (decided) "/" (seats) }
+                text class=[(seats >= 100).then_some("long")] y="4" text-anchor="middle" { (decided) "/" (seats) }
             }
         }
         ul.legend {

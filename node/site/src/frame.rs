@@ -291,8 +291,10 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
 /// Renders the header: the election's name and date, the choice of language and the main navigation.
 fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
     let election = site.core.trust().election();
-    let zone = Zone::new(&site.definition());
-    let day = election.official_hours.first().map(|hour| lang.date(zone.local(hour.at_ms).date()));
+    let definition = site.definition();
+    let opening = definition.stations().values().next().filter(|_| definition.is_protocols_only());
+    let day_ms = election.official_hours.first().map(|hour| hour.at_ms).or(opening.map(|station| station.opens_ms));
+    let day = day_ms.map(|ms| lang.date(Zone::new(&definition).local(ms).date()));
     let subtitle = match parallel::is_parallel(site) {
         true => tamga_labels::parallel::words::label(lang.language()),
         false => lang.language().say("Turnout and results"),
@@ -392,11 +394,11 @@ fn checkpoint(scene: &Scene) -> Markup {
                 Some(size) => p { strong { (scene.say("The figures on this page could not be computed for this state of the ledger, so they come from \
                      an earlier one. Entries covered:")) " " (lang.number(size.get())) } },
             }
-            @let result = scene.supplement.certain.first();
-            @if let Some(revision) = result.and_then(|one| describe_revision(one, lang.language())) { p { (revision) } }
             p.signers {
                 (scene.t(words::SIGNED_BY)) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
             }
+                @let result = scene.supplement.certain.first();
+                @if let Some(revision) = result.and_then(|one| describe_revision(one, lang.language())) { p { (revision) } }
             details {
                 summary { (scene.say("Technical details")) }
                 dl {

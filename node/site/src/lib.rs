@@ -35,6 +35,7 @@
 //! | `headline` | the outcome as a page's title, and the two leading candidates |
 //! | `rounds` | the link to the other round; the candidates' colours |
 //! | `certain` | a certain result: its outcome, the uncounted ballots and their remedies |
+//! | `counting` | the steps of a counting rule, and the chart of the lists' seats |
 //! | `ranking`, `shares` | candidates in order of votes; their shares and the base of those shares |
 //! | `vote_table`, `by_station` | tables of votes that add up to the result; results by station and by region |
 //! | `candidate`, `elected`, `closest` | a candidate's page; the list of those elected; the closest races |

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
+use tamga_labels::ballot::has_own_numbers;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_words::say;
 
@@ -47,6 +48,8 @@ impl RankingTable<'_> {
         let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
         let against_all = scene.definition.offers_against_all().then_some((words::AGAINST_ALL, candidates.len()));
         let rest = against_all.into_iter().chain([(words::INVALID, candidates.len() + 1)]);
+        let has_numbers = has_own_numbers(&scene.definition, self.constituency);
+        let number = |one: &Candidate| scene.definition.ballot_number(self.constituency.number, one.position);
         let has_colours = scene.definition.constituencies().len() == 1;
         html! {
             table.ranking {
@@ -64,6 +67,7 @@ impl RankingTable<'_> {
                         @let colour = if has_colours { colour_class(scene, candidate.position) } else { String::new() };
                         tr class=(format!("{colour}{}", if is_marked { " elected" } else { "" })) {
                             th scope="row" {
+                                @if has_numbers { small { "№\u{a0}" (number(candidate)) } " " }
                                 (candidate::link(scene, self.constituency, candidate.position))
                                 (self.notes(scene, candidate))
                                 (self.shares.bar(place, has_half_line))

@@ -101,7 +101,7 @@ fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
     let address = format!("{}/p/{code}", check::own_address(scene));
     html! {
         p {
-            (scene.t(words::PAPER_CODE)) ": " code { (code) } " "
+            (scene.t(scene.code_word())) ": " code { (code) } " "
             a href=(scene.link(&format!("p/{code}"))) { (scene.say("compare with the paper")) }
         }
         // Safe to embed unescaped: the SVG contains only the QR crate's own markup, without the XML declaration.

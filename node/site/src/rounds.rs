@@ -3,6 +3,7 @@
 //! Each round has its own ledger. The first is founded before the second exists, so no ledger can hold the other
 //! round's address, and the operator configures it.
 
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use maud::{Markup, html};
@@ -88,8 +89,23 @@ fn origin(scene: &Scene) -> &str {
 /// Returns the CSS class that gives a candidate their colour. It follows the ballot position in the first round, so it
 /// stays the same throughout the count and in a second round.
 pub(super) fn colour_class(scene: &Scene, position: u32) -> String {
-    let position = first_round_position(origin(scene), position).unwrap_or(position);
+    let position =
+        printed_number(scene, position).or_else(|| first_round_position(origin(scene), position)).unwrap_or(position);
     format!("k{}", position.saturating_sub(1) % COLOURS)
+}
+
+/// Returns a candidate's ballot number, which stays the same in a second round. Returns `None` if the ballot has no
+/// numbers of its own, or if they would needlessly give two candidates one colour.
+fn printed_number(scene: &Scene, position: u32) -> Option<u32> {
+    let definition = &scene.definition;
+    let [only] = definition.constituencies() else { return None };
+    if !tamga_labels::ballot::has_own_numbers(definition, only) {
+        return None;
+    }
+    let number = |position| definition.ballot_number(only.number, position);
+    let colours: BTreeSet<u32> =
+        only.candidates.iter().map(|one| number(one.position).saturating_sub(1) % COLOURS).collect();
+    (colours.len() == only.candidates.len() || only.candidates.len() > COLOURS as usize).then(|| number(position))
 }
 
 /// Looks up a candidate's ballot position in the first round. `tamga election second-round` writes both positions into

@@ -98,7 +98,7 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
                 (capitalise(scene.t(words::protocol(protocol.basis)))) ": "
                 a href=(scene.link(&format!("records/{}", protocol.leaf))) { (scene.t(words::VERIFY)) }
             }
-            dt { (scene.column(words::PAPER_CODE)) }
+            dt { (scene.column(scene.code_word())) }
             dd {
                 code { (protocol.code) } ": "
                 a href=(scene.link(&format!("p/{}", protocol.code))) { (scene.say("compare with the paper")) }

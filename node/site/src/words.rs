@@ -90,6 +90,7 @@ words! {
     IDENTIFIED: "Identified";
     ON_ROLL: "Voters on the roll";
     ELECTORATE: "Registered voters";
+    SHORT_CODE: "Code";
     TOOK_PART: "Voters who took part";
     SHARE_OF_ELECTORATE: "Share of the registered voters";
     REMOTELY: "remotely";

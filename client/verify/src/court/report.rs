@@ -19,7 +19,8 @@ const SUMMARY_STYLE: &str = "\
 .counts{margin:.3em 0;font-size:.85em}.counts caption{text-align:left;font-style:italic}\
 .counts td,.counts th{padding:.1em .4em;text-align:right;font-variant-numeric:tabular-nums}\
 .counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
-.counts tr.differs>*,.counts tr:last-child>*{font-weight:bold}.counts tr.differs>*{background:#fde8e8}\
+.counts tr.differs>*,.counts:not(.step) tr:last-child>*{font-weight:bold}\
+.counts tr.differs>*{background:#fde8e8}\
 .outcome li:first-child{font-weight:bold}\
 figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24cm;border:1px solid #999}\
 #documents li{overflow-wrap:anywhere}\

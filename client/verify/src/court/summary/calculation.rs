@@ -3,7 +3,6 @@
 use super::from_ledger;
 use crate::court::facts::Facts;
 use crate::evidence::Language;
-use crate::report::sheet::rows;
 use maud::{Markup, html};
 use tamga_labels::counting::{Step, explain, national_seats};
 
@@ -42,7 +41,12 @@ impl Calculation {
             @for (number, step) in (1_u32..).zip(&self.steps) {
                 p { (number) ". " (step.text) }
                 @if let Some(table) = &step.table {
-                    (rows(&table.headings.iter().map(String::as_str).collect::<Vec<_>>(), &table.rows))
+                    table.counts.step {
+                        tr { @for heading in &table.headings { th scope="col" { (heading) } } }
+                        @for (name, figures) in table.rows.iter().filter_map(|row| row.split_first()) {
+                            tr { th scope="row" { (name) } @for figure in figures { td { (figure) } } }
+                        }
+                    }
                 }
             }
             (self.chart(language))
@@ -52,8 +56,10 @@ impl Calculation {
     fn chart(&self, language: Language) -> Markup {
         let Some((_, most)) = self.seats.first() else { return html! {} };
         html! {
-            table.counts {
-                caption { (if self.are_seats_final { language.say("Seats") } else { language.say("Provisional seats") }) }
+            table.counts.step {
+                caption {
+                    @if self.are_seats_final { (language.say("Seats")) } @else { (language.say("Provisional seats")) }
+                }
                 @for (name, seats) in &self.seats {
                     tr {
                         th scope="row" { (name) }

@@ -65,7 +65,20 @@ pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable>
 /// them.
 pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
     let mut lines: Vec<(u64, String)> = Vec::new();
+    // A commission need not publish scanner counts, so their absence is stated once and not for each station.
+    let is_hand_only =
+        !facts.definition.has_roll() && facts.counts.iter().all(|entry| entry.basis() != Some(ProtocolBasis::Machine));
+    if is_hand_only {
+        lines.push((
+            0,
+            format!("{} {}", language.say("Public machine count:"), absence(facts, language).to_lowercase()),
+        ));
+    }
     for (unit, counts) in facts.latest_counts() {
+        let is_blocked = facts.ledger.is_some_and(|ledger| ledger.blocked.contains(&unit));
+        if is_hand_only && !is_blocked && counts.hand.is_some_and(|hand| !hand.counts().is_empty()) {
+            continue;
+        }
         if let Some(leaf) = facts.unused.get(&unit).filter(|_| counts.hand.is_none()) {
             let text = format!(
                 "{}: {}.",
@@ -79,7 +92,7 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
         if !facts.definition.has_roll() && counts.hand.is_some_and(|hand| hand.counts().is_empty()) {
             text += &format!(" {}", publication::explain_withheld(language));
         }
-        if facts.ledger.is_some_and(|ledger| ledger.blocked.contains(&unit)) {
+        if is_blocked {
             let blocked = language.say("The hand protocol fails a check and is left out of the result.");
             text += &format!(" {}", from_ledger(blocked));
         }
