@@ -127,14 +127,14 @@ fn body(bytes: &[u8]) {
         RecordKind::Protocol => check::<kinds::Protocol>(bytes),
         RecordKind::LegalAct => {
             check::<kinds::LegalAct>(bytes);
-            check::<kinds::Stated<kinds::LegalAct>>(bytes);
+            check::<kinds::ClaimedBody<kinds::LegalAct>>(bytes);
         }
         RecordKind::Case => check::<kinds::Case>(bytes),
         RecordKind::Governance => check::<kinds::Governance>(bytes),
         RecordKind::Seal => {
             check::<kinds::Seal>(bytes);
             check::<kinds::VotingSeal>(bytes);
-            check::<kinds::Stated<kinds::Seal>>(bytes);
+            check::<kinds::ClaimedBody<kinds::Seal>>(bytes);
         }
         RecordKind::UnitClosure => check::<kinds::UnitClosure>(bytes),
         RecordKind::Statement => check::<kinds::Statement>(bytes),
@@ -143,7 +143,7 @@ fn body(bytes: &[u8]) {
         RecordKind::AuditPlan => {
             check::<kinds::AuditPlan>(bytes);
             check::<kinds::BettingPlan>(bytes);
-            check::<kinds::Stated<kinds::BettingPlan>>(bytes);
+            check::<kinds::ClaimedBody<kinds::BettingPlan>>(bytes);
         }
         RecordKind::AuditSeed => check::<kinds::AuditSeed>(bytes),
         RecordKind::AuditCount => {

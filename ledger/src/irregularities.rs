@@ -6,7 +6,8 @@ use crate::ids::KeyId;
 use crate::kinds::{Basis, HolderClass, Stage};
 use crate::record::UnitId;
 use crate::rules::countersigns::digest_counts;
-use crate::state::{KeyEntry, State};
+use crate::rules::keys::expected_keys;
+use crate::state::State;
 use crate::tally::{majority_line, results_digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -196,23 +197,6 @@ pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
     let mut notes: Vec<KeyNote> = found.into_iter().filter_map(note).collect();
     notes.sort_by_key(|note| note.leaf);
     notes
-}
-
-/// Returns how many keys of `class` a unit should have. `originals` are the keys that it has, oldest first.
-pub(crate) fn expected_keys(
-    state: &State,
-    unit: UnitId,
-    class: HolderClass,
-    originals: &[(KeyId, &KeyEntry)],
-) -> usize {
-    let Some(election) = state.election() else { return 0 };
-    let limits = state.definition().limits_of(election, unit.station);
-    match class {
-        HolderClass::Member if state.has_rules_5() => limits.seats as usize,
-        HolderClass::Member => originals.chunk_by(|a, b| a.1.leaf == b.1.leaf).next().map_or(0, <[_]>::len),
-        HolderClass::Device => limits.desks as usize,
-        _ => usize::from(state.has_scanner(unit)),
-    }
 }
 
 /// Returns whether the counts or the bound now differ from those that the Results seal covers. A recount, a release or

@@ -9,7 +9,7 @@ pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, 
 pub use crate::rules::admissions::{AdmissionRow, AdmissionTable};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
 pub use crate::rules::cases::{Case, CaseState};
-pub use crate::rules::claims::{OutcomeClaim, Stated};
+pub use crate::rules::claims::{ClaimedBody, OutcomeClaim};
 pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, CountersignFinding};
 pub use crate::rules::custody::{
     CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Custody, CustodyEvent, EquipmentKind, PIECES_MAX,

@@ -4,7 +4,7 @@
 //! because its target does not exist or a position is not on the ballot. An act that contradicts the ledger's own
 //! computation is recorded. Rules versions 1 to 5 flag it, and since version 6 auditors report it.
 
-use super::claims::Stated;
+use super::claims::ClaimedBody;
 use super::definition::Constituency;
 use super::denial::{Denial, require};
 use super::protocols::CELL_BALLOTS_MAX;
@@ -64,13 +64,13 @@ pub struct LegalAct {
 body!(LegalAct, LegalAct);
 
 impl LegalAct {
-    /// Decodes the body of a legal act's record, whether or not it is [`Stated`].
+    /// Decodes the body of a legal act's record, whether or not it is [`ClaimedBody`].
     ///
     /// # Errors
     /// Fails if the body is not an act of the record's body version.
     pub fn from_record(record: &Record) -> Result<Self, CodecError> {
-        if record.kind_version == Stated::<Self>::VERSION {
-            Stated::<Self>::from_bytes(&record.body).map(|stated| stated.body)
+        if record.kind_version == ClaimedBody::<Self>::VERSION {
+            ClaimedBody::<Self>::from_bytes(&record.body).map(|stated| stated.body)
         } else {
             Self::from_bytes(&record.body)
         }

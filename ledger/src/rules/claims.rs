@@ -41,7 +41,7 @@ pub struct OutcomeClaim {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
-pub struct Stated<B> {
+pub struct ClaimedBody<B> {
     /// The seal, act or plan.
     #[n(0)]
     pub body: B,
@@ -50,17 +50,17 @@ pub struct Stated<B> {
     pub claim: OutcomeClaim,
 }
 
-impl Body for Stated<LegalAct> {
+impl Body for ClaimedBody<LegalAct> {
     const KIND: Kind = Kind::LegalAct;
     const VERSION: u16 = 2;
 }
 
-impl Body for Stated<Seal> {
+impl Body for ClaimedBody<Seal> {
     const KIND: Kind = Kind::Seal;
     const VERSION: u16 = 3;
 }
 
-impl Body for Stated<BettingPlan> {
+impl Body for ClaimedBody<BettingPlan> {
     const KIND: Kind = Kind::AuditPlan;
     const VERSION: u16 = 3;
 }
@@ -69,15 +69,15 @@ const fn has_body<B: Body>(record: &Record) -> bool {
     record.kind == B::RECORD_KIND as u16 && record.kind_version == B::VERSION
 }
 
-/// Decodes a [`Stated`] body. Returns `None` if the record has another kind or body version.
+/// Decodes a [`ClaimedBody`] body. Returns `None` if the record has another kind or body version.
 pub(super) fn read(record: &Record) -> Option<Result<(Content, OutcomeClaim), CodecError>> {
     let body = &record.body;
-    Some(if has_body::<Stated<LegalAct>>(record) {
-        Stated::<LegalAct>::from_bytes(body).map(|stated| (Content::LegalAct(stated.body), stated.claim))
-    } else if has_body::<Stated<Seal>>(record) {
-        Stated::<Seal>::from_bytes(body).map(|stated| (Content::Seal(stated.body), stated.claim))
-    } else if has_body::<Stated<BettingPlan>>(record) {
-        Stated::<BettingPlan>::from_bytes(body).map(|stated| (Content::BettingPlan(stated.body), stated.claim))
+    Some(if has_body::<ClaimedBody<LegalAct>>(record) {
+        ClaimedBody::<LegalAct>::from_bytes(body).map(|stated| (Content::LegalAct(stated.body), stated.claim))
+    } else if has_body::<ClaimedBody<Seal>>(record) {
+        ClaimedBody::<Seal>::from_bytes(body).map(|stated| (Content::Seal(stated.body), stated.claim))
+    } else if has_body::<ClaimedBody<BettingPlan>>(record) {
+        ClaimedBody::<BettingPlan>::from_bytes(body).map(|stated| (Content::BettingPlan(stated.body), stated.claim))
     } else {
         return None;
     })
@@ -98,9 +98,9 @@ impl OutcomeClaim {
             (B::VERSION, body.to_bytes())
         }
         let (kind_version, body) = match Content::from_record(record)? {
-            Content::LegalAct(body) => encode(&Stated { body, claim: self }),
-            Content::Seal(body) => encode(&Stated { body, claim: self }),
-            Content::BettingPlan(body) => encode(&Stated { body, claim: self }),
+            Content::LegalAct(body) => encode(&ClaimedBody { body, claim: self }),
+            Content::Seal(body) => encode(&ClaimedBody { body, claim: self }),
+            Content::BettingPlan(body) => encode(&ClaimedBody { body, claim: self }),
             _ => return None,
         };
         Some(Record { kind_version, body, ..record.clone() })

@@ -20,6 +20,7 @@ pub use replacements::{KeyReplacement, MEMBER_REPLACEMENTS_MAX, ReplacementKey};
 pub use revocations::CarriedRevocation;
 pub(super) use revocations::{decide_carried_revocation, decide_revocation};
 pub(super) use seats::Majority;
+pub(crate) use seats::expected_keys;
 
 use minicbor::{Decode, Encode};
 

@@ -1,7 +1,7 @@
 //! Stage seals. A seal ends a stage of the election and refers to an earlier tree head that was cut for a checkpoint.
 
 use super::cases::open_cases;
-use super::claims::Stated;
+use super::claims::ClaimedBody;
 use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
 use super::versions::Guard;
@@ -108,8 +108,8 @@ impl VotingSeal {
     pub fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
         if version == Self::VERSION {
             Self::from_bytes(body)
-        } else if version == Stated::<Seal>::VERSION {
-            Stated::<Seal>::from_bytes(body).map(|stated| Self { seal: stated.body, units: Vec::new() })
+        } else if version == ClaimedBody::<Seal>::VERSION {
+            ClaimedBody::<Seal>::from_bytes(body).map(|stated| Self { seal: stated.body, units: Vec::new() })
         } else {
             Seal::from_bytes(body).map(|seal| Self { seal, units: Vec::new() })
         }

@@ -87,3 +87,12 @@ impl RecordedAuditCount {
             || (frozen.shown == constituency && self.counts != frozen.counts)
     }
 }
+
+impl PaperAudit {
+    /// Returns the size of a station's roll when the plan was accepted. Returns 0 if the plan has no method.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn roll_of(&self, station: u32) -> u64 {
+        self.frozen.roll_of(station)
+    }
+}

@@ -17,8 +17,8 @@ use tamga_ledger::kinds::{
     StationPhase, SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
 use tamga_ledger::kinds::{
-    AdmissionRow, AdmissionTable, BettingPlan, DelegatedGrant, Delegation, KeyReplacement, PileCount, ProtocolNotice,
-    ProtocolScan, RemoteTotal, ReplacementKey, Setup, Stated, Takedown, TerritorialTable, UnitSetup,
+    AdmissionRow, AdmissionTable, BettingPlan, ClaimedBody, DelegatedGrant, Delegation, KeyReplacement, PileCount,
+    ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Setup, Takedown, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::parallel::{OfficialFigures, ParallelCount};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
@@ -93,9 +93,9 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
 /// Renders a body that has a claim like one that has none, and adds the claim as one more field.
 fn read_stated<B>(body: &[u8], render: fn(&B) -> Value) -> Option<Value>
 where
-    Stated<B>: Body,
+    ClaimedBody<B>: Body,
 {
-    let Stated { body, claim, .. } = Stated::<B>::from_bytes(body).ok()?;
+    let ClaimedBody { body, claim, .. } = ClaimedBody::<B>::from_bytes(body).ok()?;
     let mut value = render(&body);
     value["claim"] = json!({ "revision": claim.revision, "inputs": claim.inputs, "outcome": claim.outcome.0 });
     Some(value)

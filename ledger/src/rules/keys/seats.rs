@@ -104,3 +104,20 @@ impl State {
         Ok(if is_imposed { Majority::Imposed } else { Majority::Appointed })
     }
 }
+
+/// Returns how many keys of `class` a unit should have. `originals` are the keys that it has, oldest first.
+pub(crate) fn expected_keys(
+    state: &State,
+    unit: UnitId,
+    class: HolderClass,
+    originals: &[(KeyId, &KeyEntry)],
+) -> usize {
+    let Some(election) = state.election() else { return 0 };
+    let limits = state.definition().limits_of(election, unit.station);
+    match class {
+        HolderClass::Member if state.has_rules_5() => limits.seats as usize,
+        HolderClass::Member => originals.chunk_by(|a, b| a.1.leaf == b.1.leaf).next().map_or(0, <[_]>::len),
+        HolderClass::Device => limits.desks as usize,
+        _ => usize::from(state.has_scanner(unit)),
+    }
+}

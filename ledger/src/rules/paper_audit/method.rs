@@ -1,9 +1,9 @@
 //! The statistical method that a plan fixes before the dice are rolled (since rules version 5).
 
-use super::{AuditPlan, PaperAudit};
+use super::AuditPlan;
 use crate::codec::CodecError;
 use crate::record::{Body, Kind};
-use crate::rules::claims::Stated;
+use crate::rules::claims::ClaimedBody;
 use crate::rules::denial::{Denial, require};
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -85,19 +85,10 @@ impl AuditPlan {
     /// Fails if the bytes are not a valid body of any version.
     pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<AuditMethod>), CodecError> {
         match BettingPlan::from_bytes(body)
-            .or_else(|_| Stated::<BettingPlan>::from_bytes(body).map(|stated| stated.body))
+            .or_else(|_| ClaimedBody::<BettingPlan>::from_bytes(body).map(|stated| stated.body))
         {
             Ok(BettingPlan { plan, method }) => Ok((plan, Some(method))),
             Err(_) => Ok((Self::from_bytes(body)?, None)),
         }
-    }
-}
-
-impl PaperAudit {
-    /// Returns the size of a station's roll when the plan was accepted. Returns 0 if the plan has no method.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn roll_of(&self, station: u32) -> u64 {
-        self.frozen.roll_of(station)
     }
 }

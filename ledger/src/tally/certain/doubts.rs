@@ -9,9 +9,9 @@ use super::contest::Conclusion;
 use super::units::TallyUnits;
 use super::{Cause, CertainResult, Outcome, Reason};
 use crate::ids::KeyId;
-use crate::irregularities::expected_keys;
 use crate::kinds::{HolderClass, ProtocolBasis};
 use crate::record::UnitId;
+use crate::rules::keys::expected_keys;
 use crate::rules::versions::Guard;
 use crate::state::{KeyEntry, Legal, ProtocolInForce, State};
 

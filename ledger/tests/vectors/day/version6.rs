@@ -85,9 +85,9 @@ impl Day {
     }
 
     /// Has the commission declare the true winners, after `change` has altered the body.
-    fn declare_changed(&mut self, what: &str, change: impl FnOnce(&mut Stated<LegalAct>), due: &Due) -> u64 {
+    fn declare_changed(&mut self, what: &str, change: impl FnOnce(&mut ClaimedBody<LegalAct>), due: &Due) -> u64 {
         let alter = |record: &mut Record| {
-            let mut stated = Stated::<LegalAct>::from_bytes(&record.body).unwrap();
+            let mut stated = ClaimedBody::<LegalAct>::from_bytes(&record.body).unwrap();
             change(&mut stated);
             record.body = stated.to_bytes();
         };
