@@ -260,7 +260,7 @@ impl State {
         DOCUMENTS_MAX.saturating_add(stations.saturating_mul(PUBLISHED_DOCUMENTS_MAX))
     }
 
-    /// Registers a protocol in force on a ledger of protocols, and returns the subject of its scans. Both kinds of count
+    /// Registers a protocol in force on a ledger of protocols, and returns the subject of its scans. Both counts
     /// are treated alike, so that no later version can expose the scan of one that withheld its counts.
     fn register_published_protocol(&mut self, unit: UnitId, id: RecordId) -> Subject {
         self.register_hidden_cells(unit, id);

@@ -8,7 +8,7 @@
 //! Version 5 separates the two. The capacity no longer grows when a unit falls silent, and the bound no longer shrinks
 //! when it reports. A protocol that the ledger cannot corroborate is blocked until two organisations confirm it.
 //!
-//! Since version 6, size alone blocks no protocol. Shown counts stay in the totals, where a correction can replace them.
+//! Since version 6, size alone blocks no protocol. Shown counts stay in the totals, until they are replaced.
 //! Hidden cells still wait for the confirmation, because a release cannot be taken back.
 
 use super::acts::{ActEffect, in_force};

@@ -1,5 +1,5 @@
-//! What a [parallel count](super::parallel) and a [ledger of protocols](super::publication) share. Neither identifies
-//! voters, so each takes only some kinds of records, and bounds a station by its ceiling.
+//! The rules that a [parallel count](super::parallel) and a [ledger of protocols](super::publication) share. Neither
+//! identifies voters, so each takes only some kinds of records, and bounds a station by its ceiling.
 
 use super::Content;
 use super::keys::{HolderClass, KeyGrant};

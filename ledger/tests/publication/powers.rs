@@ -1,4 +1,4 @@
-//! What a single party with real keys can and cannot do on a ledger of protocols.
+//! The powers of a single party with real keys on a ledger of protocols.
 
 use super::*;
 use crate::rules_v5::under;
