@@ -10,7 +10,7 @@ use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::record::Title;
-use tamga_ledger::tally::counting::{Allocation, Counted, Rule, RuleCalculation, RuleError, Totals};
+use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError, RuleOutcome, Totals};
 
 /// Splits `NAME PARAMETER=VALUE ...`.
 fn split_rule(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
@@ -40,20 +40,20 @@ fn exact(counts: &[u64]) -> Totals<'_> {
 }
 
 /// Counts a ballot on which sex does not matter.
-fn count(rule: &str, seats: u32, totals: Totals<'_>) -> Counted {
+fn count(rule: &str, seats: u32, totals: Totals<'_>) -> RuleOutcome {
     parse(rule).expect("a valid rule").count(&ballot(seats, &vec![0; totals.counts.len() - 2]), &totals)
 }
 
-fn allocation(counted: &Counted) -> &Allocation {
+fn allocation(counted: &RuleOutcome) -> &Allocation {
     let RuleCalculation::ClosedLists(allocation) = &counted.calculation else { panic!("{counted:?}") };
     allocation
 }
 
-fn seats(counted: &Counted) -> Vec<u32> {
+fn seats(counted: &RuleOutcome) -> Vec<u32> {
     allocation(counted).lists.iter().map(|list| list.seats).collect()
 }
 
-fn elected(counted: &Counted) -> std::collections::BTreeSet<u32> {
+fn elected(counted: &RuleOutcome) -> std::collections::BTreeSet<u32> {
     counted.elected.iter().map(|one| one.position).collect()
 }
 

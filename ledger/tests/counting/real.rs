@@ -44,7 +44,7 @@ fn sum_counts(rows: &[Row], options: &[String]) -> Vec<u64> {
     options.iter().map(|column| sum(rows, column)).chain([0, sum(rows, "invalid")]).collect()
 }
 
-fn seats_by_name(counted: &Counted, lists: &[String]) -> Value {
+fn seats_by_name(counted: &RuleOutcome, lists: &[String]) -> Value {
     assert_eq!(counted.outcome, Outcome::Allocated);
     lists.iter().cloned().zip(seats(counted)).filter(|(_, seats)| *seats > 0).collect()
 }

@@ -1,7 +1,7 @@
 //! Draws the outcome and the calculation of a counting rule. The words come from [`tamga_labels::counting`].
 
 use maud::{Markup, html};
-use tamga_labels::counting::{Chamber, Step, Wording, national_seats};
+use tamga_labels::counting::{Chamber, RuleReport, Step, national_seats};
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::tally::counting::{ThresholdTest, list_key};
 use tamga_ledger::tally::{CertainResult, WHOLE, share};
@@ -16,23 +16,29 @@ const OPEN_ROWS: usize = 20;
 
 /// States the outcome of a constituency's counting rule in one line.
 pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> {
-    with_wording(scene, result, |wording| wording.headline())
+    with_report(scene, result, |report| report.headline())
 }
 
-fn with_wording<T>(scene: &Scene, result: &CertainResult, write: impl FnOnce(Wording<'_>) -> T) -> T {
+fn with_report<T>(scene: &Scene, result: &CertainResult, write: impl FnOnce(RuleReport<'_>) -> T) -> T {
     let write_name = |one: &Candidate| scene.lang.candidate(one).into_owned();
-    write(Wording { definition: &scene.definition, result, language: scene.lang.language(), write_name: &write_name })
+    write(RuleReport {
+        definition: &scene.definition,
+        result,
+        language: scene.lang.language(),
+        write_name: &write_name,
+    })
 }
 
 /// Renders a constituency's outcome, its chart of seats if it has lists, and each step of the calculation.
 pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
     let Some(headline) = headline(scene, result) else { return html! {} };
-    let steps = with_wording(scene, result, |wording| wording.steps());
+    let steps = with_report(scene, result, |report| report.steps());
     let id = format!("calculation-{}", constituency.number);
     html! {
         section.panel.calculation aria-labelledby=(id) {
             h2 id=(id) { (scene.say("How the outcome is calculated")) }
-            p.note { strong { (headline) } }
+            // A parallel count states the outcome itself, together with its source.
+            @if !scene.definition.is_parallel() { p.note { strong { (headline) } } }
             @if let Some(chamber) = national_seats(&scene.definition, [result]) { (chart(scene, &chamber)) }
             @if !steps.is_empty() { ol { @for step in &steps { li { (render_step(scene, step)) } } } }
         }
@@ -98,7 +104,7 @@ fn render_step(scene: &Scene, step: &Step) -> Markup {
     }
 }
 
-/// Draws votes as a share of their base, with a line at the threshold. The step's text has the same figures.
+/// Draws votes as a share of their base, and marks the threshold. The step's text has the same figures.
 fn gauge(test: &ThresholdTest) -> Markup {
     let (Ok(votes), Ok(needed)) = (share(test.votes, test.base), share(test.needed, test.base)) else {
         return html! {};

@@ -6,9 +6,9 @@ use tamga_ledger::tally::Outcome;
 use tamga_ledger::tally::counting::{Allocation, Area, ListResult, ListThreshold, QuotaRound, QuotaShare, Quotient};
 use tamga_words::say;
 
-use super::{Step, Wording, national_seats};
+use super::{RuleReport, Step, national_seats};
 
-impl Wording<'_> {
+impl RuleReport<'_> {
     pub(super) fn explain_lists(&self, allocation: &Allocation) -> Vec<Step> {
         let language = self.language;
         let mut steps = Vec::new();

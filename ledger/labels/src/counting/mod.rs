@@ -19,7 +19,7 @@ use tamga_words::{Language, say};
 /// One step of a calculation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// What is done, in whole sentences.
+    /// The explanation, in whole sentences.
     pub text: String,
     /// The figures of each list or candidate.
     pub table: Option<Table>,
@@ -47,9 +47,9 @@ pub struct Table {
     pub rows: Vec<Vec<String>>,
 }
 
-/// Words one constituency's result.
+/// One constituency's result, with everything needed to put it into words.
 #[derive(Clone, Copy)]
-pub struct Wording<'a> {
+pub struct RuleReport<'a> {
     /// The election's definition.
     pub definition: &'a Definition,
     /// The result to describe.
@@ -60,16 +60,16 @@ pub struct Wording<'a> {
     pub write_name: &'a dyn Fn(&Candidate) -> String,
 }
 
-/// Returns [`Wording::headline`], with names as the definition has them.
+/// Returns [`RuleReport::headline`], with names as the definition has them.
 #[must_use]
 pub fn headline(definition: &Definition, result: &CertainResult, language: Language) -> Option<String> {
-    Wording { definition, result, language, write_name: &|one| plain_name(one, language) }.headline()
+    RuleReport { definition, result, language, write_name: &|one| plain_name(one, language) }.headline()
 }
 
-/// Returns [`Wording::steps`], with names as the definition has them.
+/// Returns [`RuleReport::steps`], with names as the definition has them.
 #[must_use]
 pub fn explain(definition: &Definition, result: &CertainResult, language: Language) -> Vec<Step> {
-    Wording { definition, result, language, write_name: &|one| plain_name(one, language) }.steps()
+    RuleReport { definition, result, language, write_name: &|one| plain_name(one, language) }.steps()
 }
 
 /// Returns [`Chamber::headline`] for all constituencies with lists, or `None` if none has a result yet.
@@ -82,7 +82,7 @@ fn plain_name(candidate: &Candidate, language: Language) -> String {
     language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned()
 }
 
-impl Wording<'_> {
+impl RuleReport<'_> {
     /// States the outcome in one line, without a full stop. Returns `None` if the constituency has no counting rule.
     #[must_use]
     pub fn headline(&self) -> Option<String> {
@@ -96,6 +96,10 @@ impl Wording<'_> {
                 say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
             }
             (Outcome::Rejected, RuleCalculation::Referendum(vote)) => self.describe_rejection(vote),
+            // A parallel count elects nobody.
+            (Outcome::Elected, _) if self.definition.is_parallel() && !result.elected.is_empty() => {
+                say!(language, "In line for a seat: {names}", names = names(&result.elected))
+            }
             (Outcome::Elected, _) if result.elected.is_empty() => say!(language, "Nobody is elected"),
             (Outcome::Elected, _) => say!(language, "Elected: {names}", names = names(&result.elected)),
             (Outcome::SecondRound, _) => say!(language, "Second round: {names}", names = names(&result.advancing)),
@@ -147,7 +151,7 @@ impl Wording<'_> {
             }
             _ => vec![self.explain_unknown_rule()],
         };
-        if !self.result.elected.is_empty() {
+        if !self.result.elected.is_empty() && !self.definition.is_parallel() {
             let row = |one: &ElectedCandidate| vec![self.name(one.position), self.number(one.votes)];
             steps.push(Step::with_table(
                 say!(language, "These candidates are elected."),
@@ -179,7 +183,11 @@ impl Wording<'_> {
         }
         if !promoted.is_empty() {
             let names = self.names(promoted.iter().copied());
-            texts.push(say!(language, "Elected to a reserved seat ahead of a man with more votes: {names}.", names));
+            texts.push(say!(
+                language,
+                "Moved ahead of a man with more votes, to fill a reserved seat: {names}.",
+                names
+            ));
         }
         texts.into_iter().map(Step::new).collect()
     }

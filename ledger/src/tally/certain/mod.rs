@@ -200,8 +200,8 @@ impl CertainResult {
         )
     }
 
-    /// Returns the ballot positions that a true declaration lists, in ascending order: the elected candidates, the lists
-    /// with a seat, or the adopted option. Returns `None` unless all of them are certain.
+    /// Returns the ballot positions that a true declaration lists, in ascending order: the elected candidates, the
+    /// lists with a seat, or the adopted option. Returns `None` unless all of them are certain.
     #[must_use]
     pub fn winners(&self) -> Option<Vec<u32>> {
         match (self.outcome, &self.calculation) {

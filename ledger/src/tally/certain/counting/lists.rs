@@ -51,7 +51,7 @@ pub struct AreaTotals {
 }
 
 impl AreaTotals {
-    /// Adds the part of one constituency that lies in the area.
+    /// Adds one constituency's figures within the area.
     pub fn add(&mut self, lists: &[Candidate], counts: &[u64], struck: &[u32], electorate: u64) {
         self.bases.add(Bases::new(counts, struck, Interval::exactly(electorate)));
         for (list, votes) in lists.iter().zip(without(counts, struck)) {

@@ -47,8 +47,7 @@ pub enum RuleCalculation {
     ReservedSeats {
         /// The number of seats that no man can take.
         reserved: u32,
-        /// The positions of the elected women who have fewer votes than a man without a seat. Empty until every seat is
-        /// decided.
+        /// The positions of the elected women whose votes alone would win no seat. Empty until every seat is decided.
         promoted: Vec<u32>,
     },
     /// A proposal is adopted or rejected.
@@ -83,10 +82,10 @@ pub struct Totals<'a> {
     pub nation: Option<&'a Nation>,
 }
 
-/// What a rule makes of [`Totals`]. [`CertainResult`](super::CertainResult) documents the fields.
+/// The outcome of [`Totals`]. [`CertainResult`](super::CertainResult) documents the fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Counted {
+pub struct RuleOutcome {
     pub outcome: Outcome,
     pub elected: Vec<ElectedCandidate>,
     pub advancing: Vec<ElectedCandidate>,
@@ -97,7 +96,7 @@ pub struct Counted {
 impl Rule {
     /// Applies the rule to bare totals, under the default legal choices.
     #[must_use]
-    pub fn count(&self, constituency: &Constituency, totals: &Totals<'_>) -> Counted {
+    pub fn count(&self, constituency: &Constituency, totals: &Totals<'_>) -> RuleOutcome {
         let contest = BoundedContest {
             candidates: &constituency.candidates,
             counts: totals.counts,
@@ -116,7 +115,7 @@ impl Rule {
         };
         let (conclusion, calculation) = self.apply(contest, Interval::exactly(totals.electorate), totals.nation);
         let Conclusion { outcome, elected, advancing, contenders, .. } = conclusion;
-        Counted { outcome, elected, advancing, contenders, calculation }
+        RuleOutcome { outcome, elected, advancing, contenders, calculation }
     }
 
     /// Applies the rule in place of the contest's own majority rule. The contest's conditions of failure still hold.
@@ -166,15 +165,16 @@ fn apply_reservation(
     women: Reservation,
     stay_vacant: bool,
 ) -> (Conclusion, RuleCalculation) {
-    let of_sex = |sex: u8| contest.runners().filter(move |(candidate, _)| candidate.sex == sex);
+    let standing = || contest.runners().filter(|(candidate, _)| candidate.sex == 1);
     let due = women.seats(contest.seats);
-    let reserved = if stay_vacant { due } else { due.min(of_sex(1).count() as u32) };
+    let reserved = if stay_vacant { due } else { due.min(standing().count() as u32) };
     let conclusion = BoundedContest { reserved_for_women: reserved, ..contest }.conclude();
     let mut promoted = Vec::new();
     if conclusion.outcome == Outcome::Elected {
         let is_elected = |position: u32| conclusion.elected.iter().any(|one| one.position == position);
-        let best_loser = of_sex(0).filter(|(man, _)| !is_elected(man.position)).map(|(_, votes)| votes).max();
-        let behind = of_sex(1).filter(|(woman, votes)| is_elected(woman.position) && Some(*votes) < best_loser);
+        let is_outvoted =
+            |votes: u64| contest.runners().filter(|(_, other)| *other > votes).count() >= contest.seats as usize;
+        let behind = standing().filter(|(woman, votes)| is_elected(woman.position) && is_outvoted(*votes));
         promoted.extend(behind.map(|(woman, _)| woman.position));
     }
     (conclusion, RuleCalculation::ReservedSeats { reserved, promoted })

@@ -29,7 +29,7 @@ pub enum Rule {
     Plurality,
     /// The winner needs more than half of a base.
     Majority {
-        /// What the winner needs more than half of.
+        /// The figure of which the winner needs more than half.
         base: BaseKind,
         /// How many candidates otherwise advance to a second round, or 0 if the election then fails.
         advancing: u32,

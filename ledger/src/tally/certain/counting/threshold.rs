@@ -45,7 +45,7 @@ pub struct Threshold {
     pub share: Fraction,
     /// Whether exactly that share is too little.
     pub must_exceed: bool,
-    /// What it is a share of. [`BaseKind::Roll`] is the electorate.
+    /// The figure that it is a share of. [`BaseKind::Roll`] is the electorate.
     pub base: BaseKind,
 }
 
@@ -80,7 +80,7 @@ impl Threshold {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ThresholdTest {
-    /// What the rule requires.
+    /// The requirement.
     pub threshold: Threshold,
     /// The value of the base so far.
     pub base: u64,
