@@ -13,6 +13,8 @@ use super::rounds::COLOURS;
 
 /// The number of rows that a step's table shows before the reader asks for the rest.
 const OPEN_ROWS: usize = 20;
+/// The longest name that fits beside its figures on a phone.
+const NARROW_NAME_MAX: usize = 12;
 
 /// States the outcome of a constituency's counting rule in one line.
 pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> {
@@ -29,18 +31,21 @@ fn with_report<T>(scene: &Scene, result: &CertainResult, write: impl FnOnce(Rule
     })
 }
 
-/// Renders a constituency's outcome, its chart of seats if it has lists, and each step of the calculation.
+/// Renders a constituency's chart of seats if it has lists, and each step of its calculation.
 pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
-    let Some(headline) = headline(scene, result) else { return html! {} };
     let steps = with_report(scene, result, |report| report.steps());
+    if steps.is_empty() {
+        return html! {};
+    }
+    // With one constituency, an official page already has this chart from `national`.
+    let needs_chart = scene.definition.constituencies().len() > 1 || scene.definition.is_parallel();
+    let chamber = national_seats(&scene.definition, [result]).filter(|_| needs_chart);
     let id = format!("calculation-{}", constituency.number);
     html! {
         section.panel.calculation aria-labelledby=(id) {
             h2 id=(id) { (scene.say("How the outcome is calculated")) }
-            // A parallel count states the outcome itself, together with its source.
-            @if !scene.definition.is_parallel() { p.note { strong { (headline) } } }
-            @if let Some(chamber) = national_seats(&scene.definition, [result]) { (chart(scene, &chamber)) }
-            @if !steps.is_empty() { ol { @for step in &steps { li { (render_step(scene, step)) } } } }
+            @if let Some(chamber) = chamber { (chart(scene, &chamber)) }
+            ol { @for step in &steps { li { (render_step(scene, step)) } } }
         }
     }
 }
@@ -118,8 +123,9 @@ fn gauge(test: &ThresholdTest) -> Markup {
 }
 
 fn table(scene: &Scene, headings: &[String], rows: &[Vec<String>]) -> Markup {
+    let has_long_names = rows.iter().filter_map(|row| row.first()).any(|name| name.chars().count() > NARROW_NAME_MAX);
     html! {
-        table {
+        table.stack[has_long_names] {
             caption.unseen { (headings.join(", ")) }
             thead {
                 tr {
@@ -130,7 +136,12 @@ fn table(scene: &Scene, headings: &[String], rows: &[Vec<String>]) -> Markup {
             }
             tbody {
                 @for (name, figures) in rows.iter().filter_map(|row| row.split_first()) {
-                    tr { th scope="row" { (name) } @for figure in figures { td.n { (figure) } } }
+                    tr {
+                        th scope="row" { (name) }
+                        @for (figure, heading) in figures.iter().zip(headings.iter().skip(1)) {
+                            td.n data-of=[has_long_names.then_some(heading)] { (figure) }
+                        }
+                    }
                 }
             }
         }
