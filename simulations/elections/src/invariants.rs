@@ -190,7 +190,9 @@ impl Watch {
 }
 
 fn check_winners(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
-    let lawful = find_contradiction(world, result, &true_papers(world, result)).filter(|_| result.doubts.is_empty())?;
+    // Since version 5, a doubt is no excuse for a wrong winner.
+    let is_excused = world.state().rules() < 5 && !result.doubts.is_empty();
+    let lawful = find_contradiction(world, result, &true_papers(world, result)).filter(|_| !is_excused)?;
     let cell = result.constituency as usize - 1;
     let has_ceiling = world.state().rules() >= 5;
     let excused = world.units.iter().map(|(unit, truth)| (*unit, truth.excused_paper(cell, has_ceiling))).collect();

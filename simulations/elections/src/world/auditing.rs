@@ -125,7 +125,7 @@ impl World<'_> {
             stated: self.units.iter().filter_map(|(unit, truth)| Some((*unit, truth.filed?.figures))).collect(),
             annulled: annulled.map(|(unit, truth)| (*unit, truth.excused_paper(cell, has_ceiling))).collect(),
             has_omission: self.units.values().any(|truth| truth.omits_voters(cell)),
-            was_doubtful: !result.doubts.is_empty(),
+            was_doubtful: self.state().rules() < 5 && !result.doubts.is_empty(),
             misstated: BTreeMap::new(),
             truly_counted: BTreeSet::new(),
         };
