@@ -273,9 +273,9 @@ growing_codes! {
         SecondRelease = 52, "second-release", "Totals are released for the second time (detail: how many).";
         CellDiffers = 57, "cell-differs", "The protocol's ballots for a constituency differ from the scanner's (detail: the first such constituency).";
         BallotsAboveAdmitted = 58, "ballots-above-admitted", "The protocol has more ballots for a constituency than the unit admitted voters from it (detail: the first such constituency).";
-        AboveCapacity = 59, "above-capacity", "The protocol is blocked because its ballots for a constituency exceed the unit's capacity (detail: the first such constituency).";
+        AboveCapacity = 59, "above-capacity", "The ballots for a constituency exceed the capacity of this unit (detail: the first such constituency).";
         ProtocolsAboveAdmitted = 60, "protocols-above-admitted", "Earlier protocols have more ballots for a constituency than their units admitted voters from it (detail: how many).";
-        ProtocolsAboveCapacity = 61, "protocols-above-capacity", "Earlier protocols are now blocked because they exceed their units' capacity (detail: how many).";
+        ProtocolsAboveCapacity = 61, "protocols-above-capacity", "Earlier protocols exceed the capacity of their units (detail: how many).";
         ScannerFailed = 62, "scanner-failed", "The ballot scanner failed, so the unit has only a hand count.";
         WithoutCommission = 63, "without-commission", "A quorum of organisations acted in place of the commission.";
         TimeSteppedBack = 64, "time-stepped-back", "The entry is dated before the previous one (detail: that entry's time, ms).";
