@@ -13,7 +13,7 @@ const STATIONS_MAX: usize = 500;
 /// Renders the sentence that says what a ledger of protocols proves, or nothing for another ledger.
 pub(super) fn banner(site: &Site, lang: Lang) -> Markup {
     let notice = labels::notice(&site.definition(), lang.language());
-    html! { @if let Some(notice) = notice { p.assurance role="note" { (notice) } } }
+    html! { @if let Some(notice) = notice { section.assurance aria-label=(lang.phrase(words::HOW)) { (notice) } } }
 }
 
 /// Renders the turnout of the election or of one constituency.

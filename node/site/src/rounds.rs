@@ -136,7 +136,7 @@ mod tests {
             let (_, rest) = crate::assets::STYLE.text.split_once(&format!(".k{class} {{ --own: ")).unwrap();
             rest.split(';').next().unwrap()
         };
-        assert_eq!((0..COLOURS).map(colour).collect::<std::collections::BTreeSet<_>>().len(), COLOURS as usize);
+        assert_eq!((0..COLOURS).map(colour).collect::<BTreeSet<_>>().len(), COLOURS as usize);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use super::record_kind_name;
 use crate::documents::{FetchedFile, NamingRecord, fetch_file};
 use crate::report::sheet::languages_from;
 use crate::source::{Source, SourceError};
-use crate::words::TextOptions;
+use crate::words::{TextOptions, find_code, place_or_code};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use maud::{Markup, html};
@@ -77,6 +77,9 @@ pub struct CourtDocument<'a> {
     pub record: NamingRecord,
     /// The pages. Empty if the bundle lacks the document's root.
     pages: Vec<CourtPage<'a>>,
+    /// The code of the station that the record is about, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    station_code: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -111,7 +114,8 @@ pub fn read_documents<'a>(
             let file = take(page.digest).filter(|file| page.describes(file));
             CourtPage { digest: page.digest, included: file.is_some(), file: file.unwrap_or_default() }
         });
-        documents.push(CourtDocument { record, pages: pages.collect() });
+        let station_code = find_code(&verified.definition, record.scope);
+        documents.push(CourtDocument { record, station_code, pages: pages.collect() });
     }
     if unnamed.is_empty() { Ok(documents) } else { Err(AlteredAttachment) }
 }
@@ -119,12 +123,16 @@ pub fn read_documents<'a>(
 /// Describes a record that names a document: which entry it is, what it is about, and who filed it when.
 #[must_use]
 pub fn describe_naming_record(record: &NamingRecord, language: Language) -> String {
+    describe_with_code(record, None, language)
+}
+
+fn describe_with_code(record: &NamingRecord, station_code: Option<&str>, language: Language) -> String {
     say!(
         language,
         "entry {leaf} ({kind}), {place}: filed with key {author} at {time}",
         leaf = record.leaf,
         kind = record_kind_name(Some(record.kind), language),
-        place = TextOptions::new(language).describe_place(record.scope),
+        place = place_or_code(record.scope, station_code, language),
         author = record.author,
         time = iso_utc(record.time_ms)
     )
@@ -139,7 +147,7 @@ impl CourtDocument<'_> {
             0 => language.say("not in this bundle: it is encrypted, withheld or missing").to_owned(),
             pages => say!(language, "pages that match the record: {included} of {pages}", included, pages),
         };
-        format!("{}; {status}", describe_naming_record(&self.record, language))
+        format!("{}; {status}", describe_with_code(&self.record, self.station_code.as_deref(), language))
     }
 }
 

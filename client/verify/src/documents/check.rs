@@ -2,7 +2,7 @@
 
 use super::{FetchedFile, fetch_file, map_concurrently};
 use crate::source::{Source, SourceError};
-use crate::words::TextOptions;
+use crate::words::{TextOptions, find_code, place_or_code};
 use serde::Serialize;
 use tamga_ledger::documents::{FileStatus, NamedDocument, Withheld, read_pages};
 use tamga_ledger::ids::Digest;
@@ -39,6 +39,9 @@ pub struct FileFinding {
     pub kind: RecordKind,
     /// The station that the record is about, if any.
     pub station: Option<u32>,
+    /// That station's code, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    station_code: Option<String>,
     /// The file's digest.
     pub digest: Digest,
     #[serde(skip)]
@@ -59,7 +62,14 @@ pub fn check_documents(state: &State, source: &dyn Source) -> Result<DocumentRep
         let NamedDocument { leaf, kind, scope, .. } = *named;
         let scope = TextOptions::for_election(state.definition(), Language::En).simplify_scope(scope);
         for (digest, status) in files {
-            let finding = FileFinding { leaf, kind, station: scope.station(), digest, scope };
+            let finding = FileFinding {
+                leaf,
+                kind,
+                station: scope.station(),
+                station_code: find_code(state.definition(), scope),
+                digest,
+                scope,
+            };
             match status {
                 None => report.altered.push(finding),
                 Some(FileStatus::Missing) => report.missing.push(finding),
@@ -124,7 +134,7 @@ impl DocumentReport {
         );
         let describe = |(finding, is_altered): (&FileFinding, bool)| {
             let FileFinding { leaf, digest, .. } = finding;
-            let place = TextOptions::new(language).describe_place(finding.scope);
+            let place = place_or_code(finding.scope, finding.station_code.as_deref(), language);
             match is_altered {
                 true => say!(language, "ALTERED: entry {leaf}, {place}: file {digest}", leaf, place, digest),
                 false => say!(language, "missing: entry {leaf}, {place}: file {digest}", leaf, place, digest),
