@@ -32,6 +32,8 @@ impl Version6Settings {
         settings.protocols = file.section("protocols").map(|section| read_protocols(&section));
         settings.read_rule(file, 0);
         let presentation = settings.presentation.insert(Presentation::new(utc_offset_minutes));
+        presentation.has_sex = true;
+        presentation.has_against_all = true;
         if let Some(section) = file.section("ballot") {
             presentation.has_sex = section.flag("sex").is_none_or(|flag| flag.value);
             presentation.has_against_all = section.flag("against_all").is_none_or(|flag| flag.value);
