@@ -73,7 +73,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let imposed = plan.definition().carried_keys().map(|carried| imposed_keys(&state, carried));
     let content = SecondRoundOutput { round: &result, imposed_keys: imposed.unwrap_or_default() };
     output.print(NAME, "written", &content, || {
-        format_second_round(&result, arguments, election, language)
+        format_second_round(&result, arguments, election, plan.definition().has_roll(), language)
             + &format_imposed_keys(&content.imposed_keys, language)
     });
     Ok(())
@@ -87,6 +87,8 @@ fn replace_hours(definition: &str, day: Date, opens: &str, closes: &str) -> Opti
     if !is_time(opens) || !is_time(closes) || opens >= closes {
         return None;
     }
+    let offset = definition.lines().find_map(|line| line.strip_prefix("utc_offset = "));
+    let offset = offset.map_or("+06:00", |quoted| quoted.trim_matches('"'));
     let mut is_head = true;
     let mut lines = Vec::new();
     for line in definition.lines() {
@@ -95,7 +97,7 @@ fn replace_hours(definition: &str, day: Date, opens: &str, closes: &str) -> Opti
             Some("utc_offset" | "opens" | "closes") if !is_head => continue,
             Some("opens") => format!("opens = {opens:?}"),
             Some("closes") => format!("closes = {closes:?}"),
-            Some("embargo") if is_head => format!("embargo = {day}T{closes}:00+06:00"),
+            Some("embargo") if is_head => format!("embargo = {day}T{closes}:00{offset}"),
             Some("official_hours") if is_head => {
                 let kept = line.split('"').skip(1).step_by(2).filter(|hour| opens < *hour && *hour < closes);
                 format!("official_hours = {:?}", kept.chain([closes]).collect::<Vec<_>>())
@@ -110,6 +112,7 @@ fn format_second_round(
     result: &SecondRound,
     arguments: &SecondRoundArgs,
     election: &Election,
+    has_roll: bool,
     language: Language,
 ) -> String {
     let SecondRound { stations, voters, keys, .. } = result;
@@ -132,11 +135,13 @@ fn format_second_round(
     text += language.say("\n\nNext:");
     // A real election keeps its tag keys in the encrypted files that `tamga registry tag-key` writes.
     let extension = if election.real == 1 { "tag" } else { "hex" };
-    text += &format!(
-        "\n  tamga election check {out}\n  tamga ceremony draft draft.cbor --election {out} --card …\n  tamga roll \
-         import voters.csv --genesis NEW-ID --registry-key registry.{extension} --commission-key \
-         commission.{extension} --definition {out}/{MAIN_FILE} --out roll.tamga"
-    );
+    text += &format!("\n  tamga election check {out}\n  tamga ceremony draft draft.cbor --election {out} --card …");
+    if has_roll {
+        text += &format!(
+            "\n  tamga roll import voters.csv --genesis NEW-ID --registry-key registry.{extension} --commission-key \
+             commission.{extension} --definition {out}/{MAIN_FILE} --out roll.tamga"
+        );
+    }
     if election.rules_version >= 4 {
         return text
             + &say!(
