@@ -247,10 +247,8 @@ impl<'a> FilingSession<'a> {
         self.state = audited.state;
         self.last = None;
         let path = self.folder.join(JOURNAL_FILE);
-        match disk.remove(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(WorkflowError::from_file(&path, error)),
-            _ => Ok(()),
-        }
+        let has_journal = disk.list(&self.folder).is_ok_and(|names| names.iter().any(|name| name == JOURNAL_FILE));
+        if has_journal { disk.remove(&path).map_err(|error| WorkflowError::from_file(&path, error)) } else { Ok(()) }
     }
 
     fn wait_for_publication(&self) -> Result<VerifiedSource<'a>, WorkflowError> {
