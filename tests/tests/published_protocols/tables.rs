@@ -96,6 +96,19 @@ fn untidy_places_and_a_row_of_units_define_the_same_stations() {
 }
 
 #[test]
+fn stated_total_decides_whether_blank_ballots_were_cast() {
+    for (cast, blank) in [([412, 459], "invalid"), ([405, 454], "ignore")] {
+        let [one, two] = cast;
+        let table = format!(
+            "Station,Voters,Ballots cast,Blank,Invalid,Smith,Lee\n1,900,{one},7,5,100,300\n2,800,{two},5,4,200,250\n"
+        );
+        let columns = define(&table, "majority", &[]).unwrap().reading.columns;
+        let roles: Vec<String> = columns.iter().map(|column| column.role.to_string()).collect();
+        assert_eq!(roles[2..], ["took-part", blank, "invalid", "candidate:Smith", "candidate:Lee"]);
+    }
+}
+
+#[test]
 fn russian_and_kyrgyz_headings_are_recognised() {
     for headings in [
         "ТИК,Номер избирательного участка,Число избирателей в списке,Приняли участие,Недействительные бюллетени",

@@ -102,6 +102,7 @@ pub fn define_election(
     let mut grid = Grid::read(table)?;
     listed.find_columns(&mut grid);
     grid.recognise_headings()?;
+    grid.recognise_blank_ballots();
     grid.require(&Role::Station)?;
     // Unrecognised invalid ballots would complete the sums, and so pass for a candidate.
     let has_votes = !grid.select(Role::is_votes).is_empty() || grid.unknown_columns().len() > 1;

@@ -32,6 +32,7 @@ impl<'a> Layout<'a> {
         let form = definition.forms().values().max_by_key(|form| form.version).ok_or(WorkflowError::NotDefined)?;
         identify_columns(grid, definition, form);
         grid.recognise_headings()?;
+        grid.recognise_blank_ballots();
         let mut unmatched = [grid.unknown_columns(), grid.columns(&Role::Votes)].concat();
         unmatched.retain(|column| grid.rows.iter().any(|row| grid.sum(row, &[*column]) > 0));
         if !unmatched.is_empty() {

@@ -65,6 +65,34 @@ impl Grid {
         Ok(())
     }
 
+    /// Adds blank and spoiled ballots to the invalid ones if a stated sum includes them. Elsewhere the same headings
+    /// mean ballots that never reached the box.
+    pub(crate) fn recognise_blank_ballots(&mut self) {
+        let mut blank = self.columns(&Role::Ignored);
+        blank.retain(|column| {
+            !self.is_stated[*column] && recognise_heading(&self.headings[*column]) == Some("other/blank")
+        });
+        if blank.is_empty() {
+            return;
+        }
+        let unknown = self.unknown_columns();
+        let votes = [self.select(Role::is_votes), unknown.clone()].concat();
+        let mut sums = self.list_sums(&unknown);
+        sums.retain(|sum| self.covers_all_ballots(sum));
+        let count_exact = |parts: &[usize]| self.find_support(parts, &sums).map(|support| support.count_exact());
+        let without = count_exact(&votes);
+        let readings =
+            blank.chunks(1).chain([&blank[..]]).map(|added| (count_exact(&[&votes[..], added].concat()), added));
+        if let Some((_, added)) = readings.max().filter(|(exact, _)| *exact > without) {
+            self.assign(added, &Role::Invalid);
+        }
+    }
+
+    fn covers_all_ballots(&self, sum: &StatedSum) -> bool {
+        sum.columns != self.columns(&Role::Valid)
+            && self.columns(&Role::Invalid).iter().all(|column| sum.included.contains(column))
+    }
+
     fn ask_about(&self, columns: &[usize]) -> WorkflowError {
         let mut ends: Vec<String> =
             columns.first().into_iter().chain(columns.last()).map(|one| self.label(*one)).collect();
@@ -151,14 +179,15 @@ impl Grid {
         others
     }
 
-    /// Warns about a sum that the votes do not reach. A column headed "turnout" counts voters only if they do.
+    /// Warns about a sum that the votes do not reach. A confirmed sum of all ballots, such as "Ballots cast", stands
+    /// for the voters who took part unless another column does.
     fn check_named_sums(&mut self, votes: &[usize], sums: &[StatedSum]) {
         for sum in sums.iter().filter(|_| !votes.is_empty()) {
             let column = sum.columns[0];
             let agreement = self.compare(votes, sum);
             let is_tested = !agreement.gaps.is_empty();
             let has_support = agreement.has_support();
-            let is_turnout = recognise_heading(&self.headings[column]) == Some("other/turnout");
+            let is_turnout = self.covers_all_ballots(sum) && self.has_role(column, |role| *role == Role::Ignored);
             if has_support && is_turnout && !self.is_stated[column] && self.columns(&Role::TookPart).is_empty() {
                 self.assign(&[column], &Role::TookPart);
             } else if is_tested
