@@ -233,7 +233,7 @@ def _read_line(tally: results.Tally, unit: UnitId, code: str) -> int:
     """Returns a line's value. If a majority depends on it, the lowest value that the ledger can corroborate is used."""
     if unit not in tally.protocols:
         return 0
-    if results.get_base(tally.state, tally.constituency) != (choices.LINE, code):
+    if results.get_base(tally.state) != (choices.LINE, code):
         return tally.find_line(unit, code)
     count = results.Count([])
     tally.add_line(count, unit)

@@ -44,7 +44,7 @@ class Contest:
         self.count = count
         self.sex_limits = (state.sex_limit, state.sex_limit) if state.sex_limit else NO_LIMITS
         self.choices = state.choices
-        self.base_kind, _ = get_base(state, number)
+        self.base_kind, _ = get_base(state)
         _, _, self.seats, self.candidates = state.constituency(number)
         self.sex: dict[int, int] = {candidate[0]: candidate[3] for candidate in self.candidates}
         excluded = legal.out_before_seats(state, number, time)

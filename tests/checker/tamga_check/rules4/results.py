@@ -128,7 +128,7 @@ class Tally:
                 self.add_line(count, unit)
             else:
                 awaiting_recount += sum(shown)
-                count.line_displayed += self.count_ballots(unit, protocol)
+                count.line_displayed += self.count_ballots(unit, protocol) if state.has_bound(self.time) else 0
         if not state.has_bound(self.time):
             return count
         count.missing = state.definition.parallel.remote_ballots_max if state.definition.parallel else 0
@@ -162,14 +162,13 @@ class Tally:
 
     def add_line(self, count: Count, unit: UnitId) -> None:
         """Adds a counted unit's range for the base, if the base is a protocol line."""
-        kind, code = get_base(self.state, self.constituency)
+        kind, code = get_base(self.state)
         if kind != choices.LINE:
             return
         protocol = self.protocols[unit]
         ballots = self.count_ballots(unit, protocol)
         lower = upper = self.find_line(unit, code)
-        is_majority = needs_majority(self.state, self.constituency)
-        if self.corroborates and is_majority and not is_confirmed(self.state, unit, protocol, self.time):
+        if self.corroborates and self.state.majority and not is_confirmed(self.state, unit, protocol, self.time):
             served = self.state.count_served(unit)
             lower = 0 if self.is_uncorroborated(unit) else min(lower, served)
             upper = max(upper, served, ballots)
@@ -178,14 +177,9 @@ class Tally:
         count.line_displayed += lower if lower == upper else max(lower, ballots)
 
 
-def needs_majority(state: State, constituency: int) -> bool:
-    """Whether definition part 5 applies. A counting rule replaces it."""
-    return bool(state.majority) and state.get_counting_rule(constituency) is None
-
-
-def get_base(state: State, constituency: int) -> tuple[int, str]:
+def get_base(state: State) -> tuple[int, str]:
     """The base of the candidates' shares, which is that of the majority if a winner needs one."""
-    return state.choices.majority_base if needs_majority(state, constituency) else state.choices.share_base
+    return state.choices.majority_base if state.majority else state.choices.share_base
 
 
 def count_constituency(state: State, constituency: int, time: int) -> Count:
