@@ -177,15 +177,25 @@ fn no_output_words_a_counting_rule_as_a_plurality_win() {
         assert_eq!(nist["Election"][0]["Contest"][0]["@type"], json!(format!("ElectionResults.{}", rule.nist_class)));
         let wrong: &[&str] = match rule.name {
             "reserved-seats" => &["Candidate 1, Candidate 2", "✓ Candidate 2", "\"plurality\"", "Lead over"],
-            _ => {
-                &["wins the election", "Elected", " elected", "Winner", "\"winner\"", "Leading", "\"plurality\"", "Remote"]
-            }
+            _ => &[
+                "wins the election",
+                "Elected",
+                " elected",
+                "Winner",
+                "\"winner\"",
+                "Leading",
+                "\"plurality\"",
+                "Remote",
+            ],
         };
         ledger.output("mirror copy mirror");
         ledger.output("bundle copy --station D1/02 --out bundle");
         let court = ledger.output("verify bundle --ledger copy");
         let site = read_pages(&ledger.desk.path("mirror/en"));
-        assert!(site.iter().any(|page| page.contains(rule.words)), "{}", rule.name);
+        // The site lists elected people one by one.
+        let words =
+            if rule.name == "reserved-seats" { "Candidate 3</a> <small>in a seat reserved" } else { rule.words };
+        assert!(site.iter().any(|page| page.contains(words)), "{}", rule.name);
         site.iter().for_each(|page| assert_says(page, &[], wrong));
         for text in [&ledger.output("results copy"), &ledger.output("audit copy"), &nist.to_string(), &court] {
             assert_says(text, &[rule.words], wrong);
