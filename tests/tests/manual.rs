@@ -271,8 +271,8 @@ fn every_command_in_the_manual_parses() {
     let mut faults = Vec::new();
     for page in pages() {
         let mut commands = commands(&page, &std::fs::read_to_string(repository().join(&page)).unwrap());
-        // Hash contexts begin with `tamga 2025`.
-        commands.retain(|command| command.words.get(1).is_none_or(|word| word != "2025"));
+        // Hash contexts begin with `tamga` and a year.
+        commands.retain(|command| command.words.get(1).is_none_or(|word| word.parse::<u16>().is_err()));
         whole += commands.iter().filter(|command| !command.in_passing).count();
         faults.extend(commands.iter().filter_map(fault));
     }

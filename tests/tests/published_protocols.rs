@@ -121,6 +121,17 @@ fn correct_sample() -> String {
     SAMPLE.replace(SAMPLE.lines().nth(1).unwrap(), "North,1,1183,700,10,417,200,73")
 }
 
+#[test]
+fn readme_shows_the_three_commands_that_the_guide_starts_with() {
+    let list_commands = |page: &str, heading: &str| -> Vec<String> {
+        let text = std::fs::read_to_string(format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        tamga_tests::page::steps(page, &text, heading).into_iter().map(|step| step.command).collect()
+    };
+    let commands = list_commands("README.md", "Publish a table of results");
+    assert_eq!(commands.len(), 3);
+    assert_eq!(commands, list_commands(GUIDE, "Rehearse with a table"));
+}
+
 #[tokio::test]
 async fn guide_leads_from_a_table_to_a_sealed_result_with_evidence() {
     let mut computer = Computer::new();

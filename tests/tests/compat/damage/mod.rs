@@ -24,7 +24,7 @@ struct Role<'a> {
     essential: &'a [&'a str],
     /// The files that may be overwritten if the output is complete, because they can be derived again.
     rebuilt: &'a [&'a str],
-    /// The files that people edit, where a change cannot be told from damage. They are only made unreadable.
+    /// The files that people edit, where a change looks the same as damage. They are only made unreadable.
     edited: &'a [&'a str],
 }
 
