@@ -77,10 +77,7 @@ fn compare(both: [(&Value, &Value); 2], place: &str, gone: &mut Vec<String>) {
     let [(old, _), (new, _)] = both;
     // An enum of codes may gain variants.
     let has_variant = |variant| now["enum"].as_array().is_some_and(|variants| variants.contains(variant));
-    // The promised files record a constant without a type. It may gain one.
-    let is_untyped = before.as_object().is_some_and(serde_json::Map::is_empty);
-    let is_retyped = !is_untyped && before["type"] != now["type"];
-    if is_retyped || !before["enum"].as_array().into_iter().flatten().all(has_variant) {
+    if before["type"] != now["type"] || !before["enum"].as_array().into_iter().flatten().all(has_variant) {
         gone.push(format!("{place}: {before} is now {now}"));
     }
     for (name, schema) in before["properties"].as_object().into_iter().flatten() {
