@@ -1,0 +1,76 @@
+//! Words a race's status, for headings, badges and shared text.
+
+use tamga_ledger::tally::ElectedCandidate;
+use tamga_ledger::tally::counting::RuleCalculation;
+
+use super::{Outlook, Race};
+use crate::certain::{describe_outcome, doubt_warning};
+use crate::{Scene, counting, words};
+
+/// States the outcome under a counting rule that names no leader, or returns `None` for any other race.
+pub(crate) fn rule_headline(scene: &Scene, race: &Race<'_>) -> Option<String> {
+    let result = race.certain.filter(|_| race.outlook == Outlook::ByRule)?;
+    let headline = counting::headline(scene, result);
+    Some(headline.filter(|_| race.by_hand).unwrap_or_else(|| heading(scene, race).to_owned()))
+}
+
+/// Returns the label to show next to a winner's name. In Russian it depends on the winner's sex.
+pub(crate) fn elected_label_for(scene: &Scene, race: &Race<'_>, position: u32) -> &'static str {
+    match (scene.is_single_office(), race.is_woman(position)) {
+        (true, true) => scene.lang.language().say_as("woman", "elected"),
+        (true, false) => scene.lang.language().say_as("man", "elected"),
+        (false, _) => scene.t(words::ELECTED),
+    }
+}
+
+/// Returns the heading of a column that marks the winners.
+pub(crate) fn elected_label(scene: &Scene) -> &'static str {
+    if scene.is_single_office() {
+        scene.lang.language().say_as("candidate", "elected")
+    } else {
+        scene.t(words::ELECTED)
+    }
+}
+
+/// Returns a short heading for the status of the leading candidates.
+pub(crate) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
+    let language = scene.lang.language();
+    if let Some(result) = race.certain.filter(|_| race.outlook == Outlook::Annulled) {
+        return describe_outcome(scene, result);
+    }
+    match race.outlook {
+        Outlook::Nothing => language.say("No votes have been counted yet"),
+        Outlook::ByRule => match race.certain.filter(|_| race.by_hand) {
+            Some(result) => describe_outcome(scene, result),
+            None => language.say("Votes counted by machine (preliminary)"),
+        },
+        Outlook::Ahead if race.by_hand => language.say("Leading in the hand count"),
+        Outlook::Ahead => language.say("Leading in the machine count (preliminary)"),
+        Outlook::Elected if scene.is_single_office() => language.say("Winner"),
+        Outlook::Elected if race.certain.is_some() => language.say_as("outcome", "Elected"),
+        Outlook::Elected => language.say("Elected candidates"),
+        Outlook::SecondRound if race.first.len() == 1 => language.say("Advances to the second round"),
+        Outlook::SecondRound => language.say("Advance to the second round"),
+        Outlook::Annulled => language.say("The vote here was annulled"),
+    }
+}
+
+/// Summarises a constituency's result in one line: the heading, then each leading candidate's name and votes.
+pub(crate) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
+    let one = |one: &ElectedCandidate| {
+        let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
+        format!("{name} {}", scene.lang.number(one.votes))
+    };
+    let names: Vec<String> = race.first.iter().map(one).collect();
+    let heading = rule_headline(scene, race).unwrap_or_else(|| heading(scene, race).to_owned());
+    let line = if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) };
+    if race.doubts.is_empty() { line } else { format!("{line} {}.", doubt_warning(scene)) }
+}
+
+/// Returns the label of a candidate who has a seat ahead of others with more votes.
+pub(crate) fn quota_label(scene: &Scene, race: &Race<'_>) -> &'static str {
+    match race.calculation() {
+        Some(RuleCalculation::ReservedSeats { .. }) => scene.say("in a seat reserved for women"),
+        _ => scene.say("under the gender quota"),
+    }
+}

@@ -1,0 +1,358 @@
+//! The current state of one constituency's race: who is elected or leading, and by which count.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `labels` | the race's status in words |
+//! | `panels` | its card, leaders and calculation as HTML |
+//! | `questions` | what is still unknown, and why |
+
+mod labels;
+mod panels;
+mod questions;
+#[cfg(test)]
+mod tests;
+
+pub(super) use labels::{elected_label, elected_label_for, heading, quota_label, rule_headline, summary_line};
+pub(super) use panels::{calculation, card, explain_quota, leaders, link, list_seats};
+pub(super) use questions::{open_questions, since_elected};
+
+use tamga_labels::ballot::BallotKind;
+use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::counting::RuleCalculation;
+use tamga_ledger::tally::{
+    BasisResult, Cause, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
+};
+
+use super::Scene;
+use super::closest::{SeatLead, seat_leads};
+use crate::view::{ProtocolView, Supplement, View};
+
+/// The status of a constituency's leading candidates, such as ahead, elected or in a second round.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outlook {
+    /// Nothing has been counted yet.
+    Nothing,
+    /// The candidates are in the lead, based on the votes counted so far.
+    Ahead,
+    /// The leading candidates are elected. Other seats may still be undecided.
+    Elected,
+    /// The leading candidates advance to a second round.
+    SecondRound,
+    /// A counting rule decides, and having the most votes says nothing about its outcome. Nobody is marked as leading.
+    ByRule,
+    /// The constituency's election was annulled, has failed or is not being held.
+    Annulled,
+}
+
+/// One constituency's result, prepared for display.
+#[derive(Debug)]
+pub(super) struct Race<'a> {
+    pub(super) constituency: &'a Constituency,
+    pub(super) row: &'a ConstituencyResult,
+    /// The constituency's certain result, which exists since rules version 4. When it is present, winners are taken
+    /// only from it.
+    pub(super) certain: Option<&'a CertainResult>,
+    /// Why the outcome is doubtful, under rules versions 1 to 4. Whatever names the outcome must show these too.
+    pub(super) doubts: &'a [Cause],
+    /// Whether the figures are from the hand count rather than the preliminary machine count.
+    pub(super) by_hand: bool,
+    pub(super) outlook: Outlook,
+    /// The kind of choice on the ballot.
+    pub(super) kind: BallotKind,
+    /// The leading candidates, in order of votes.
+    pub(super) first: Vec<ElectedCandidate>,
+    /// The candidates who are among the leaders only because of the gender quota, which passes over others with more
+    /// votes.
+    pub(super) by_rule: Vec<u32>,
+    /// The candidates who were passed over because of the gender quota.
+    pub(super) passed_over: Vec<u32>,
+}
+
+impl<'a> Race<'a> {
+    /// Evaluates a constituency's result for display. `same_sex_max` is the gender quota, or 0 for none. `majority`
+    /// means that the seat needs more than half of the votes.
+    pub(super) fn new(
+        (same_sex_max, majority): (u32, bool),
+        constituency: &'a Constituency,
+        row: &'a ConstituencyResult,
+        certain: Option<&'a CertainResult>,
+    ) -> Self {
+        let hand = &row.hand;
+        let machine = &row.machine;
+        // Use the machine count for as long as it covers more units than the hand count. Units whose counts are hidden
+        // are covered without adding votes, so it must also have some.
+        let is_machine_ahead = machine.coverage.n > hand.coverage.n && votes_at(machine, 0).is_some();
+        let by_hand = hand.is_complete() || (hand.coverage.n > 0 && !is_machine_ahead);
+        let settled = certain.and_then(settled_outlook);
+        let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
+        let counts = eligible_counts(row, by_hand);
+        let candidates = &constituency.candidates[..];
+        let seats = constituency.seats;
+        // List tied candidates in ballot order, after any who are named. This is only for display: it decides no tie.
+        let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
+        order.sort_by_key(|position| {
+            !certain.is_some_and(|result| result.elected.iter().any(|one| one.position == *position))
+        });
+        let given = |seats, same_sex_max| match seats_with_lots(
+            candidates,
+            &counts,
+            seats,
+            same_sex_max,
+            std::slice::from_ref(&order),
+        ) {
+            Seats::Filled { elected } | Seats::NeedsLot { elected, .. } => elected,
+            _ => Vec::new(),
+        };
+        let most = || if majority { given(2, 0) } else { given(seats, same_sex_max) };
+        let (outlook, first) = match (&row.standing.second_round, &row.seats) {
+            _ if certain.is_some() => settled.unwrap_or_else(|| (Outlook::Ahead, most())),
+            (None, Seats::Annulled) => (Outlook::Annulled, Vec::new()),
+            // A recount can still change who is elected.
+            _ if !row.recounts().is_empty() => (Outlook::Ahead, most()),
+            (Some(second), _) => (Outlook::SecondRound, second.going_on.clone()),
+            (None, Seats::Filled { elected } | Seats::NeedsLot { elected, .. }) => (Outlook::Elected, elected.clone()),
+            // A plurality does not win the seat here, so no margin between candidates makes it certain.
+            (None, Seats::Uncertain { .. }) if majority => (Outlook::Ahead, most()),
+            (None, Seats::Uncertain { papers }) => {
+                let contest = Contest { candidates, counts: &counts, seats, same_sex_max };
+                // Adding or removing ballots changes the gap between two candidates by at most their number.
+                let leads = seat_leads(&contest, std::slice::from_ref(&order)).into_iter();
+                (Outlook::Elected, leads.filter(|lead| lead.votes() > *papers).map(|lead| lead.holder).collect())
+            }
+            (None, Seats::Incomplete) => (Outlook::Ahead, most()),
+        };
+        // If no seat is certain yet, the top candidates are only leading.
+        let (outlook, first) = match outlook {
+            Outlook::Elected if first.is_empty() => (Outlook::Ahead, given(seats, same_sex_max)),
+            _ => (outlook, first),
+        };
+        let outlook = if outlook == Outlook::Ahead && first.is_empty() { Outlook::Nothing } else { outlook };
+        let mut race = Self {
+            constituency,
+            row,
+            certain,
+            doubts: &[],
+            by_hand,
+            outlook,
+            first,
+            kind: BallotKind::Candidates,
+            by_rule: Vec::new(),
+            passed_over: Vec::new(),
+        };
+        if same_sex_max > 0 && !majority && race.first.len() as u32 == seats {
+            let free = given(seats, 0);
+            let without_rule = |position: &u32| free.iter().any(|one| one.position == *position);
+            let named: Vec<u32> = race.first.iter().map(|one| one.position).collect();
+            race.by_rule = named.iter().copied().filter(|position| !without_rule(position)).collect();
+            let least = race.first.iter().filter(|one| race.by_rule.contains(&one.position)).map(|one| one.votes).min();
+            let more = |(place, candidate): (usize, &Candidate)| {
+                let has_more = least.is_some_and(|least| counts.get(place).is_some_and(|votes| *votes > least));
+                (has_more && !named.contains(&candidate.position)).then_some(candidate.position)
+            };
+            race.passed_over = candidates.iter().enumerate().filter_map(more).collect();
+        }
+        race
+    }
+
+    /// Returns the calculation of the counting rule, if the definition gives the constituency one.
+    pub(super) fn calculation(&self) -> Option<&'a RuleCalculation> {
+        self.certain?.calculation.as_ref()
+    }
+
+    /// Removes the leaders by votes, unless the counting rule elects exactly those.
+    fn apply_rule(mut self) -> Self {
+        match self.calculation() {
+            None | Some(RuleCalculation::Plurality | RuleCalculation::Majority { .. }) => return self,
+            Some(RuleCalculation::ReservedSeats { promoted, .. }) => {
+                let is_elected = |position: &u32| self.outlook == Outlook::Elected && self.is_first(*position);
+                self.by_rule = promoted.iter().copied().filter(is_elected).collect();
+            }
+            Some(_) => self.by_rule.clear(),
+        }
+        self.passed_over.clear();
+        if self.outlook == Outlook::Ahead {
+            self.outlook = Outlook::ByRule;
+            self.first.clear();
+        }
+        self
+    }
+
+    /// Returns the count, by hand or by machine, that the displayed figures come from.
+    pub(super) const fn basis(&self) -> &BasisResult {
+        if self.by_hand { &self.row.hand } else { &self.row.machine }
+    }
+
+    /// Returns the lead of each candidate who wins a seat according to the displayed count. The list is empty if the
+    /// vote is annulled. It is also empty if the election requires a majority, since a lead alone then does not win a
+    /// seat.
+    pub(super) fn seat_leads(&self, scene: &Scene) -> Vec<SeatLead> {
+        if self.outlook == Outlook::Annulled || scene.definition.needs_majority() || self.calculation().is_some() {
+            return Vec::new();
+        }
+        let Constituency { candidates, seats, .. } = self.constituency;
+        let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+        let counts = eligible_counts(self.row, self.by_hand);
+        let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
+        order.sort_by_key(|position| !self.is_first(*position));
+        seat_leads(&Contest { candidates, counts: &counts, seats: *seats, same_sex_max }, &[order])
+    }
+
+    /// Returns whether a candidate is elected, or `None` while that is undecided.
+    pub(super) fn is_elected(&self, position: u32) -> Option<bool> {
+        let named = self.is_first(position);
+        match self.outlook {
+            Outlook::Elected if named || self.has_all_winners() => Some(named),
+            Outlook::Annulled if self.kind == BallotKind::Candidates => Some(false),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the candidate at this ballot position is elected, advances to the second round or is in the
+    /// lead.
+    pub(super) fn is_first(&self, position: u32) -> bool {
+        self.first.iter().any(|one| one.position == position)
+    }
+
+    /// Returns whether a winner is known for every seat that can be filled.
+    pub(super) fn has_all_winners(&self) -> bool {
+        self.certain
+            .map_or_else(|| self.decided() == self.constituency.seats, |result| result.outcome == Outcome::Elected)
+    }
+
+    /// Returns whether disputed ballots leave the outcome undecided. Always false under rules version 4, where the
+    /// certain result accounts for such ballots.
+    pub(super) const fn has_disputed_ballots(&self) -> bool {
+        self.certain.is_none() && matches!(self.row.seats, Seats::Uncertain { .. })
+    }
+
+    /// Joins the names of the candidates at these ballot positions.
+    pub(super) fn names(&self, scene: &Scene, positions: impl Iterator<Item = u32>) -> String {
+        let candidates = positions.filter_map(|position| self.candidate(position));
+        candidates.map(|one| scene.lang.candidate(one)).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Returns the number of seats whose winner is known.
+    pub(super) fn decided(&self) -> u32 {
+        let is_allocated = self.certain.is_some_and(|result| result.outcome == Outcome::Allocated);
+        match self.calculation() {
+            Some(RuleCalculation::ClosedLists(lists)) if is_allocated => lists.lists.iter().map(|one| one.seats).sum(),
+            _ if self.outlook == Outlook::Elected => self.first.len() as u32,
+            _ => 0,
+        }
+    }
+
+    pub(super) fn votes(&self, position: u32) -> u64 {
+        self.basis().counts.get(position as usize - 1).copied().unwrap_or(0)
+    }
+
+    pub(super) fn candidate(&self, position: u32) -> Option<&'a Candidate> {
+        self.constituency.candidates.iter().find(|candidate| candidate.position == position)
+    }
+
+    pub(super) fn is_woman(&self, position: u32) -> bool {
+        self.candidate(position).is_some_and(|candidate| candidate.sex == 1)
+    }
+
+    /// Returns the votes that annulled units counted for this constituency, by ballot position. Legal acts have removed
+    /// these votes from the totals.
+    pub(super) fn taken_out(&self, view: &View) -> Vec<u64> {
+        let mut sum = vec![0; self.constituency.candidates.len()];
+        for id in &self.row.standing.annulled_units {
+            for (sum, count) in
+                sum.iter_mut().zip(counting_protocol(view, *id, self.by_hand).map_or(&[][..], |one| &one.counts))
+            {
+                *sum += count;
+            }
+        }
+        sum
+    }
+}
+
+/// Returns the votes for the ballot choice at index `place`, or `None` if nothing has been counted, which is not the
+/// same as zero.
+pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
+    basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
+}
+
+/// Converts a certain result to a display status and a list of the elected or advancing candidates. Returns `None` if
+/// the result is undecided and no candidate is certain yet.
+fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
+    if !result.elected.is_empty() {
+        Some((Outlook::Elected, result.elected.clone()))
+    } else if !result.advancing.is_empty() {
+        Some((Outlook::SecondRound, result.advancing.clone()))
+    } else if matches!(result.outcome, Outcome::Allocated | Outcome::Adopted | Outcome::Rejected) {
+        Some((Outlook::ByRule, Vec::new()))
+    } else if result.outcome == Outcome::TotalsOnly {
+        None
+    } else {
+        result.is_decided().then(|| (Outlook::Annulled, Vec::new()))
+    }
+}
+
+/// Returns the ballot positions of a constituency's disqualified candidates.
+pub(super) fn struck_positions(view: &View, constituency: u32) -> &[u32] {
+    let row = view.results.constituencies.iter().find(|row| row.constituency == constituency);
+    row.map_or(&[][..], |row| &row.standing.struck)
+}
+
+/// Returns a unit's hand or machine protocol in force, unless it is blocked.
+fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
+    view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
+}
+
+/// Returns the hand or machine count, with zero for the candidates who cannot take a seat.
+fn eligible_counts(row: &ConstituencyResult, by_hand: bool) -> Vec<u64> {
+    let counts = if by_hand { &row.hand.counts } else { &row.machine.counts };
+    let eligible =
+        |(count, position): (&u64, u32)| if row.standing.without_seat.contains(&position) { 0 } else { *count };
+    counts.iter().zip(1..).map(eligible).collect()
+}
+
+/// Computes the result for the constituency identified by the `number` parameter in the URL path.
+pub(super) fn from_path(scene: &Scene) -> Option<Race<'_>> {
+    let constituency = scene.definition.constituency(scene.segment("number").parse().ok()?)?;
+    let row = scene.view().results.constituencies.iter().find(|row| row.constituency == constituency.number)?;
+    Some(evaluate_current(scene, constituency, row))
+}
+
+/// Evaluates every constituency's result for display, in order.
+pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
+    let rows = scene.view().results.constituencies.iter();
+    rows.filter_map(|row| Some(evaluate_current(scene, scene.definition.constituency(row.constituency)?, row)))
+        .collect()
+}
+
+/// Prepares one constituency's result for display, as of the checkpoint that the page shows.
+pub(super) fn evaluate_current<'a>(
+    scene: &'a Scene,
+    constituency: &'a Constituency,
+    row: &'a ConstituencyResult,
+) -> Race<'a> {
+    evaluate(scene, &scene.supplement, constituency, row)
+}
+
+/// Evaluates one constituency's result for display. `supplement` and `row` must come from the same checkpoint.
+pub(super) fn evaluate<'a>(
+    scene: &Scene,
+    supplement: &'a Supplement,
+    constituency: &'a Constituency,
+    row: &'a ConstituencyResult,
+) -> Race<'a> {
+    let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+    let result = supplement.certain_result(constituency.number);
+    let certain = result.filter(|result| !result.advisory);
+    let doubts = result.map_or(&[][..], |result| &result.doubts);
+    let majority = match certain.and_then(|result| result.calculation.as_ref()) {
+        Some(calculation) => matches!(calculation, RuleCalculation::Majority { .. }),
+        None => scene.definition.needs_majority(),
+    };
+    let kind = BallotKind::new(&scene.definition, constituency.number);
+    Race { doubts, kind, ..Race::new((same_sex_max, majority), constituency, row, certain) }.apply_rule()
+}
+
+/// Returns the number of seats that the election fills.
+pub(super) fn total_seats(races: &[Race<'_>]) -> u32 {
+    races.iter().filter(|race| race.kind.has_seats()).map(|race| race.constituency.seats).fold(0, u32::saturating_add)
+}

@@ -1,0 +1,111 @@
+//! Renders a race: its card, its leaders and its calculation.
+
+use maud::{Markup, html};
+use tamga_words::say;
+
+use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
+use crate::certain::{brief_doubts, folded_causes};
+use crate::{Scene, candidate, counting};
+
+/// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
+/// undecided.
+pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        li.race id=(format!("c{}", race.constituency.number)) {
+            h3 { (link(scene, race)) }
+            (leaders(scene, race))
+            (brief_doubts(scene, race))
+            @for line in open_questions(scene, race) { p.why { (line) } }
+            (folded_causes(scene, race))
+        }
+    }
+}
+
+/// Renders the constituency's name as a link to its page.
+pub(crate) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        a href=(scene.constituency_link(race.constituency.number)) { (scene.constituency_name(race.constituency)) }
+    }
+}
+
+/// Renders a constituency's leading candidates under a heading that gives their status.
+pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
+    let lang = scene.lang;
+    html! {
+        p.state.sure[race.outlook == Outlook::Elected].flag[race.outlook == Outlook::Annulled] {
+            (rule_headline(scene, race).as_deref().unwrap_or_else(|| heading(scene, race)))
+        }
+        @if !race.first.is_empty() {
+            ol.first {
+                @for one in &race.first {
+                    li {
+                        span.who {
+                            (candidate::link(scene, race.constituency, one.position))
+                            @if race.by_rule.contains(&one.position) {
+                                " " small { (quota_label(scene, race)) }
+                            }
+                        }
+                        " " span.n { (lang.number(one.votes)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the steps of the counting rule, once there is a hand count to apply it to.
+pub(crate) fn calculation(scene: &Scene, race: &Race<'_>) -> Markup {
+    let result = race.certain.filter(|result| result.calculation.is_some() && result.coverage.n > 0);
+    html! { @if let Some(result) = result { (counting::section(scene, race.constituency, result)) } }
+}
+
+/// Renders the seats of all party lists, once there is a hand count.
+pub(crate) fn list_seats(scene: &Scene) -> Markup {
+    let is_counting = scene.view().results.hand_protocols.n > 0;
+    html! { @if is_counting { (counting::national(scene, &scene.supplement.certain)) } }
+}
+
+/// Renders a note if the gender quota gives a seat to a candidate with fewer votes than a rival, or would do so on the
+/// current count. Otherwise renders nothing.
+pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
+    let lang = scene.lang;
+    let named = |positions: &[u32]| {
+        let one = |position: &u32| {
+            let name = race.candidate(*position).map(|candidate| lang.candidate(candidate)).unwrap_or_default();
+            format!("{name} ({})", lang.number(race.votes(*position)))
+        };
+        positions.iter().map(one).collect::<Vec<_>>().join(", ")
+    };
+    let most = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+    html! {
+        @if !race.by_rule.is_empty() && race.calculation().is_none() {
+            @let seats = race.constituency.seats;
+            @let by_rule = named(&race.by_rule);
+            @let over = named(&race.passed_over);
+            p.why.strong {
+                @if race.outlook == Outlook::Elected {
+                    (say!(
+                        scene,
+                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A \
+                         seat therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
+                        most,
+                        seats,
+                        by_rule,
+                        over
+                    ))
+                } @else {
+                    (say!(
+                        scene,
+                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. \
+                         On the current count, a seat would go to {by_rule}, ahead of candidates with more votes: \
+                         {over}.",
+                        most,
+                        seats,
+                        by_rule,
+                        over
+                    ))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! Explains what is still unknown about a race, and what legal acts have changed since the count.
+
+use tamga_labels::ballot::BallotKind;
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::Seats;
+use tamga_words::say;
+
+use super::{Outlook, Race};
+use crate::certain::explain_open_outcome;
+use crate::{Scene, find, lists, overview};
+
+/// The maximum number of annulled stations to name in the note about disputed ballots.
+const DISPUTED_STATIONS_MAX: usize = 5;
+
+/// Returns one sentence for each part of a constituency's result that is still unknown, with the reason.
+pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
+    let lang = scene.lang;
+    let row = race.row;
+    let mut statements = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
+    if race.outlook == Outlook::Annulled {
+        return statements;
+    }
+    let stations = |units: &[UnitId]| lang.number(overview::stations(units));
+    if !row.standing.annulled_units.is_empty() {
+        let places = stations(&row.standing.annulled_units);
+        statements.push(say!(scene, "Votes from annulled stations are not counted: {places}", places));
+    }
+    let recounts = row.recounts();
+    if !recounts.is_empty() {
+        let places = stations(&recounts);
+        statements.push(say!(scene, "Stations where ballots are being recounted: {places}", places));
+    }
+    match &row.seats {
+        _ if race.certain.is_some() => {}
+        Seats::Uncertain { papers } if scene.is_single_office() => {
+            let papers = lang.number(*papers);
+            statements.push(say!(scene, "Not decided: disputed ballots ({papers}) could change the outcome", papers));
+        }
+        Seats::Uncertain { papers } => {
+            let papers = lang.number(*papers);
+            statements.push(match race.outlook {
+                Outlook::Ahead => {
+                    say!(scene, "Seats not decided: disputed ballots ({papers}) could change who wins them", papers)
+                }
+                _ => say!(
+                    scene,
+                    "Remaining seats not decided: disputed ballots ({papers}) could change who wins them",
+                    papers
+                ),
+            });
+        }
+        Seats::NeedsLot { tied, .. } if recounts.is_empty() => {
+            statements.push(scene.say("Tied: to be decided by lot").to_owned());
+            statements.push(say!(scene, "Drawing lots: {names}", names = race.names(scene, tied.iter().copied())));
+        }
+        _ => {}
+    }
+    statements.extend(describe_disputed(scene, race));
+    statements.extend(since_elected(scene, race));
+    if row.hand.is_complete() {
+        return statements;
+    }
+    let coverage = row.hand.coverage;
+    if race.by_hand || race.outlook == Outlook::Nothing || coverage.is_complete() {
+        if !coverage.is_complete() {
+            let n = lang.number(coverage.n.into());
+            let of = lang.number(coverage.of.into());
+            statements.push(say!(scene, "Counted by hand: {n} of {of} protocols", n, of));
+        }
+    } else {
+        let n = lang.number(row.machine.coverage.n.into());
+        let of = lang.number(row.machine.coverage.of.into());
+        let hand = lang.number(coverage.n.into());
+        statements.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
+    }
+    if coverage.is_complete() && !row.hand.remote_opened && race.certain.is_none() {
+        statements.push(if lists::is_sealed(scene, Stage::Results) {
+            scene
+                .say(
+                    "The results were sealed without the total of remote votes: a total of very few ballots stays \
+                     secret, so that nobody can tell how anyone voted",
+                )
+                .to_owned()
+        } else {
+            scene.say("Waiting for the total of remote votes").to_owned()
+        });
+    }
+    statements
+}
+
+/// If legal acts have changed the winners since the count, describes who now holds the seats.
+pub(crate) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
+    let Some(elected) = race.row.elected().filter(|_| race.kind == BallotKind::Candidates) else { return Vec::new() };
+    let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
+    let standing = &race.row.standing;
+    let mut statements = Vec::new();
+    if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
+        let what = scene.say("declared elected by the act in entry");
+        statements.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
+    }
+    if elected != standing.seated {
+        statements.push(format!("{}: {}", scene.say("seats are held by"), names(&standing.seated)));
+    }
+    if !standing.vacant.is_empty() {
+        statements.push(format!("{}: {}", scene.say("seat vacated, no successor yet"), names(&standing.vacant)));
+    }
+    statements
+}
+
+/// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. Those stations may be
+/// in other constituencies.
+fn describe_disputed(scene: &Scene, race: &Race<'_>) -> Option<String> {
+    let annulled = &scene.view().results.annulled;
+    if !race.has_disputed_ballots() || annulled.is_empty() {
+        return None;
+    }
+    let mut names: Vec<String> = Vec::new();
+    for units in annulled.chunk_by(|one, next| one.station == next.station) {
+        if names.len() == DISPUTED_STATIONS_MAX {
+            names.push("…".to_owned());
+            break;
+        }
+        names.extend(units.first().map(|unit| find::station(scene, unit.station)));
+    }
+    Some(say!(
+        scene,
+        "The disputed ballots are in the total of remote votes, and cannot be taken out of it without revealing them. \
+         Annulled stations: {stations}",
+        stations = names.join("; ")
+    ))
+}
