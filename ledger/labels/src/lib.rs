@@ -19,6 +19,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::state::{CustodyStatus, UnitStatus};
 use tamga_ledger::tally::{Cause, Effect, Reason};
 use tamga_ledger::verdict::{Flag, FlagKind};
+use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
 
 /// Names a kind of record.
@@ -286,8 +287,9 @@ fn split_flag(code: FlagKind, language: Language) -> (&'static str, Option<&'sta
     if !code.text().contains(DETAIL) {
         return (text, None);
     }
-    // The translations put the name after a semicolon.
-    let parts = text.split_once(DETAIL).or_else(|| text.rsplit_once("; "));
+    // A translation puts the name in brackets after a colon, as English does, or after a semicolon.
+    let bracketed = text.rsplit_once(" (").and_then(|(what, rest)| Some((what, rest.split_once(": ")?.1)));
+    let parts = bracketed.or_else(|| text.rsplit_once("; "));
     parts.map_or((text, None), |(what, name)| (what, Some(name.trim_end_matches([')', '.']))))
 }
 
@@ -304,15 +306,28 @@ pub fn flag(flag: Flag, language: Language) -> String {
         return say!(language, "Unknown flag, code {code}.", code = flag.code);
     };
     let detail = flag.detail;
-    match split_flag(code, language) {
+    let (what, name) = split_flag(code, language);
+    let detail = match code {
         // The ledger numbers relations from 0, while forms number them from R1.
-        (what, _) if matches!(code, FlagKind::HardRelationBroken | FlagKind::SoftRelationBroken) => {
-            format!("{what}: R{}", detail.saturating_add(1))
+        FlagKind::HardRelationBroken | FlagKind::SoftRelationBroken => {
+            return format!("{what}: R{}", detail.saturating_add(1));
         }
-        (what, _) if detail == 0 => what.to_owned(),
-        (what, Some(name)) => format!("{what} ({name}: {detail})"),
-        (what, None) => format!("{what} ({detail})"),
-    }
+        _ if detail == 0 => return what.to_owned(),
+        FlagKind::DeadlinePassed | FlagKind::ComplaintLate | FlagKind::ResultLate | FlagKind::TimeSteppedBack => {
+            iso_utc(detail)
+        }
+        FlagKind::BallotsUnusable if detail == 2 => language.say("ballots are missing").to_owned(),
+        FlagKind::BallotsUnusable => language.say("seals are broken").to_owned(),
+        FlagKind::ClosedByCommission => {
+            let reason = u8::try_from(detail).ok().and_then(ClosureReason::from_number);
+            reason.map_or_else(|| detail.to_string(), |reason| closure_reason(reason, language).to_owned())
+        }
+        FlagKind::SummaryIncomplete => say!(language, "missing: {count}", count = detail),
+        FlagKind::AuditCountDiffers => say!(language, "figures that differ: {count}", count = detail),
+        _ if code.text().contains("(detail: how many") => say!(language, "{count} in total", count = detail),
+        _ => name.map_or_else(|| detail.to_string(), |name| format!("{name}: {detail}")),
+    };
+    format!("{what} ({detail})")
 }
 
 #[cfg(test)]
@@ -332,8 +347,15 @@ mod tests {
         assert_eq!(collision, "Identified offline although admitted before (entry number of the first admission: 57)");
         assert!(flag(FlagKind::OfflineCollision.with(57), Language::Ru).ends_with("(номер первой записи: 57)"));
         assert!(flag(FlagKind::HardRelationBroken.with(3), Language::En).ends_with(": R4"));
+        assert!(flag(FlagKind::ComplaintLate.with(1_764_500_712_000), Language::En).contains("(2025-11-30T11:05:12"));
         for code in FlagKind::ALL {
-            assert!(!flag_code(*code, Language::En).contains("detail"), "{code:?}");
+            let texts = [Language::En, Language::Ru, Language::Ky]
+                .map(|language| format!("{} {}", flag_code(*code, language), flag(code.with(3), language)))
+                .join(" ");
+            for placeholder in ["detail", "how many", ", ms", "подробность", "(сколько", "чоо-жайы"]
+            {
+                assert!(!texts.contains(placeholder), "{texts}");
+            }
         }
     }
 }

@@ -17,7 +17,7 @@ pub fn field_hint(lang: Lang, field: &str) -> String {
 
 /// Returns the translated message for a flag.
 pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
-    lang.language().localize(code.text())
+    tamga_labels::flag_code(code.into(), lang.language())
 }
 
 /// Returns the message for the flag with this code. For a flag added in a later software version, the message contains

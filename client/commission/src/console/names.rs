@@ -10,7 +10,6 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, Title};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{KeyEntry, RecordedAct, State};
-use tamga_ledger::verdict::{Flag, FlagKind};
 use tamga_verify::report::effect_word;
 use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
@@ -81,10 +80,6 @@ pub(super) fn key_place(definition: &Definition, class: HolderClass, scope: Scop
         (HolderClass::Territorial, Scope::Constituency(number)) => territory(definition, number, language),
         _ => place(definition, scope, language),
     }
-}
-
-pub(super) fn flag(flag: &Flag, language: Language) -> &'static str {
-    FlagKind::from_number(flag.code).map_or("?", |code| language.localize(code.text()))
 }
 
 /// Returns the commission or organisation that currently signs with this key, if any.

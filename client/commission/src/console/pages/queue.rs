@@ -473,7 +473,7 @@ fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<
     let render_flags = |heading: &str, flags: &[Flag]| {
         html! {
             @if !flags.is_empty() {
-                div.notice.bad.flags { (heading) ul { @for flag in flags { li { (names::flag(flag, language)) } } } }
+                div.notice.bad.flags { (heading) ul { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
             }
         }
     };

@@ -163,7 +163,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
                 (language.say("Enter a paper protocol"))
             }
         }
-        @if !flags.is_empty() { ul.waits { @for flag in flags { li { (names::flag(flag, language)) } } } }
+        @if !flags.is_empty() { ul.waits { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
         @if status == UnitStatus::NotOpened && page.is_commission() && state.rules() >= 4 {
             form method="post" action=(action) {
                 input type="hidden" name="unit" value=(id.unit);

@@ -22,7 +22,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
-use tamga_ledger::verdict::{Refusal, RefusalKind};
+use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
@@ -88,7 +88,9 @@ pub(crate) fn number_draft(
     }
     for flag in &answer.flags {
         let prefix = language.say("the ledger will flag it");
-        eprintln!("tamga: {prefix} ({}): {}", objection_name(flag), flag.text.as_deref().unwrap_or_default());
+        let known = FlagKind::from_number(flag.code).map(|code| tamga_labels::flag_code(code, language));
+        let text = known.or(flag.text.as_deref()).unwrap_or_default();
+        eprintln!("tamga: {prefix} ({}): {text}", objection_name(flag));
     }
     let outlook = DraftOutlook { sequence: answer.sequence, expected: Some(ReportedVerdict::from(&answer)) };
     Ok((draft.with_sequence(answer.sequence).map_err(library_error)?, outlook))
