@@ -8,7 +8,7 @@ use tamga_words::say;
 use super::frame::PageContent;
 use super::lang::Phrase;
 use super::stale_pages::is_late;
-use super::{Response, Scene, find, lists, tables, words};
+use super::{Response, Scene, find, lists, tables, territories, words};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
 /// The maximum number of legal acts, and separately of cases, that a page lists. The newest come first. The API returns
@@ -37,7 +37,7 @@ pub(super) fn page(scene: Scene) -> Response {
             section aria-labelledby="tables" {
                 h2 #tables { (scene.t(words::ACTS_TABLES)) }
                 p.aside { (scene.say("Every figure in a table is compared with the current sum of the protocols that the table lists.")) }
-                (summaries(&scene, decisions.tables.iter()))
+                (all_summaries(&scene))
                 p.aside { a href="/api/v1/tables" { (scene.t(words::AS_JSON)) } }
             }
         }
@@ -255,6 +255,21 @@ fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup
                     }
                 }
             }
+        }
+    }
+}
+
+/// Renders the summary tables of the central commission, and then those of each territory.
+fn all_summaries(scene: &Scene) -> Markup {
+    let central = &scene.view().decisions.tables;
+    let territorial = &scene.supplement.territorial_tables;
+    html! {
+        @if !central.is_empty() || territorial.is_empty() { (summaries(scene, central.iter())) }
+        @for (number, table) in territorial.iter().take(PAGE) {
+            @if let Some(territory) = scene.definition.territory(*number) {
+                h3 { (territories::link(scene, territory)) }
+            }
+            (one_table(scene, table, !scene.is_single_office()))
         }
     }
 }

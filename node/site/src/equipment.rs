@@ -30,6 +30,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         @match piece {
             Some(piece) => (card(&scene, piece)),
+            None if scene.view().equipment.is_empty() => p { (scene.say("This election keeps no inventory.")) },
             None => p.flag { (scene.say("A station reported this number, but it is not in the inventory.")) },
         }
         h2 { (scene.t(words::RECORDS)) }
@@ -44,7 +45,9 @@ pub(super) fn page(scene: Scene) -> Response {
 pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Markup {
     let all = scene.view().equipment.iter().map(|piece| &**piece);
     let here: Vec<&PieceView> = all.filter(|piece| piece.about.station == Some(station)).collect();
-    let units: Vec<&UnitView> = units.filter(|unit| unit.equipment != Default::default()).collect();
+    // An inventory is optional. Without one, there is nothing to compare a station's serial numbers with.
+    let has_inventory = !scene.view().equipment.is_empty();
+    let units: Vec<&UnitView> = units.filter(|unit| has_inventory && unit.equipment != Default::default()).collect();
     html! {
         @if !here.is_empty() || !units.is_empty() {
             section aria-labelledby="equipment" {

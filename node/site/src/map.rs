@@ -92,7 +92,9 @@ struct Tile {
 
 fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
     let Some((leaders, _)) = territories::leaders(scene, result) else {
-        return Tile { caption: scene.hyphenate(scene.say("nothing counted yet")), ..Tile::default() };
+        let is_secret = result.protocols.n > 0 && result.hidden_ballots > 0;
+        let caption = if is_secret { scene.say("counted, kept secret") } else { scene.say("nothing counted yet") };
+        return Tile { caption: scene.hyphenate(caption), ..Tile::default() };
     };
     let share_of = |candidate: &Candidate| {
         let shown = result.constituencies.first()?;

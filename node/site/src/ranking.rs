@@ -108,7 +108,9 @@ impl RankingTable<'_> {
         html! {
             " "
             small.origin {
-                @if are_visitors_joined(scene) { (say!(scene, "{shown} at stations + {remote} hidden", shown, remote)) }
+                @if are_visitors_joined(scene) {
+                    (say!(scene, "{shown} + {remote} from small stations and boxes, counted together", shown, remote))
+                }
                 @else { (say!(scene, "{shown} at stations + {remote} remote", shown, remote)) }
             }
         }

@@ -87,7 +87,10 @@ pub(super) fn national_section(scene: &Scene) -> Markup {
             }
             (chart::turnout(scene, &points, turnout.roll, "chart"))
             (tables::links(scene, "turnout"))
-            p.aside { (scene.say("Turnout counts identified voters.")) }
+            p.aside {
+                (scene.say("Turnout counts identified voters.")) " "
+                (scene.say("It can rise after closing, when stations that worked offline send their records."))
+            }
         }
     }
 }
