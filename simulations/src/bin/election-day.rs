@@ -1,12 +1,4 @@
-//! Runs a simulated national election. This is a thin wrapper around the library; see `election-day --help`.
-
-use clap::Parser as _;
-use std::process::ExitCode;
-use std::sync::OnceLock;
-use tamga_simulations::arguments::Options;
-use tamga_simulations::console::Console;
-use tamga_simulations::election_day::run_election;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+//! Runs a simulated national election. See `election-day --help`.
 
 /// Uses mimalloc, because with thousands of devices in one process the system allocator would take a fifth of the CPU
 /// time away from the nodes. The nodes themselves keep the system allocator: mimalloc would barely speed them up, and
@@ -14,55 +6,6 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The exit code when a check fails.
-const REFUTED: u8 = 1;
-/// The exit code when the election could not be run.
-const FAILED: u8 = 2;
-
-fn main() -> ExitCode {
-    let options = Options::parse();
-    let console = Console::default();
-    let verdict = OnceLock::new();
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => return report_failure(&console, &error),
-    };
-    let code = runtime.block_on(async {
-        let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
-        else {
-            return report_failure(&console, &"cannot install the signal handlers that stop the nodes");
-        };
-        // A signal drops the run's future, which kills every child process.
-        tokio::select! {
-            biased;
-            () = wait_for_either(&mut interrupt, &mut terminate) => {
-                console.line("interrupted: stopping the nodes");
-                match verdict.get() {
-                    Some(true) => ExitCode::SUCCESS,
-                    Some(false) => ExitCode::from(REFUTED),
-                    None => ExitCode::from(FAILED),
-                }
-            }
-            done = run_election(&options, &console, &verdict) => match done {
-                Ok(true) => ExitCode::SUCCESS,
-                Ok(false) => ExitCode::from(REFUTED),
-                Err(error) => report_failure(&console, &error),
-            },
-        }
-    });
-    // After an interrupt, a holder's thread may still be waiting for the nodes that were just stopped.
-    runtime.shutdown_background();
-    code
-}
-
-async fn wait_for_either(interrupt: &mut Signal, terminate: &mut Signal) {
-    tokio::select! {
-        _ = interrupt.recv() => {}
-        _ = terminate.recv() => {}
-    }
-}
-
-fn report_failure(console: &Console, error: &dyn std::fmt::Display) -> ExitCode {
-    console.line(&format!("election-day: {error}"));
-    ExitCode::from(FAILED)
+fn main() -> std::process::ExitCode {
+    tamga_election_day::command::run()
 }

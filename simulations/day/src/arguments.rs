@@ -10,7 +10,8 @@ const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes, every
 
 /// The whole command line of `election-day`.
 #[derive(Debug, Clone, Parser)]
-#[command(name = "election-day", version, about = ABOUT, long_about = None, after_help = EXIT_CODES)]
+#[command(name = "election-day", bin_name = "election-day", version)]
+#[command(about = ABOUT, long_about = None, after_help = EXIT_CODES)]
 #[non_exhaustive]
 pub struct Options {
     /// The election to run.

@@ -6,15 +6,15 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 
 /// The folder that holds all of a run's files. It is removed on drop unless `keep` is set.
 #[derive(Debug)]
-pub(crate) struct Folder {
-    pub(crate) path: PathBuf,
-    pub(crate) keep: bool,
+pub struct Folder {
+    pub path: PathBuf,
+    pub keep: bool,
 }
 
 impl Folder {
     /// Sets up the folder for a run. If `wanted` is given, that folder must be empty and is kept after the run.
     /// Otherwise a temporary folder is created.
-    pub(crate) fn new(wanted: Option<&Path>, program: &str) -> Result<Self, RunError> {
+    pub fn new(wanted: Option<&Path>, program: &str) -> Result<Self, RunError> {
         let (path, keep) = match wanted {
             Some(path) => (path.to_owned(), true),
             None => (std::env::temp_dir().join(format!("tamga-{program}-{}", std::process::id())), false),

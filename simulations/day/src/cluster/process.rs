@@ -31,7 +31,7 @@ struct Addresses {
 }
 
 /// Returns a process's peak resident memory as Linux reports it, in MiB.
-pub(crate) fn read_rss_mib_max(process: u32) -> Option<u64> {
+pub fn read_rss_mib_max(process: u32) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
     line.split_whitespace().next()?.parse::<u64>().ok().map(|kib| kib.div_ceil(1024))

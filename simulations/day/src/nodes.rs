@@ -138,7 +138,7 @@ impl Nodes {
 
     /// Returns a separate client for a participant other than a station. `first` is the index of the node that the
     /// client tries first.
-    pub(crate) fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
+    pub fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
         Ok(self.clients_of(first)?.client.for_another_device())
     }
 

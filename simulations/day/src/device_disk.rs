@@ -17,7 +17,7 @@ type Promises = BTreeMap<OsString, Box<[u8]>>;
 /// An in-memory disk that simulates power loss. To save CPU time, files that hold promises bypass the simulation and
 /// are kept in a plain map.
 #[derive(Debug, Default)]
-pub(crate) struct DeviceDisk {
+pub struct DeviceDisk {
     simulated: MemDisk,
     promises: Mutex<Promises>,
 }

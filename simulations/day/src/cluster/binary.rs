@@ -27,7 +27,7 @@ pub enum BinaryError {
 /// # Errors
 /// Fails if the program cannot be built or does not exist.
 pub fn node_binary() -> Result<PathBuf, BinaryError> {
-    program(env!("CARGO_PKG_NAME"), "tamga-node", "tamga-node")
+    program("tamga-simulations", "tamga-node", "tamga-node")
 }
 
 /// Returns the path of the workspace binary `name`, which must be next to the running executable.

@@ -12,14 +12,16 @@ mod binary;
 mod cargo;
 mod founding;
 mod ground;
-pub(crate) mod probe;
+#[doc(hidden)]
+pub mod probe;
 mod process;
 
 pub use binary::{BinaryError, node_binary, program};
 pub use founding::{FoundedElection, FoundingError, found, found_election};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
-pub(crate) use process::read_rss_mib_max;
+#[doc(hidden)]
+pub use process::read_rss_mib_max;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

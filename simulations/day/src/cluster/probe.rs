@@ -22,7 +22,7 @@ pub(super) async fn answers_ok(address: SocketAddr, path: &str) -> Result<(), St
 }
 
 /// Sends a GET request on a new connection, and returns the whole response.
-pub(crate) async fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
+pub async fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(address).await?;
     let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await?;
