@@ -3,6 +3,7 @@
 use clap::{Parser, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
+use tamga_ledger::judge::RULES_VERSION;
 
 const ABOUT: &str = "Runs a national election on real nodes, from the keys to an offline audit";
 const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes, every total equals what the voters cast and \
@@ -20,8 +21,8 @@ pub struct Options {
     /// The size of the simulated election day, and where its output goes.
     #[command(flatten)]
     pub day: Arguments,
-    /// The rules version. Version 3 has no proofs and no holders, and only runs the parliamentary election.
-    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = clap::value_parser!(u32).range(3..=6))]
+    /// The rules version, or "newest". Version 3 has no proofs or holders, and only runs the parliamentary election.
+    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = parse_rules)]
     pub rules: u32,
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]
@@ -38,6 +39,13 @@ pub struct Options {
     /// Leave the paper audit to you: stop after the first round, and write every station's ballots to ballot-bags.json.
     #[arg(long, requires_all = ["serve", "dir"])]
     pub manual_audit: bool,
+}
+
+fn parse_rules(text: &str) -> Result<u32, String> {
+    let version = if text == "newest" { Some(RULES_VERSION) } else { text.parse().ok() };
+    version
+        .filter(|version| (3..=RULES_VERSION).contains(version))
+        .ok_or_else(|| format!("give a version from 3 to {RULES_VERSION}, or \"newest\""))
 }
 
 impl From<Arguments> for Options {
@@ -128,6 +136,7 @@ mod tests {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
         assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 5, 3));
+        assert_eq!(parse("election-day --rules newest").unwrap().rules, RULES_VERSION);
         for wrong in ["--rules 2", "--rules 7", "--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }

@@ -1,8 +1,11 @@
 //! A test bed for measurements: a cluster of real nodes with an election whose polls are open.
 
 use super::{RecoveryError, io_error};
+use crate::blueprint::Blueprint;
 use crate::cluster::probe::get;
-use crate::cluster::{Cluster, FoundedElection, Ground, Loopback, found, node_binary};
+use crate::cluster::{
+    Cluster, FoundedElection, FoundingError, Ground, Loopback, NodeProcess, found_election, node_binary,
+};
 use crate::console::Console;
 use crate::day::{Day, DayError};
 use crate::keys::AuthorKeys;
@@ -15,6 +18,7 @@ use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 use tokio::time::{Instant, sleep, timeout};
@@ -58,7 +62,7 @@ pub(crate) struct TestBed {
 }
 
 impl TestBed {
-    /// Founds an election of this size, starts its nodes and opens its polls.
+    /// Founds an election of this size under the newest rules, starts its nodes and opens its polls.
     pub(super) async fn open(folder: &Path, size: Size) -> Result<Self, RecoveryError> {
         Self::open_with(folder, size, TestBedSettings::default()).await
     }
@@ -69,10 +73,11 @@ impl TestBed {
         let binary = tokio::task::block_in_place(node_binary)?;
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let population = Population::new(seed, size);
         let interval_ms = u64::try_from(interval.as_millis()).unwrap_or(u64::MAX);
         let schedule = Schedule::new(&size, clock.now_ms(), RATE, interval_ms);
-        let founded = found(&population, &schedule, nodes, folder, &entropy)?;
+        let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION).map_err(FoundingError::from)?;
+        let founded = found_election(blueprint, nodes, folder, &entropy)?;
+        let population = Population::with_definition(seed, size, &founded.definition);
         let cluster = Cluster::start_on(ground, &founded, folder, &binary).await?;
         let world = World::new(WorldInputs {
             population,
@@ -86,8 +91,9 @@ impl TestBed {
         })?;
         let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, size.stations())
             .map_err(DayError::from)?;
-        let day = Day::new(world, nodes, None);
-        day.prepare(&founded.parts, &Console::default()).await?;
+        let day = Day::new(world.with_organisations(&founded), nodes, None);
+        let addresses: Vec<_> = cluster.nodes.iter().map(NodeProcess::public_address).collect();
+        day.prepare_with_holders(&founded.parts, folder, &addresses, &Console::default()).await?;
         Ok(Self { folder: folder.to_owned(), founded, cluster, day })
     }
 

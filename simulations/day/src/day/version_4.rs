@@ -74,6 +74,23 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
+    /// Like [`prepare`](Self::prepare), for an election with holders, who keep their files under `folder` and read the
+    /// ledger from `addresses`.
+    ///
+    /// # Errors
+    /// Same as [`run`](Self::run).
+    pub async fn prepare_with_holders(
+        &self,
+        parts: &[DefinitionPart],
+        folder: &Path,
+        addresses: &[SocketAddr],
+        console: &Console,
+    ) -> Result<(), DayError> {
+        self.define(parts, console).await?;
+        self.appoint_holders(folder, addresses, console).await?;
+        self.enrol_and_open(console).await
+    }
+
     /// Runs a holder's audit of the ledger up to the last submitted record, and then keeps auditing new entries until
     /// `is_ready` returns true.
     fn audit(
