@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
+mod listeners;
 #[path = "node/readers.rs"]
 mod readers;
 mod support;

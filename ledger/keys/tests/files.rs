@@ -126,7 +126,11 @@ fn rerun_with_real_cost(test: &str) -> bool {
         return false;
     }
     let mut command = Command::new(std::env::current_exe().unwrap());
-    let output = command.args(["--include-ignored", "--exact", test]).env_remove(WEAK_KEYS).output().unwrap();
+    let output = command
+        .args(["--include-ignored", "--exact", &format!("files::{test}")])
+        .env_remove(WEAK_KEYS)
+        .output()
+        .unwrap();
     assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
     true
 }

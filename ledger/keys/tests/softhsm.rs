@@ -46,7 +46,7 @@ fn key_stored_in_an_hsm_can_sign() {
     let made = Command::new("softhsm2-util").args(init).env("SOFTHSM2_CONF", &conf).output().unwrap();
     assert!(made.status.success(), "{made:?}");
     let inner = Command::new(std::env::current_exe().unwrap())
-        .args(["--ignored", "--exact", "key_stored_in_an_hsm_can_sign", "--nocapture"])
+        .args(["--ignored", "--exact", "softhsm::key_stored_in_an_hsm_can_sign", "--nocapture"])
         .env("SOFTHSM2_CONF", &conf)
         .env(INNER, "1")
         .output()

@@ -1,6 +1,8 @@
 //! Tests the simulator's command line: seeds pass, the same seed gives the same trace in two processes, and invalid
 //! arguments are reported.
 
+mod planted_bugs;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 

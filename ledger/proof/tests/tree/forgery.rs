@@ -7,7 +7,7 @@ use tamga_proof::tree::{
     root_at,
 };
 
-use crate::{Subtrees, entry, index, size};
+use super::{Subtrees, entry, index, size};
 
 fn flipped(hash: Hash, bit: usize) -> Hash {
     let mut bytes = hash.to_bytes();

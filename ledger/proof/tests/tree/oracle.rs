@@ -8,7 +8,7 @@ use tamga_proof::tree::{
     prove_inclusion, root_at,
 };
 
-use crate::{Subtrees, entry, index, size};
+use super::{Subtrees, entry, index, size};
 
 /// Adapts the BLAKE3 tree's hashing to `ct-merkle`, which prefixes leaves with 0x00 and nodes with 0x01. The adapter
 /// uses that prefix to select the key. The keys come from BLAKE3's own `derive_key`, not from the code under test.

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use std::collections::BTreeSet;
 use tamga_proof::tree::{Blake3Tree, Hash, LeafIndex, MultiProof, Sha256Tree, TreeHash, prove_inclusion, root_at};
 
-use crate::{Subtrees, entry, index, size};
+use super::{Subtrees, entry, index, size};
 
 fn leaves<H: TreeHash>(chosen: &BTreeSet<u64>) -> Vec<(LeafIndex, Hash)> {
     chosen.iter().map(|leaf| (index(*leaf), H::leaf(&entry(*leaf)))).collect()

@@ -12,7 +12,7 @@ use tamga_proof::tree::{
     tiles_for_root, tiles_of_size,
 };
 
-use crate::{Subtrees, entry, index, size};
+use super::{Subtrees, entry, index, size};
 
 #[test]
 fn tile_paths_match_the_specification() {

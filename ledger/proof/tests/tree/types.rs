@@ -4,7 +4,7 @@ use tamga_proof::tree::{
     Frontier, FrontierError, Hash, LeafIndex, POSITION_MAX, PositionError, Sha256Tree, TreeHash, TreeSize, TwinFrontier,
 };
 
-use crate::{entry, index, size};
+use super::{entry, index, size};
 
 #[test]
 fn leaf_index_and_tree_size_have_distinct_bounds() {
