@@ -6,7 +6,7 @@
 //! faulty device cannot invalidate this node's signatures or leak its key through a bad one.
 
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use cryptoki::context::{CInitializeArgs, CInitializeFlags, Function, Pkcs11};
@@ -26,6 +26,10 @@ use crate::uri::TokenUri;
 /// The two encodings of the curve that PKCS #11 v3 allows: the PrintableString `edwards25519` (SoftHSM, YubiHSM 2) and
 /// the object identifier 1.3.101.112 (Nitrokey NetHSM). No device accepts both.
 const CURVE_FORMS: [&[u8]; 2] = [b"\x13\x0cedwards25519", b"\x06\x03\x2b\x65\x70"];
+
+/// The PINs that tokens have rejected in this process, each with its token's module and label. A device locks itself
+/// after a few wrong PINs, so no key tries one of these again.
+static REJECTED_PINS: Mutex<Vec<(PathBuf, String, Passphrase)>> = Mutex::new(Vec::new());
 
 /// A key held in a hardware device.
 pub struct DeviceKey {
@@ -127,6 +131,14 @@ fn module(path: &Path) -> Result<Pkcs11, SignerError> {
 }
 
 fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
+    // The lock is held during the login, so that two keys cannot try the same wrong PIN at once.
+    let mut rejected = REJECTED_PINS.lock().unwrap_or_else(PoisonError::into_inner);
+    if rejected
+        .iter()
+        .any(|(module, token, wrong)| *module == uri.module && *token == uri.token && wrong.as_str() == pin.as_str())
+    {
+        return Err(signer_error("the device has rejected this PIN; restart the program with the right one"));
+    }
     let module = module(&uri.module)?;
     let slots = module.get_slots_with_token().map_err(signer_error)?;
     let labelled = |slot: &cryptoki::slot::Slot| {
@@ -141,7 +153,12 @@ fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
     // A login applies to all of this process's sessions with the token.
     match session.login(UserType::User, Some(&AuthPin::new(pin.as_str().into()))) {
         Ok(()) | Err(Error::Pkcs11(RvError::UserAlreadyLoggedIn, Function::Login)) => Ok(session),
-        Err(error) => Err(signer_error(format!("the login (the passphrase is the PIN): {error}"))),
+        Err(error) => {
+            if matches!(error, Error::Pkcs11(RvError::PinIncorrect | RvError::PinInvalid | RvError::PinLenRange, _)) {
+                rejected.push((uri.module.clone(), uri.token.clone(), pin.clone()));
+            }
+            Err(signer_error(format!("the login (the passphrase is the PIN): {error}")))
+        }
     }
 }
 

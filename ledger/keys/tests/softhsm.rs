@@ -57,6 +57,10 @@ fn key_stored_in_an_hsm_can_sign() {
 
 fn in_the_device(module: &Path) {
     let uri = |object: &str| TokenUri { token: "tamga test".into(), object: object.into(), module: module.into() };
+    // A wrong PIN reaches the device only once, whichever key asks.
+    let try_wrong_pin = |object| existing_device_key(&uri(object), &Passphrase::new("an old pin")).unwrap_err().0;
+    assert!(try_wrong_pin("cosigner").starts_with("the login"));
+    assert!(try_wrong_pin("log").contains("has rejected this PIN"));
     let pin = Passphrase::new(PIN);
     let public = make_device_key(&uri("cosigner"), &pin).unwrap();
     make_device_key(&uri("cosigner"), &pin).unwrap_err();
