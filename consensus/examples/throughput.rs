@@ -2,6 +2,9 @@
 //! 64 and 1,024 clients with payloads of 300 bytes, then 4 clients with batches of 1 MiB.
 //!
 //! `cargo run --release -p tamga-consensus --example throughput [seconds per step]`
+//!
+//! With the argument `backlog`, it measures peak memory on Linux instead. One follower applies nothing while a national
+//! election's cell proofs are committed, and then catches up.
 
 use std::error::Error;
 use std::path::Path;
@@ -20,12 +23,13 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tokio::net::TcpListener;
+use tokio::sync::Mutex;
 use tonic::transport::server::TcpIncoming;
 
 type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// An application that only remembers its position.
-struct Forgetful(Option<LogPosition>);
+/// An application that only remembers its position, and waits while someone else holds the lock.
+struct Forgetful(Option<LogPosition>, Arc<Mutex<()>>);
 
 #[async_trait]
 impl Application for Forgetful {
@@ -34,12 +38,13 @@ impl Application for Forgetful {
     }
 
     async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
+        let _running = self.1.lock().await;
         self.0 = entries.last().map(|last| last.position).or(self.0);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
 }
 
-async fn start(id: u64, listener: TcpListener, folder: &Path) -> Outcome<Consensus> {
+async fn start(id: u64, listener: TcpListener, folder: &Path, pause: Arc<Mutex<()>>) -> Outcome<Consensus> {
     let config = Config {
         require_peer_identity: false,
         ..Config::new(NodeId(id), ClusterId([1; 32]), folder.join(id.to_string()))
@@ -51,7 +56,7 @@ async fn start(id: u64, listener: TcpListener, folder: &Path) -> Outcome<Consens
         blocking: Arc::new(ThreadPool),
         dialer: Arc::new(TcpDialer),
     };
-    let consensus = Consensus::start(config, deps, Forgetful(None)).await?;
+    let consensus = Consensus::start(config, deps, Forgetful(None, pause)).await?;
     let server = tonic::transport::Server::builder()
         .initial_stream_window_size(4 << 20)
         .initial_connection_window_size(16 << 20)
@@ -92,9 +97,26 @@ async fn step(leader: &Consensus, clients: usize, bytes: usize, time: Duration) 
     Ok(())
 }
 
+async fn measure_backlog(leader: &Consensus, follower: &Consensus, pause: &Mutex<()>) -> Outcome<()> {
+    const PROOFS: usize = 2_619;
+    const PROOF_BYTES: usize = 251 * 1024;
+    let paused = pause.lock().await;
+    let mut last = None;
+    for _ in 0..PROOFS {
+        last = Some(leader.propose(Bytes::from(vec![7; PROOF_BYTES])).await?.position);
+    }
+    drop(paused);
+    follower.watch_status().wait_for(|status| status.applied >= last).await?;
+    let status = std::fs::read_to_string("/proc/self/status")?;
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).ok_or("no peak memory")?.trim();
+    println!("a backlog of {PROOFS} entries of {PROOF_BYTES} bytes: the three replicas peaked at {peak}");
+    Ok(())
+}
+
 #[tokio::main]
 async fn main() -> Outcome<()> {
-    let seconds = std::env::args().nth(1).map_or(Ok(5), |seconds| seconds.parse())?;
+    let argument = std::env::args().nth(1);
+    let pause = Arc::default();
     let folder = tempfile::tempdir_in(".")?;
     let mut listeners = Vec::new();
     let mut members = Vec::new();
@@ -105,7 +127,8 @@ async fn main() -> Outcome<()> {
     }
     let mut replicas = Vec::new();
     for (id, listener) in listeners {
-        replicas.push(start(id, listener, folder.path()).await?);
+        let pause = if id == 3 { Arc::clone(&pause) } else { Arc::default() };
+        replicas.push(start(id, listener, folder.path(), pause).await?);
     }
     let leader = replicas.first().ok_or("no replicas")?.clone();
     leader.initialize(members).await?;
@@ -114,8 +137,13 @@ async fn main() -> Outcome<()> {
     while leader.propose(Bytes::new()).await.is_err() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    for (clients, bytes) in [(1, 300), (64, 300), (1_024, 300), (4, 1 << 20)] {
-        step(&leader, clients, bytes, Duration::from_secs(seconds)).await?;
+    if argument.as_deref() == Some("backlog") {
+        measure_backlog(&leader, &replicas[2], &pause).await?;
+    } else {
+        let seconds = argument.map_or(Ok(5), |seconds| seconds.parse())?;
+        for (clients, bytes) in [(1, 300), (64, 300), (1_024, 300), (4, 1 << 20)] {
+            step(&leader, clients, bytes, Duration::from_secs(seconds)).await?;
+        }
     }
     for replica in &replicas {
         replica.shutdown().await;

@@ -5,21 +5,25 @@ use std::io;
 use std::ops::{Bound, Range, RangeBounds, RangeInclusive};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 
 use super::{
-    Entry, LogId, TypeConfig, Vote, entry_from_wal, entry_to_wal, position_from_raft, position_to_raft, vote_from_raft,
-    vote_to_raft,
+    Entry, EntryPayload, LogId, TypeConfig, Vote, entry_from_wal, entry_to_wal, position_from_raft, position_to_raft,
+    vote_from_raft, vote_to_raft,
 };
 use crate::application::Observer;
+use crate::error::Fatal;
 use crate::types::{EntryKind, MESSAGE_BYTES_MAX};
 use crate::wal::Wal;
 
 /// Maximum number of bytes read from the Raft log at once, to replicate or apply entries. This keeps a message well
 /// below the message size limit, even if its last entry is as large as possible.
 const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
+/// The largest payload that may wait in memory to be applied.
+const PREFETCHED_BYTES_MAX: usize = 8 * 1024;
 
 /// The log storage that openraft uses. It is cheap to clone, and a clone serves as the log reader.
 #[derive(Debug, Clone)]
@@ -37,6 +41,28 @@ impl LogStore {
         let entries = self.wal.read(range, bytes_max).await.map_err(io::Error::other)?;
         entries.into_iter().map(entry_from_wal).collect::<Result<_, _>>().map_err(io::Error::other)
     }
+}
+
+fn drop_large_payload(entry: &mut Entry) {
+    if let EntryPayload::Normal(payload) = &mut entry.payload
+        && payload.0.len() > PREFETCHED_BYTES_MAX
+    {
+        payload.0 = Bytes::new();
+    }
+}
+
+/// Reads a payload that [`LogStore::entries_stream`] left in the log. Call it only for an entry that is committed and
+/// not yet applied, because such an entry is neither truncated nor purged.
+pub(super) async fn restore_payload(wal: &Wal, entry: &mut Entry) -> Result<(), Fatal> {
+    let position = position_from_raft(entry.log_id);
+    if let EntryPayload::Normal(payload) = &mut entry.payload
+        && payload.0.is_empty()
+    {
+        let stored = wal.read(position.index..position.index.saturating_add(1), usize::MAX).await?.pop();
+        let stored = stored.filter(|stored| stored.position == position);
+        payload.0 = stored.ok_or_else(|| Fatal::new(format!("the log lacks the committed entry {position}")))?.payload;
+    }
+    Ok(())
 }
 
 fn plain<R: RangeBounds<u64>>(range: &R) -> Range<u64> {
@@ -68,7 +94,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
     }
 
-    /// Reads lazily, as the state machine consumes entries, so that a long catch-up does not exhaust memory.
+    /// Reads entries for the state machine, and leaves their large payloads in the log. openraft collects this stream,
+    /// and reads more than a thousand entries ahead whatever their size.
     async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + OptionalSend
     where
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
@@ -78,7 +105,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
             let store = store.clone();
             async move {
                 let rest = rest.filter(|rest| !rest.is_empty())?;
-                let chunk = store.read(rest.clone(), READ_BYTES_MAX).await;
+                let mut chunk = store.read(rest.clone(), READ_BYTES_MAX).await;
+                chunk.iter_mut().flatten().for_each(drop_large_payload);
                 let next = match &chunk {
                     Ok(entries) => entries.last().map(|last| last.log_id.index + 1..rest.end),
                     Err(_) => None,

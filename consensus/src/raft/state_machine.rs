@@ -21,6 +21,7 @@ use openraft::storage::{EntryResponder, RaftStateMachine};
 use tokio::sync::{Mutex, watch};
 
 use super::files::{MetadataFiles, StoredMetadata};
+use super::log_store::restore_payload;
 use super::snapshot::{Builder, usable};
 use super::{
     EntryPayload, LogId, ProposalOutcome, Snapshot, SnapshotMeta, SnapshotState, StoredMembership, TypeConfig,
@@ -84,6 +85,7 @@ pub(crate) struct StateMachine {
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,
+    wal: Wal,
     signals: Signals,
     writes: Writes,
 }
@@ -161,6 +163,7 @@ impl StateMachine {
             begins,
             snapshot: current,
             files,
+            wal: wal.clone(),
             signals,
             writes,
         })
@@ -331,7 +334,11 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             let mut batch = Vec::new();
             let mut bytes = 0;
             for item in chunk {
-                let (entry, responder) = item?;
+                let (mut entry, responder) = item?;
+                if self.applied.is_none_or(|applied| entry.log_id.index > applied.index) {
+                    let restored = restore_payload(&self.wal, &mut entry).await;
+                    restored.map_err(|fatal| io::Error::other(self.fail(fatal)))?;
+                }
                 if let EntryPayload::Normal(payload) = &entry.payload {
                     bytes += payload.0.len();
                 }

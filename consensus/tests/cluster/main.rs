@@ -40,6 +40,20 @@ async fn killed_leader_loses_nothing_acknowledged_and_catches_up_later() {
     assert_eq!(cluster.converge(last.unwrap()).await, acknowledged);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn follower_with_a_backlog_applies_empty_small_and_large_payloads_whole() {
+    let mut cluster = Cluster::start(3).await;
+    let follower = (cluster.leader().await + 1) % 3;
+    cluster.0[follower].kill().await;
+    let payloads = ["a".repeat(250_000), String::new(), "b".repeat(8_192), "c".repeat(8_193), "d".to_owned()];
+    let mut last = None;
+    for payload in &payloads {
+        last = Some(cluster.propose(payload).await.position);
+    }
+    cluster.0[follower].start().await;
+    assert_eq!(cluster.converge(last.unwrap()).await, payloads);
+}
+
 /// The lease here lasts for minutes, so the test would time out if the followers waited for it to expire.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_whose_process_exited_is_replaced_before_its_lease_expires() {
