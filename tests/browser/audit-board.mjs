@@ -40,7 +40,7 @@ await planAndRoll();
 assert.match(tamga(2, "paper-audit", "board", "demo", "--key", keyOf("cec"), "--key", keyOf("cec")), /two different/);
 assert.match(tamga(2, "paper-audit", "board", "demo", "--folder", "board"), /give them with --key/);
 const page = await serve("paper-audit", "board", "demo", "--key", keyOf("university"), "--key", keyOf("observers-1"));
-assert.equal((await fetch(new URL("/en", page.url()))).status, 403, "the page must refuse a browser without the start token");
+assert.equal((await fetch(`http://127.0.0.1:${new URL(page.url()).port}/en`)).status, 403, "the page must refuse a browser without the start token");
 assert.equal(await page.getAttribute("#decision", "data-decision"), "count-everything");
 await inspect(page, "board-list-en");
 const [shown, broken] = bags.filter((bag) => totalOf(bag) >= 10);

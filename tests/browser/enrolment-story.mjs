@@ -302,7 +302,7 @@ await until("the protocol's notice", async () => (await readApi("records?kind=pr
 
 console.log("the next election cannot start before the day is finished");
 expect((await page.locator("#next-election").count()) === 0, "the next election is offered too early");
-const { origin } = new URL(spare.url);
+const { origin } = new URL(page.url());
 await context.request.post(`${origin}/ru/enrolment/next`, { form: {}, headers: { origin }, failOnStatusCode: true });
 await page.reload();
 await reads(page, "Пока не выключайте компьютер");

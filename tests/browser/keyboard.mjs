@@ -1,6 +1,7 @@
 // @ts-check
 // Operates pages with the keyboard alone, and checks them with axe-core.
 import { readFileSync } from "node:fs";
+import "./localhost.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 

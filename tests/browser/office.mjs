@@ -67,7 +67,7 @@ async function inspect(pages, path, name) {
   const page = await context.newPage();
   await page.goto(pages.address);
   for (const language of GALLERY ? ["en", "ky", "ru"] : ["ru"]) {
-    await page.goto(`${pages.origin}/${language}${path}`);
+    await page.goto(new URL(`/${language}${path}`, page.url()).href);
     for (const width of [1280, 390]) {
       await page.setViewportSize({ width, height: 900 });
       await screenshot(page, { path: join(out, `office-${name}-${language}-${width}.png`), fullPage: true });

@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
+import { checkTokenStaysPrivate } from "./localhost.mjs";
 import { screenshot } from "./gallery.mjs";
 
 const [tamga = "", executablePath = "", copy = "", digest = "", out = "", ...startArguments] = process.argv.slice(2);
@@ -48,7 +49,8 @@ page.setDefaultTimeout(60000);
 await page.goto(address);
 const isWindows = startArguments.length === 0;
 assert.equal(await page.locator("#practice").count(), isWindows ? 0 : 1, "only Linux can run the practice election");
-const home = new URL("/ru", address).href;
+await checkTokenStaysPrivate(page);
+const home = new URL("/ru", page.url()).href;
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /** @param {string} name */

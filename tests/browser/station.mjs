@@ -156,7 +156,7 @@ await identify("remote", "still-due");
 // With two tabs, each button applies to the voter of its own tab.
 const firstTab = page;
 page = await window();
-await page.goto(new URL("/en", world.address).href);
+await page.goto(new URL("/en", firstTab.url()).href);
 await identify("own 2", "ballot");
 const secondTab = page;
 page = firstTab;

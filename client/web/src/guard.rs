@@ -9,12 +9,16 @@
 //! | a per-run token, first in the URL and then in a cookie | other users and programs on this machine |
 //! | `Origin` matches this address, for requests that change state | cross-site form submissions |
 //! | a separate token in `Authorization` | everything except the identification device |
+//!
+//! Browsers send a host's cookies to all of its ports. The start address therefore leads a browser to a secret name
+//! under `.localhost`, and sets the cookie only there. Another local server would have to know that name to receive it.
 
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect, Response};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use tamga_words::Language;
 
@@ -26,7 +30,16 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; i
 pub(super) struct Access {
     /// The address that the server listens on, as `127.0.0.1:PORT`.
     pub(super) host: String,
+    /// The address for browsers, as `SECRET.localhost:PORT`.
+    private_host: String,
     pub(super) token: String,
+}
+
+impl Access {
+    pub(super) fn new(address: SocketAddr, token: String) -> Self {
+        let name = blake3::Hash::from(blake3::derive_key("tamga local host name v1", token.as_bytes())).to_hex();
+        Self { host: address.to_string(), private_host: format!("{}.localhost:{}", &name[..20], address.port()), token }
+    }
 }
 
 /// Adds the `Host` check and security headers, which apply to all routes.
@@ -45,7 +58,8 @@ pub fn require_device(router: Router, token: &str) -> Router {
 }
 
 async fn check_host(State(access): State<Arc<Access>>, request: Request, next: Next) -> Response {
-    if header_text(request.headers(), &header::HOST) != Some(&access.host) {
+    let host = header_text(request.headers(), &header::HOST).unwrap_or_default();
+    if host != access.host && !tokens_match(host, &access.private_host) {
         return (StatusCode::MISDIRECTED_REQUEST, "this address is not for that name\n").into_response();
     }
     let mut response = next.run(request).await;
@@ -66,9 +80,10 @@ async fn check_browser(State(access): State<Arc<Access>>, request: Request, next
     let cookie = cookie_name(&access.host);
     let token = &access.token;
     let started = request.uri().query().and_then(|query| query.strip_prefix("start="));
-    if started.is_some_and(|given| tokens_match(given, token)) {
-        // Move the token out of the address bar, where others could read it.
-        return redirect_with_token(&access.host, token, "/");
+    if let Some((given, path)) = started.map(|query| query.split_once("&to=").unwrap_or((query, "/")))
+        && tokens_match(given, token)
+    {
+        return sign_in(&access, request.headers(), path);
     }
     let cookies = header_text(request.headers(), &header::COOKIE).unwrap_or_default();
     let given = cookies.split("; ").find_map(|one| one.strip_prefix(&cookie)?.strip_prefix('='));
@@ -82,23 +97,38 @@ async fn check_browser(State(access): State<Arc<Access>>, request: Request, next
         return (StatusCode::FORBIDDEN, what.join("\n")).into_response();
     }
     let origin = header_text(request.headers(), &header::ORIGIN).and_then(|origin| origin.strip_prefix("http://"));
-    if request.method() != Method::GET && origin != Some(&access.host) {
+    if request.method() != Method::GET && origin != header_text(request.headers(), &header::HOST) {
         return (StatusCode::FORBIDDEN, "this form is not of these pages\n").into_response();
     }
     next.run(request).await
 }
 
-/// Sends the browser to `path` on another program's pages on this machine, whose start URL is `address`. Cookies are
-/// shared between ports, so this response can give the browser that program's token.
+/// Sends the browser to `path` on another program's pages on this machine, whose start URL is `address`.
 #[must_use]
 pub fn hand_over(address: &str, path: &str) -> Option<Response> {
-    let (host, token) = address.strip_prefix("http://")?.split_once("/?start=")?;
-    Some(redirect_with_token(host, token, &format!("http://{host}{path}")))
+    address.contains("/?start=").then(|| Redirect::to(&format!("{address}&to={path}")).into_response())
 }
 
-fn redirect_with_token(host: &str, token: &str, location: &str) -> Response {
-    let set_cookie = format!("{}={token}; Path=/; HttpOnly; SameSite=Strict", cookie_name(host));
-    ([(header::SET_COOKIE, set_cookie)], Redirect::to(location)).into_response()
+/// Moves the token from the address bar, where others could read it, into a cookie. Then leads to `path`.
+fn sign_in(access: &Access, headers: &HeaderMap, path: &str) -> Response {
+    let Access { host, private_host, token } = access;
+    let is_local_path = path.strip_prefix('/').is_some_and(|rest| rest.is_ascii() && !rest.starts_with(['/', '\\']));
+    let path = if is_local_path { path } else { "/" };
+    let is_private = header_text(headers, &header::HOST) != Some(host);
+    if !is_private && resolves_private_host(headers) {
+        return Redirect::to(&format!("http://{private_host}/?start={token}&to={path}")).into_response();
+    }
+    // The way to the private name crosses sites, so a browser would withhold a strict cookie from the first page.
+    let same_site = if is_private { "Lax" } else { "Strict" };
+    let cookie = format!("{}={token}; Path=/; HttpOnly; SameSite={same_site}", cookie_name(host));
+    ([(header::SET_COOKIE, cookie)], Redirect::to(path)).into_response()
+}
+
+/// Returns whether the client resolves names under `.localhost` by itself. Safari and scripts ask the operating system,
+/// which may fail or send the name to a DNS server, so they stay on the numeric address.
+fn resolves_private_host(headers: &HeaderMap) -> bool {
+    let agent = header_text(headers, &header::USER_AGENT).unwrap_or_default();
+    agent.contains("Chrome/") || agent.contains("Firefox/")
 }
 
 fn cookie_name(host: &str) -> String {

@@ -11,7 +11,7 @@ use axum::routing::get;
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_words::Language;
 use tokio::net::TcpListener;
@@ -24,6 +24,7 @@ const REQUEST_BYTES_MAX: usize = 8 << 20;
 /// [`ServerHandle::address`].
 pub struct LocalServer {
     listener: TcpListener,
+    ipv6_listener: Option<TcpListener>,
     handle: ServerHandle,
 }
 
@@ -42,11 +43,11 @@ impl LocalServer {
     /// # Errors
     /// Fails if the socket cannot be bound.
     pub async fn bind(port: u16, token: String, language: Language) -> io::Result<Self> {
-        let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
-        let access = Arc::new(Access { host: listener.local_addr()?.to_string(), token });
+        let (listener, ipv6_listener) = bind_loopback(port).await?;
+        let access = Arc::new(Access::new(listener.local_addr()?, token));
         let handle = ServerHandle { access, language, routes: Arc::default() };
         handle.mount(Router::new());
-        Ok(Self { listener, handle })
+        Ok(Self { listener, ipv6_listener, handle })
     }
 
     /// Returns a handle for mounting pages.
@@ -60,7 +61,25 @@ impl LocalServer {
     /// # Errors
     /// Any I/O error from the server.
     pub async fn serve(self) -> io::Result<()> {
-        axum::serve(self.listener, Router::new().fallback(dispatch).with_state(self.handle)).await
+        let router: Router = Router::new().fallback(dispatch).with_state(self.handle);
+        let ipv4 = axum::serve(self.listener, router.clone()).into_future();
+        let Some(ipv6_listener) = self.ipv6_listener else { return ipv4.await };
+        tokio::try_join!(ipv4, axum::serve(ipv6_listener, router).into_future()).map(drop)
+    }
+}
+
+/// Listens on one port of both loopback addresses, unless the machine has no IPv6. Browsers try `::1` first for a name
+/// under `.localhost`, so another program that listened there would receive the token.
+async fn bind_loopback(port: u16) -> io::Result<(TcpListener, Option<TcpListener>)> {
+    let mut retries = if port == 0 { 16 } else { 0 };
+    loop {
+        let ipv4 = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
+        let chosen = ipv4.local_addr()?.port();
+        match TcpListener::bind((Ipv6Addr::LOCALHOST, chosen)).await {
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse && retries == 0 => return Err(error),
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse => retries -= 1,
+            ipv6 => return Ok((ipv4, ipv6.ok())),
+        }
     }
 }
 
