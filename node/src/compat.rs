@@ -1,7 +1,7 @@
 //! Former names of public items, kept so that older programs still compile. Each submodule is re-exported by the module
 //! of the same name.
 
-use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,8 +11,7 @@ use tamga_ledger::trust::Trust;
 use crate::admin::Admin;
 use crate::core::{Core, DraftFailed, DraftReview, Roster};
 use crate::server::certificates::Certificates;
-use crate::server::tls::{Pins, ReloadableCertificate};
-use crate::server::{Gate, Pass};
+use crate::server::tls::Pins;
 use crate::view::MemViews;
 use crate::witnesses::Witnesses;
 
@@ -95,11 +94,5 @@ impl Roster {
     }
 }
 
-// Earlier versions had these auto traits, which a lock without poisoning removes.
-impl UnwindSafe for Gate {}
-impl RefUnwindSafe for Gate {}
-impl UnwindSafe for Pass {}
-impl RefUnwindSafe for Pass {}
-impl UnwindSafe for ReloadableCertificate {}
-impl RefUnwindSafe for ReloadableCertificate {}
+// Earlier versions had this auto trait, which a lock without poisoning removes.
 impl RefUnwindSafe for MemViews {}

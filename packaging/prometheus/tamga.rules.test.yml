@@ -128,7 +128,7 @@ tests:
     input_series:
       - {series: 'tamga_registry_requests_total{job="tamga-registry",instance="r",outcome="attested"}', values: "0+950x10"}
       - {series: 'tamga_registry_requests_total{job="tamga-registry",instance="r",outcome="unavailable"}', values: "0+50x10"}
-      - {series: 'tamga_registry_connections{job="tamga-registry",instance="r"}', values: "2000x10"}
+      - {series: 'tamga_registry_connections{job="tamga-registry",instance="r"}', values: "4000x10"}
     alert_rule_test:
       - eval_time: 10m
         alertname: TamgaRegistryErrors
@@ -142,7 +142,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: tamga-registry, instance: r}
             exp_annotations:
-              summary: "The registry at r is close to its limit of 2,048 connections"
+              summary: "The registry at r is close to its limit of 4,096 connections"
               description: "Check that only the stations' network can reach its port, or add an instance."
   - interval: 1m
     name: a revoked device keeps asking

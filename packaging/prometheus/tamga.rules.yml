@@ -156,11 +156,11 @@ groups:
           summary: "The registry at {{ $labels.instance }} keeps refusing revoked or rate-limited devices"
           description: "Someone may be using a stolen device to guess personal numbers. Tell the commission."
       - alert: TamgaRegistryConnectionsHigh
-        expr: tamga_registry_connections > 1500
+        expr: tamga_registry_connections > 3000
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The registry at {{ $labels.instance }} is close to its limit of 2,048 connections"
+          summary: "The registry at {{ $labels.instance }} is close to its limit of 4,096 connections"
           description: "Check that only the stations' network can reach its port, or add an instance."
   - name: tamga-commission
     interval: 5s

@@ -22,6 +22,7 @@
 
 #![doc(hidden)]
 
+mod certificate;
 mod contacts;
 mod copies;
 mod election;
@@ -41,6 +42,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 
+pub use certificate::PublicCertificate;
 pub use contacts::erase_contacts;
 pub use copies::{CopyStatus, ProtocolCopy, SetAsideReason, Submission};
 pub use election::Election;
@@ -55,5 +57,5 @@ pub use progress::{Coverage, Estimate, Progress, RunningTotal};
 pub(crate) use review::IMAGES_MAX;
 #[cfg(test)]
 pub(crate) use server::router;
-pub use server::{FilingPanel, Server, ServerError, read_certificate};
+pub use server::{FilingPanel, Server, ServerError};
 pub use template::ElectionTemplate;

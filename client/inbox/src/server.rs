@@ -8,8 +8,6 @@ use axum::middleware::map_response;
 use axum::response::Response;
 use maud::Markup;
 use rustls::ServerConfig;
-use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -55,18 +53,6 @@ pub enum ServerError {
     Mismatch,
 }
 
-/// Builds the TLS settings from a certificate chain and its private key, both in PEM format.
-pub fn read_certificate(chain: &[u8], key: &[u8]) -> Result<ServerConfig, ServerError> {
-    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(chain).collect();
-    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or(ServerError::Certificate)?;
-    let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| ServerError::Key)?;
-    // Old phones have only TLS 1.2, which the default versions include.
-    ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key))
-        .map_err(|_| ServerError::Mismatch)
-}
-
 /// A listening socket.
 pub struct Server {
     listener: TcpListener,
@@ -103,23 +89,13 @@ impl Server {
         stop: impl Future<Output = ()>,
     ) -> io::Result<()> {
         inbox.run(Inbox::remove_unfinished_uploads).await?;
-        // The TLS server copies the outer router's routes for each connection, so the outer router has only one.
-        let routes = Router::new().fallback_service(router(&inbox, filing));
-        let serve = async {
-            match self.tls {
-                Some(tls) => {
-                    let server = TlsServer::new(tls, TIMEOUTS).with_idle_timeout(IDLE_MAX);
-                    server.serve_until(self.listener, routes, stop).await;
-                    Ok(())
-                }
-                None => tokio::select! {
-                    served = axum::serve(self.listener, routes).into_future() => served,
-                    () = stop => Ok(()),
-                },
-            }
+        let server = match self.tls {
+            Some(tls) => TlsServer::new(tls, TIMEOUTS),
+            None => TlsServer::behind_proxy(TIMEOUTS).map_err(io::Error::other)?,
         };
+        let server = server.with_idle_timeout(IDLE_MAX);
         tokio::select! {
-            served = serve => served,
+            () = server.serve_until(self.listener, router(&inbox, filing), stop) => Ok(()),
             () = inbox.journal().wait_for_failure() => Err(io::Error::other(InboxError::Failed)),
         }
     }

@@ -12,7 +12,7 @@
 //! | `form` | [`FormData`]: a submitted form's values, and the errors found in them |
 //! | `multipart` | parses forms that contain files |
 //! | `field` | [`FormField`]: an input with its label, and its error beside it |
-//! | `tls` | the accept loop of every TLS service, and one-shot requests to such a service |
+//! | `tls` | one-shot requests to a TLS service |
 //! | `admin` | a service's `/healthz`, `/readyz` and `/metrics` |
 
 #[doc(hidden)]

@@ -4,15 +4,10 @@ use std::fmt::Debug;
 use std::io;
 
 use async_trait::async_trait;
-use tokio::io::{AsyncRead, AsyncWrite};
+pub use tamga_platform::stream::Stream;
 use tokio::net::TcpStream;
 
 use crate::types::NodeId;
-
-/// A connection to a peer.
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
 /// Opens connections to peers.
 #[async_trait]

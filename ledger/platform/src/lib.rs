@@ -54,6 +54,8 @@ pub mod practice;
 pub mod process;
 #[cfg(any(test, feature = "testing"))]
 pub mod sim_disk;
+#[cfg(feature = "tokio")]
+pub mod stream;
 #[cfg(any(test, feature = "testing"))]
 pub mod tight_disk;
 

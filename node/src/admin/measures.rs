@@ -227,6 +227,7 @@ mod tests {
     fn every_metric_has_a_help_text_and_a_conventional_name() {
         let mut used = BTreeSet::new();
         names_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut used);
+        names_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("server/src"), &mut used);
         names_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("site/src"), &mut used);
         let tables = [GAUGES, COUNTERS, HISTOGRAMS];
         let described: BTreeSet<String> = tables.concat().iter().map(|(name, ..)| (*name).to_owned()).collect();

@@ -256,7 +256,10 @@ fn follow_keys(supervisor: &Supervisor, inputs: &NodeInputs, core: &Arc<Core>, s
     let nodes = core.nodes();
     let certificates = inputs.certificates.clone();
     let until = stop.clone();
-    let keep = move || certificates.clone().keep(nodes.clone(), until.clone());
+    let core = Arc::downgrade(core);
+    let closing_ms =
+        move || core.upgrade().map_or(0, |core| core.read_key_state(|state| state.definition().last_closing_ms()));
+    let keep = move || certificates.clone().keep_for_election(nodes.clone(), closing_ms.clone(), until.clone());
     [supervisor.side("pinned keys", stop, follow), supervisor.side("certificates", stop, keep)]
 }
 

@@ -21,6 +21,7 @@ use tamga_ledger::ids::Digest;
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
+use tamga_server::tls::{CertificateProblem, RELOAD_INTERVAL, find_problems};
 use tokio::sync::watch;
 
 use super::Stop;
@@ -30,8 +31,6 @@ use crate::core::Roster;
 use crate::keys::{KeyError, Passphrases, load_tls};
 use crate::run::{NodeDeps, RunError};
 
-/// How often the certificate files are checked for changes.
-const CHECK: Duration = Duration::from_secs(60);
 /// The node logs a daily warning about a certificate that expires within this many seconds.
 const WARN_S: i64 = 30 * DAY_S;
 /// When a certificate expires within this many seconds, the node logs errors instead of warnings.
@@ -140,7 +139,7 @@ impl Certificates {
             node: config.node,
             keys_dir: config.keys_dir.clone(),
             files,
-            check: config.public.certificate_check_ms.map_or(CHECK, Duration::from_millis),
+            check: config.public.certificate_check_ms.map_or(RELOAD_INTERVAL, Duration::from_millis),
             deps: CertificateDeps {
                 disk: Arc::clone(&deps.disk),
                 clock: Arc::clone(&deps.clock),
@@ -185,14 +184,26 @@ impl Certificates {
     }
 
     /// Reloads the certificates periodically and whenever the roster changes, until `stop` is signalled.
-    pub async fn keep(self, mut nodes: watch::Receiver<Arc<Roster>>, stop: Stop) {
+    pub async fn keep(self, nodes: watch::Receiver<Arc<Roster>>, stop: Stop) {
+        self.keep_for_election(nodes, || 0, stop).await;
+    }
+
+    /// Like [`keep`](Self::keep), but also warns if the public certificate expires before the results are in.
+    /// `closing_ms` returns when the last station closes, and may block.
+    pub(crate) async fn keep_for_election(
+        self,
+        mut nodes: watch::Receiver<Arc<Roster>>,
+        closing_ms: impl Fn() -> u64 + Clone + Send + 'static,
+        stop: Stop,
+    ) {
         let stopped = stop.stopped();
         tokio::pin!(stopped);
         loop {
             let roster = Arc::clone(&nodes.borrow_and_update());
             let inner = Arc::clone(&self.inner);
             let registered = roster.get(self.inner.node).map(|node| node.keys.tls_spki_sha256);
-            self.inner.deps.blocking.run(move || inner.refresh(registered)).await;
+            let closing_ms = closing_ms.clone();
+            self.inner.deps.blocking.run(move || inner.refresh(registered, closing_ms())).await;
             tokio::select! {
                 biased;
                 () = &mut stopped => return,
@@ -209,11 +220,11 @@ impl CertificateStore {
     }
 
     /// Updates the public and peer certificates, and warns of expiry. Blocks.
-    fn refresh(&self, registered: Option<Digest>) {
+    fn refresh(&self, registered: Option<Digest>, closing_ms: u64) {
         let mut now = self.now.lock();
         self.refresh_peer(&mut now, registered);
         self.refresh_public(&mut now);
-        self.warn(&mut now);
+        self.warn(&mut now, closing_ms);
     }
 
     /// Switches the peer certificate to the one whose key is registered in the ledger. That is either the node's
@@ -270,17 +281,22 @@ impl CertificateStore {
         now.fault = fault;
     }
 
-    fn warn(&self, now: &mut CurrentCertificates) {
+    fn warn(&self, now: &mut CurrentCertificates, closing_ms: u64) {
         let clock_s = self.clock_s();
         let not_after_s = now.public.valid_s().1;
         let left_s = not_after_s.saturating_sub(clock_s);
         metrics::gauge!("tamga_certificate_expires_seconds").set(left_s as f64);
-        if left_s > WARN_S || !is_warning_due(clock_s, now.warned_s) {
+        let problems = find_problems(now.public.certificate(), None, self.deps.clock.now_ms(), closing_ms);
+        if (left_s > WARN_S && problems.is_empty()) || !is_warning_due(clock_s, now.warned_s) {
             return;
         }
         now.warned_s = clock_s;
         let days = left_s.div_euclid(DAY_S);
-        if left_s > URGENT_S {
+        if problems.contains(&CertificateProblem::NotYetValid) {
+            tracing::error!("the public certificate is not valid yet: check this machine's clock");
+        } else if left_s > WARN_S {
+            tracing::warn!(days, "the public certificate expires before the results are in: check that it is renewed");
+        } else if left_s > URGENT_S {
             tracing::warn!(days, "the public certificate expires soon: renew it and replace its files");
         } else {
             tracing::error!(

@@ -11,7 +11,7 @@ use std::net::IpAddr;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::gate::caller_network;
+use super::caller_network;
 
 /// The maximum number of IP networks that the listener remembers as the source of a successfully authenticated node.
 const PROVEN_NETWORKS_MAX: usize = 256;

@@ -7,15 +7,13 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 use tamga_consensus::{NodeId, PeerIdentity, Stream};
 use tamga_ledger::ids::Digest;
+use tamga_server::{GuardedStream, Handler, HttpServer, Stop, Version};
 use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::accept::{GuardedStream, Handler};
 use super::handshakes::Handshakes;
-use super::http::{HttpServer, Version};
 use super::tls::LivePins;
-use crate::shared::stop::Stop;
 
 /// The maximum number of warnings about refused connections logged in each [`WARNING_PERIOD`].
 const WARNINGS_MAX: u32 = 10;

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `settings`, `answer` | the inputs for starting a core, and the types that it returns |
 //! | `context` | the node's id, keys, settings, injected dependencies and shutdown state |
-//! | `supervisor`, `stop`, `stall` | supervision of tasks; the shutdown signal; reasons why a node cannot work |
+//! | `supervisor`, `stall` | supervision of tasks; reasons why a node cannot work |
 //! | `ledger`, `lock` | access to the ledger's files, the judging state and the published checkpoint |
 //! | `receipts` | builds receipts against the published checkpoint |
 //! | `damage` | remembers corruption that a read has found |
@@ -34,7 +34,6 @@ mod receipts;
 pub(crate) mod restoration;
 pub(crate) mod settings;
 pub(crate) mod stall;
-pub(crate) mod stop;
 pub(crate) mod supervisor;
 pub(crate) mod verify;
 pub(crate) mod waiters;

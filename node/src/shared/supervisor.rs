@@ -29,7 +29,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
-use super::stop::Stop;
+use tamga_server::Stop;
 
 /// The initial delay before a failed non-essential task restarts. The delay doubles with each failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -264,7 +264,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use super::*;
-    use crate::shared::stop::Stopper;
+    use tamga_server::Stopper;
 
     fn leaf_is_good(leaf: u64) -> bool {
         leaf != 7

@@ -13,21 +13,15 @@
 
 use super::download::CONCURRENT_REQUESTS;
 use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::{
-    CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
-    StreamOwned,
-};
-use sha2::{Digest as _, Sha256};
+use rustls::pki_types::ServerName;
+use rustls::{CertificateError, ClientConfig, ClientConnection, Error, RootCertStore, StreamOwned};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, Read as _, Write as _};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tamga_ledger::ids::Digest;
+use tamga_pin::PinVerifier;
 use ureq::unversioned::resolver::DefaultResolver;
 use ureq::unversioned::transport::{
     Buffers, ConnectProxyConnector, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, TcpConnector,
@@ -156,8 +150,7 @@ impl TlsConnector {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         let system = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build().ok();
-        let verifier =
-            Verifier { known: Arc::clone(&self.known), strict: self.strict, system, provider: Arc::clone(&provider) };
+        let verifier = build_verifier(Arc::clone(&self.known), self.strict, system);
         let config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .dangerous()
@@ -226,65 +219,20 @@ impl Transport for TlsTransport {
     }
 }
 
-/// Decides whether to accept a server's certificate. The module documentation lists the cases. The handshake signature
-/// is always verified, which proves that the server holds the key.
-#[derive(Debug)]
-struct Verifier {
-    known: Arc<TrustedKeys>,
-    strict: bool,
-    /// The verifier that uses the system's root certificates, or `None` if the system has none.
-    system: Option<Arc<WebPkiServerVerifier>>,
-    provider: Arc<CryptoProvider>,
-}
-
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let certificate = ParsedCertificate::try_from(end_entity)?;
-        let key = Digest(Sha256::digest(certificate.subject_public_key_info()).into());
-        let known = match self.known.pinned {
-            Some(pinned) if pinned == key => return Ok(ServerCertVerified::assertion()),
-            Some(_) => return Err(Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure)),
-            None => self.known.is_registered(&key),
-        };
-        let by_system = |system: &Arc<WebPkiServerVerifier>| {
-            system.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now).is_ok()
-        };
-        if known || self.system.as_ref().is_some_and(by_system) {
-            return Ok(ServerCertVerified::assertion());
+/// Creates the verifier for the cases that the module documentation lists. `system` has the system's root certificates.
+fn build_verifier(known: Arc<TrustedKeys>, strict: bool, system: Option<Arc<WebPkiServerVerifier>>) -> PinVerifier {
+    if let Some(pinned) = known.pinned {
+        return PinVerifier::accepting(move |key| *key == pinned);
+    }
+    let verifier = PinVerifier::new(move |key| {
+        if known.is_registered(key) {
+            return Ok(());
         }
-        if self.strict {
+        if strict {
             return Err(Error::InvalidCertificate(CertificateError::UnknownIssuer));
         }
-        *self.known.unknown.lock().unwrap_or_else(PoisonError::into_inner) = Some(key);
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
-    }
+        *known.unknown.lock().unwrap_or_else(PoisonError::into_inner) = Some(*key);
+        Ok(())
+    });
+    verifier.with_authorities(system)
 }

@@ -69,7 +69,10 @@ struct Extractor {
 
 /// Returns all texts, in the order of their first use.
 pub(crate) fn from_sources(root: &Path) -> io::Result<Vec<SourceText>> {
-    let mut files = sources::read(root, &["client", "node/site/src", "node/src", "ledger", "simulations/planted/src"])?;
+    let mut files = sources::read(
+        root,
+        &["client", "node/server/src", "node/site/src", "node/src", "ledger", "simulations/planted/src"],
+    )?;
     for name in ["ledger/words/src/arguments.rs", "ledger/words/src/results.rs"] {
         files.insert(name.to_owned(), std::fs::read_to_string(root.join(name))?);
     }

@@ -179,7 +179,9 @@ const LETTERS: &[(&str, &str)] = &[
 fn source_code_has_no_kyrgyz_or_russian_sentences() -> TestResult {
     let mut found = Vec::new();
     let mut exceptions = BTreeSet::new();
-    for (name, source) in sources::read(&root(), &["client", "node/site/src", "node/src", "ledger", "consensus/src"])? {
+    for (name, source) in
+        sources::read(&root(), &["client", "node/server/src", "node/site/src", "node/src", "ledger", "consensus/src"])?
+    {
         if name.ends_with("/tests.rs") {
             continue;
         }

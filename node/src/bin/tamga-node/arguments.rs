@@ -80,6 +80,9 @@ pub(crate) enum Command {
         /// secrets.
         #[arg(long, value_name = "FILE")]
         bundle: Option<PathBuf>,
+        /// The host name that readers type. The public certificate is checked against it.
+        #[arg(long, value_name = "HOST")]
+        public_name: Option<String>,
         /// The node's log file, if it is not found automatically.
         #[arg(long, value_name = "FILE")]
         log: Option<PathBuf>,

@@ -136,13 +136,20 @@ fn main() -> ExitCode {
             let arguments = JoinArguments { genesis: &genesis, config: &config, id: &id, cards: &cards, peers: &peers };
             commands::join::run(&arguments, &passphrase.source())
         }
-        Command::Doctor { config, json, bundle, log, passphrase } => {
+        Command::Doctor { config, json, bundle, public_name, log, passphrase } => {
             // Do not prompt at the terminal, because inspecting a node needs no secret.
             let stated = passphrase.passphrase_file.is_some()
                 || passphrase.passphrase_fd.is_some()
                 || std::env::var_os(PASSPHRASE_VARIABLE).is_some();
             let passphrases = if stated { passphrase.source() } else { Passphrases::nowhere() };
-            commands::doctor::run(&config, json, bundle.as_deref(), log.as_deref(), &passphrases)
+            commands::doctor::run(
+                &config,
+                json,
+                bundle.as_deref(),
+                public_name.as_deref(),
+                log.as_deref(),
+                &passphrases,
+            )
         }
         Command::Pages { dir } => commands::pages::write(&dir),
         Command::Run { config, until_input_ends, passphrase } => match &config[..] {

@@ -7,8 +7,9 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, usa
 use crate::support::files::read_file;
 use crate::support::output::Output;
 use serde::Serialize;
+use std::path::Path;
 use std::sync::Arc;
-use tamga_inbox::{Inbox, Server, ServerError, read_certificate};
+use tamga_inbox::{Inbox, PublicCertificate, Server, ServerError};
 use tamga_platform::disk::Disk;
 use tamga_platform::process::stop_requested;
 use tamga_words::say;
@@ -27,14 +28,13 @@ struct ServingOutput {
 }
 
 pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let tls = match (&arguments.certificate, &arguments.key) {
-        (Some(chain), Some(key)) => {
-            let key = Zeroizing::new(read_file(disk, key, PEM_BYTES_MAX)?);
-            Some(read_certificate(&read_file(disk, chain, PEM_BYTES_MAX)?, &key).map_err(library_error)?)
-        }
+    let files = arguments.certificate.clone().zip(arguments.key.clone());
+    let certificate = match &files {
+        Some((chain, key)) => Some(read_certificate(disk, chain, key)?),
         _ if arguments.listen.ip().is_loopback() => None,
         _ => return Err(library_error(ServerError::NeedsCertificate)),
     };
+    let tls = certificate.as_ref().map(PublicCertificate::server_config).transpose().map_err(library_error)?;
     // Each phone needs a socket and a temporary file.
     #[cfg(unix)]
     let _ = tamga_platform::open_files::raise_open_files();
@@ -43,6 +43,15 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
     let server = runtime.block_on(Server::bind(arguments.listen, tls));
     let server = server.map_err(|error| invalid_file(arguments.listen.to_string().as_ref(), error))?;
     let (inbox, created) = open_or_create(arguments, &server, disk, output)?;
+    if let Some((certificate, (chain, key))) = certificate.zip(files) {
+        let output = *output;
+        let warn = move |warnings: &[String]| warnings.iter().for_each(|warning| output.print_notice(warning));
+        warn(&certificate.warnings(&inbox, output.language()));
+        let disk = Arc::clone(disk);
+        let read = move || read_certificate(&disk, &chain, &key).ok();
+        let report = move |warnings: &[String], _left_s| warn(warnings);
+        runtime.spawn(certificate.keep_renewed(inbox.clone(), output.language(), read, report));
+    }
     runtime.block_on(async {
         let stop = stop_requested().map_err(library_error)?;
         let filing = Some(tamga_inbox::ledger::keep_filing(&inbox));
@@ -55,6 +64,11 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
         });
         server.serve(inbox, filing, stop).await.map_err(library_error)
     })
+}
+
+fn read_certificate(disk: &Arc<dyn Disk>, chain: &Path, key: &Path) -> Result<PublicCertificate, Failure> {
+    let key = Zeroizing::new(read_file(disk, key, PEM_BYTES_MAX)?);
+    PublicCertificate::from_pem(&read_file(disk, chain, PEM_BYTES_MAX)?, &key).map_err(library_error)
 }
 
 fn open_or_create(

@@ -5,6 +5,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
 use serde_json::Value;
 use tamga_keys::{KeyFile, read_text};
 use tamga_ledger::trust::Trust;
@@ -14,6 +16,7 @@ use tamga_node::provision::read_genesis;
 use tamga_node::repair::{AskedPeer, ask_peers};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_server::tls::is_valid_for;
 
 use super::CheckResult;
 use super::process::RunningNode;
@@ -36,11 +39,12 @@ pub(super) fn all(
     path: &Path,
     config: &Config,
     running: Option<&RunningNode>,
+    public_name: Option<&str>,
     passphrases: &Passphrases,
 ) -> Vec<CheckResult> {
     let mut checks =
         vec![process(path, running), keys(config), genesis(config), address(config), disk(config, running)];
-    checks.push(certificate(config, running));
+    checks.push(certificate(config, running, public_name));
     if running.is_none() {
         checks.extend(owner(path, config));
     }
@@ -262,7 +266,7 @@ fn span(seconds: f64) -> String {
     }
 }
 
-fn certificate(config: &Config, running: Option<&RunningNode>) -> CheckResult {
+fn certificate(config: &Config, running: Option<&RunningNode>, public_name: Option<&str>) -> CheckResult {
     const NAME: &str = "certificate";
     let file = config.public.certificate.clone().unwrap_or_else(|| config.keys_dir.join("tls.crt"));
     if let Some(fault) = running.and_then(|running| running.certificates["public_fault"].as_str()) {
@@ -279,6 +283,12 @@ fn certificate(config: &Config, running: Option<&RunningNode>) -> CheckResult {
         Ok(end) => end,
         Err(error) => return CheckResult::unseen(NAME, format!("{}: {error}", file.display())),
     };
+    if let Some(host) = public_name
+        && !CertificateDer::from_pem_file(&file).is_ok_and(|certificate| is_valid_for(&certificate, host))
+    {
+        let found = format!("{} is not a certificate for {host}", file.display());
+        return CheckResult::to_do(NAME, found, "install a certificate and its matching key there");
+    }
     let days = (end - now_s()).div_euclid(86_400);
     let end = iso_utc(u64::try_from(end).unwrap_or_default() * 1_000);
     let found = format!("{} is valid until {end}", file.display());

@@ -105,13 +105,17 @@ pub(crate) fn run(
     path: &Path,
     json: bool,
     bundle: Option<&Path>,
+    public_name: Option<&str>,
     log: Option<&Path>,
     passphrases: &Passphrases,
 ) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     let running = RunningNode::find(&config);
-    let report =
-        DoctorReport::new(config.node, running.is_some(), checks::all(path, &config, running.as_ref(), passphrases));
+    let report = DoctorReport::new(
+        config.node,
+        running.is_some(),
+        checks::all(path, &config, running.as_ref(), public_name, passphrases),
+    );
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
     } else {

@@ -23,6 +23,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::gate::caller_network;
+pub use request::Reservation;
 pub(super) use request::meter_request;
 
 /// The maximum size to which one connection's TLS and HTTP read buffers can grow, whatever the client sends. The
@@ -183,7 +184,8 @@ impl Drop for Registration {
 /// Charges the bytes received on one connection to the memory budget. A clone of the meter is stored in the extensions
 /// of every public request.
 #[derive(Debug, Clone)]
-pub(crate) struct Meter {
+#[doc(hidden)]
+pub struct Meter {
     budget: Arc<InboundBudget>,
     account: Arc<Account>,
 }
@@ -219,7 +221,6 @@ mod tests {
 
     use futures::FutureExt as _;
 
-    use super::request::Reservation;
     use super::*;
 
     const KIB: usize = 1024;

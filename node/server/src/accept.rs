@@ -10,7 +10,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use tamga_consensus::Stream;
+use tamga_platform::stream::Stream;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
@@ -19,7 +19,7 @@ use tokio::time::Sleep;
 use super::gate::Gate;
 use super::inbound::Meter;
 use super::network::Listener;
-use crate::shared::stop::Stop;
+use crate::stop::Stop;
 
 /// Pause after `accept` fails (usually from too many open files), to let the system recover.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);
@@ -140,7 +140,8 @@ pub(super) enum DetectedProtocol {
 }
 
 /// An accepted stream whose writes fail if the peer stops reading for too long.
-pub(super) struct GuardedStream {
+#[doc(hidden)]
+pub struct GuardedStream {
     inner: Box<dyn Stream>,
     seen: Vec<u8>,
     given: usize,
@@ -150,7 +151,7 @@ pub(super) struct GuardedStream {
 }
 
 impl GuardedStream {
-    pub(super) fn new(inner: Box<dyn Stream>, stall_max: Duration) -> Self {
+    pub fn new(inner: Box<dyn Stream>, stall_max: Duration) -> Self {
         Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None, meter: None }
     }
 

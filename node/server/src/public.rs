@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use tamga_consensus::Stream;
+use rustls::pki_types::CertificateDer;
+use tamga_platform::stream::Stream;
 use tokio::io::AsyncWriteExt as _;
 use tokio::runtime::Handle;
 use tokio_rustls::TlsAcceptor;
@@ -15,7 +16,7 @@ use tokio_rustls::TlsAcceptor;
 use super::accept::{DetectedProtocol, GuardedStream, Handler};
 use super::http::{HttpServer, Version};
 use super::inbound::Meter;
-use crate::shared::stop::Stop;
+use crate::stop::Stop;
 
 /// The response to a plaintext client when TLS is required.
 const TLS_NEEDED: &[u8] =
@@ -33,17 +34,25 @@ pub struct Caller(pub IpAddr);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Secure(pub bool);
 
+/// The certificate that the client presented. It is stored in each request's extensions if the server demands one.
+#[derive(Debug, Clone)]
+#[doc(hidden)]
+pub struct ClientCertificate(pub Option<CertificateDer<'static>>);
+
 /// Records whether a submission on this connection has been refused. It is stored in the extensions of every public
 /// request.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct RefusalMark(Arc<AtomicBool>);
+#[doc(hidden)]
+pub struct RefusalMark(Arc<AtomicBool>);
 
 impl RefusalMark {
-    pub(crate) fn set(&self) {
+    #[doc(hidden)]
+    pub fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn is_set(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
@@ -105,11 +114,18 @@ impl PublicListener {
         let opened = tokio::time::timeout(self.handshake_timeout, self.open(stream, meter.clone())).await;
         let caller = Caller(from.ip());
         let secure = Secure(matches!(opened, Ok(Ok(Ready::Tls(..)))));
+        let certificate = match &opened {
+            Ok(Ok(Ready::Tls(stream, _))) => stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned(),
+            _ => None,
+        };
         let refusal_mark = RefusalMark::default();
         let known = move |request: &mut http::Request<_>| {
             request.extensions_mut().insert(caller);
             request.extensions_mut().insert(secure);
             request.extensions_mut().insert(refusal_mark.clone());
+            if certificate.is_some() {
+                request.extensions_mut().insert(ClientCertificate(certificate.clone()));
+            }
             if let Some(meter) = &meter {
                 request.extensions_mut().insert(meter.clone());
             }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::RwLock;
 use rustls::SignatureScheme;
@@ -10,6 +11,10 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 
 use super::{TlsError, TlsIdentity};
+
+/// How often a server checks its certificate's files for changes.
+#[doc(hidden)]
+pub const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A replaceable certificate and key. New handshakes use the current one, and existing connections are unaffected.
 /// Clones share the same certificate.

@@ -6,11 +6,10 @@ use rcgen::{CertificateParams, DnType, KeyPair, PKCS_ECDSA_P256_SHA256, SigningK
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-use tamga_ledger::ids::Digest;
+use tamga_proof::ids::Digest;
 use zeroize::Zeroizing;
 
 use super::{TlsError, provider};
-use crate::keys::spki_pin;
 
 /// A certificate with its key.
 #[derive(Clone)]
@@ -55,7 +54,7 @@ impl TlsIdentity {
         let der = chain.next().and_then(Result::ok).ok_or_else(|| unreadable("no certificate in PEM is found"))?;
         let intermediates: Result<_, _> = chain.collect();
         let intermediates = intermediates.map_err(|_| unreadable("an intermediate certificate is not PEM"))?;
-        let pin = pin_of(&der).ok_or_else(|| unreadable("the certificate is not X.509"))?;
+        let pin = tamga_pin::key_digest(&der).map_err(|_| unreadable("the certificate is not X.509"))?;
         let valid_s = validity_of(&der).ok_or_else(|| unreadable("the certificate is not X.509"))?;
         let identity = Self {
             certificate: der,
@@ -94,7 +93,8 @@ impl TlsIdentity {
         &self.certificate_pem
     }
 
-    pub(crate) fn key_pem(&self) -> &str {
+    #[doc(hidden)]
+    pub fn key_pem(&self) -> &str {
         &self.key_pem
     }
 
@@ -126,10 +126,6 @@ impl TlsIdentity {
     }
 }
 
-pub(super) fn pin_of(certificate: &CertificateDer<'_>) -> Option<Digest> {
-    spki_of(certificate).map(|spki| spki_pin(&spki))
-}
-
 fn spki_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     Some(parsed.tbs_certificate.subject_pki.raw.to_vec())
@@ -145,7 +141,7 @@ pub fn not_after_s(certificate: &str) -> Result<i64, TlsError> {
     valid_s.map(|(_, end)| end).ok_or_else(|| TlsError::Unreadable("no X.509 certificate in PEM is found".to_owned()))
 }
 
-fn validity_of(certificate: &CertificateDer<'_>) -> Option<(i64, i64)> {
+pub(super) fn validity_of(certificate: &CertificateDer<'_>) -> Option<(i64, i64)> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let validity = parsed.validity();
     Some((validity.not_before.timestamp(), validity.not_after.timestamp()))

@@ -16,13 +16,13 @@ use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
-use tamga_consensus::Stream;
+use tamga_platform::stream::Stream;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::ServiceExt as _;
 
 use super::inbound::{InboundBudget, Registration, meter_request};
 use super::pacing::Pacer;
-use crate::shared::stop::Stop;
+use crate::stop::Stop;
 
 /// The maximum size of a request's headers.
 const HEAD_BYTES_MAX: u32 = 16 * 1024;
@@ -37,7 +37,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(20);
 
 /// The HTTP version of an accepted connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Version {
+#[doc(hidden)]
+pub enum Version {
     One,
     Two,
 }
@@ -59,7 +60,8 @@ pub type Quick = Arc<dyn Fn(&Request<Incoming>) -> Option<Response<Body>> + Send
 
 /// A handler that bypasses the router for some requests. Unlike [`Quick`], it is asynchronous and can read the request
 /// body.
-pub(crate) trait Shortcut: Send + Sync {
+#[doc(hidden)]
+pub trait Shortcut: Send + Sync {
     /// Returns whether this fast path handles the request instead of the router.
     fn takes(&self, request: &Request<Incoming>) -> bool;
 
@@ -97,7 +99,8 @@ impl HttpServer {
 
     /// Adds a handler that answers some requests directly, bypassing the router.
     #[must_use]
-    pub(crate) fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
+    #[doc(hidden)]
+    pub fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
         Self { shortcut: Some(Arc::new(shortcut)), ..self }
     }
 
@@ -122,7 +125,8 @@ impl HttpServer {
 
     /// Serves a stream until it closes or, after `stop`, until the requests in flight are answered. `prepare` modifies
     /// each request before it is routed.
-    pub(super) async fn serve<S, P>(&self, stream: S, version: Version, stop: &Stop, prepare: P) -> hyper::Result<()>
+    #[doc(hidden)]
+    pub async fn serve<S, P>(&self, stream: S, version: Version, stop: &Stop, prepare: P) -> hyper::Result<()>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
@@ -200,7 +204,8 @@ impl HttpServer {
     }
 
     /// Serves a stream as plaintext HTTP/1.1, ignoring connection errors.
-    pub(crate) async fn serve_http1(&self, stream: Box<dyn Stream>, stop: &Stop) {
+    #[doc(hidden)]
+    pub async fn serve_http1(&self, stream: Box<dyn Stream>, stop: &Stop) {
         let _peer_went_away = self.serve(stream, Version::One, stop, |_: &mut Request<Incoming>| {}).await;
     }
 

@@ -24,7 +24,8 @@ const GRPC_MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
 /// A memory reservation that counts towards a connection's usage until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reservation {
+#[doc(hidden)]
+pub struct Reservation {
     meter: Meter,
     bytes: AtomicUsize,
 }
@@ -32,7 +33,8 @@ pub(crate) struct Reservation {
 impl Meter {
     /// Charges `bytes` of memory to the connection. This never fails, but this or another connection may be closed to
     /// stay within the memory limit.
-    pub(crate) fn reserve(&self, bytes: usize) -> Reservation {
+    #[doc(hidden)]
+    pub fn reserve(&self, bytes: usize) -> Reservation {
         let reservation = Reservation { meter: self.clone(), bytes: AtomicUsize::new(0) };
         reservation.grow(bytes, 0);
         reservation
@@ -66,7 +68,7 @@ impl Drop for Reservation {
 
 /// Starts tracking a request's memory use if its connection has a [`Meter`]. Keep the returned reservation until the
 /// handler returns. If the request body outlives the handler, the body keeps the reservation alive.
-pub(in crate::server) fn meter_request(request: Request<Incoming>) -> (Request<Body>, Option<Arc<Reservation>>) {
+pub(crate) fn meter_request(request: Request<Incoming>) -> (Request<Body>, Option<Arc<Reservation>>) {
     let Some(meter) = request.extensions().get::<Meter>() else { return (request.map(Body::new), None) };
     let reservation = Arc::new(meter.reserve(REQUEST_BYTES + head_bytes(&request)));
     if request.body().is_end_stream() {

@@ -8,14 +8,6 @@
 //!
 //! Pins can change while a node runs ([`LivePins`]). Each handshake uses the current pins, and a connection is closed
 //! when its pin is withdrawn. This node's own certificate can change too ([`ReloadableCertificate`]).
-//!
-//! | file | purpose |
-//! |---|---|
-//! | `identity` | [`TlsIdentity`]: a certificate with its key |
-//! | `reloadable` | [`ReloadableCertificate`]: the certificate being presented, and its selection by server name |
-
-mod identity;
-mod reloadable;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,41 +16,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{ClientConfig, Resumption};
-use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, SignatureScheme};
 use tamga_consensus::{Dialer, NodeId, Stream};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::trust::Trust;
+use tamga_pin::{NOT_PINNED, PinVerifier, key_digest};
+use tamga_server::tls::provider;
 use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-pub use identity::{TlsIdentity, not_after_s};
-pub use reloadable::{NODE_NAME, ReloadableCertificate};
-
-use identity::pin_of;
+pub use tamga_server::tls::{
+    NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server, public_server_by_name,
+};
 
 #[doc(hidden)]
 pub use crate::compat::tls::Shown;
-
-/// Why TLS cannot be set up.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum TlsError {
-    /// A certificate or key that cannot be read.
-    #[error("{0}")]
-    Unreadable(String),
-    /// rustls rejected the configuration or key.
-    #[error("TLS: {0}")]
-    Rustls(#[from] rustls::Error),
-    /// Generating a certificate failed.
-    #[error("cannot make a certificate: {0}")]
-    Generate(#[from] rcgen::Error),
-}
 
 /// Maps each pinned certificate key to its node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -74,7 +48,7 @@ impl Pins {
     /// Returns the node that a certificate belongs to.
     #[must_use]
     pub fn node(&self, certificate: &CertificateDer<'_>) -> Option<NodeId> {
-        self.0.get(&pin_of(certificate)?).copied()
+        self.0.get(&key_digest(certificate).ok()?).copied()
     }
 }
 
@@ -116,7 +90,7 @@ impl LivePins {
 
     /// Like [`node`](Self::node), but also returns the pinned key digest that the certificate matched.
     pub(crate) fn node_and_pin(&self, certificate: &CertificateDer<'_>) -> Option<(NodeId, Digest)> {
-        let pin = pin_of(certificate)?;
+        let pin = key_digest(certificate).ok()?;
         self.0.borrow().0.get(&pin).map(|node| (*node, pin))
     }
 
@@ -133,16 +107,12 @@ impl From<Pins> for LivePins {
     }
 }
 
-fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
-
 /// Creates the acceptor for the peer listener, which only admits pinned nodes.
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.
 pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Result<TlsAcceptor, TlsError> {
-    let verifier = Arc::new(PinVerifier { allowed: pins.clone(), wanted: None, provider: provider() });
+    let verifier = Arc::new(node_verifier(pins.clone(), None));
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_client_cert_verifier(verifier)
@@ -151,32 +121,6 @@ pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Resu
     // Disable resumption, so that every connection presents its certificate.
     config.send_tls13_tickets = 0;
     config.session_storage = Arc::new(NoServerSessionStorage {});
-    Ok(TlsAcceptor::from(Arc::new(config)))
-}
-
-/// Creates the acceptor for the public listener, which accepts any client and offers HTTP/2 and HTTP/1.1.
-///
-/// # Errors
-/// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server(certificate: &ReloadableCertificate) -> Result<TlsAcceptor, TlsError> {
-    public_server_by_name(certificate, certificate)
-}
-
-/// Like [`public_server`], but with separate certificates for readers and devices. Devices request [`NODE_NAME`] and
-/// recognise the node by its registered key.
-///
-/// # Errors
-/// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server_by_name(
-    readers: &ReloadableCertificate,
-    registered: &ReloadableCertificate,
-) -> Result<TlsAcceptor, TlsError> {
-    let by_name = reloadable::ByName { readers: readers.clone(), registered: registered.clone() };
-    let mut config = ServerConfig::builder_with_provider(provider())
-        .with_protocol_versions(&[&rustls::version::TLS13])?
-        .with_no_client_auth()
-        .with_cert_resolver(Arc::new(by_name));
-    config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 
@@ -214,7 +158,7 @@ impl TlsDialer {
     /// Builds a TLS connector for one connection. Connectors are not reused, because there are few connections and the
     /// set of allowed peers can change.
     fn connector(&self, wanted: NodeId) -> Result<TlsConnector, TlsError> {
-        let verifier = PinVerifier { allowed: self.pins.clone(), wanted: Some(wanted), provider: provider() };
+        let verifier = node_verifier(self.pins.clone(), Some(wanted));
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .dangerous()
@@ -255,90 +199,15 @@ impl Dialer for TlsDialer {
     }
 }
 
-/// A certificate verifier that only checks whether the public key is pinned. The TLS handshake's signature is still
-/// verified against that key.
-struct PinVerifier {
-    allowed: LivePins,
-    /// The only node to accept, or `None` to accept any pinned node.
-    wanted: Option<NodeId>,
-    provider: Arc<CryptoProvider>,
-}
-
-impl fmt::Debug for PinVerifier {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Pinned").field("wanted", &self.wanted).finish_non_exhaustive()
-    }
-}
-
-impl PinVerifier {
-    fn check(&self, certificate: &CertificateDer<'_>) -> Result<(), rustls::Error> {
-        match (self.allowed.node(certificate), self.wanted) {
-            (Some(found), Some(wanted)) if found != wanted => {
+/// Creates a verifier that accepts only the node `wanted`, or any pinned node if that is `None`.
+fn node_verifier(pins: LivePins, wanted: Option<NodeId>) -> PinVerifier {
+    PinVerifier::new(move |key| {
+        let found = pins.0.borrow().0.get(key).copied().ok_or(NOT_PINNED)?;
+        match wanted {
+            Some(wanted) if found != wanted => {
                 Err(rustls::Error::General(format!("the certificate is that of {found}, not of {wanted}")))
             }
-            (Some(_), _) => Ok(()),
-            (None, _) => Err(CertificateError::ApplicationVerificationFailure.into()),
+            _ => Ok(()),
         }
-    }
-}
-
-/// Implements the three methods that verify TLS handshake signatures. It is a macro because rustls requires them in
-/// both its client and its server verifier traits.
-macro_rules! handshake {
-    () => {
-        fn verify_tls12_signature(
-            &self,
-            _: &[u8],
-            _: &CertificateDer<'_>,
-            _: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, rustls::Error> {
-            Err(rustls::PeerIncompatible::Tls12NotOffered.into())
-        }
-
-        fn verify_tls13_signature(
-            &self,
-            message: &[u8],
-            certificate: &CertificateDer<'_>,
-            signature: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, rustls::Error> {
-            let algorithms = &self.provider.signature_verification_algorithms;
-            rustls::crypto::verify_tls13_signature(message, certificate, signature, algorithms)
-        }
-
-        fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-            self.provider.signature_verification_algorithms.supported_schemes()
-        }
-    };
-}
-
-impl ServerCertVerifier for PinVerifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        _intermediates: &[CertificateDer<'_>],
-        _name: &ServerName<'_>,
-        _ocsp: &[u8],
-        _now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        self.check(certificate).map(|()| ServerCertVerified::assertion())
-    }
-
-    handshake!();
-}
-
-impl ClientCertVerifier for PinVerifier {
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        &[]
-    }
-
-    fn verify_client_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        _intermediates: &[CertificateDer<'_>],
-        _now: UnixTime,
-    ) -> Result<ClientCertVerified, rustls::Error> {
-        self.check(certificate).map(|()| ClientCertVerified::assertion())
-    }
-
-    handshake!();
+    })
 }

@@ -5,7 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 
 use async_trait::async_trait;
-use tamga_consensus::Stream;
+use tamga_platform::stream::Stream;
 use tokio::net::{TcpListener, TcpSocket};
 
 /// The listen backlog: how many connections the system queues until they are accepted.
