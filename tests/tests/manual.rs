@@ -17,9 +17,6 @@ use tamga_tests::page::{Step, steps};
 #[path = "../../client/src/bin/tamga"]
 mod tamga {
     // The program's module tree, reduced to its argument files.
-    pub mod support {
-        pub mod args;
-    }
     pub mod commands {
         pub mod args;
         pub mod analyse {
@@ -31,17 +28,11 @@ mod tamga {
         pub mod enrolment {
             pub mod args;
         }
-        pub mod holders {
-            pub mod args;
-        }
         pub mod inbox {
             pub mod args;
             pub mod ledger_args;
         }
         pub mod monitor {
-            pub mod args;
-        }
-        pub mod office {
             pub mod args;
         }
         pub mod paper_audit {
@@ -52,25 +43,8 @@ mod tamga {
         pub mod practice {
             pub mod args;
         }
-        pub mod prepare {
-            pub mod key_args;
-            pub mod ceremony {
-                pub mod args;
-            }
-            pub mod election {
-                pub mod args;
-            }
-        }
-        pub mod record {
-            pub mod args;
-            pub mod day_args;
-            pub mod documents_args;
-            pub mod governance_args;
-            pub mod legal_args;
-            pub mod signing_args;
-        }
         pub mod registry {
-            pub mod args;
+            pub mod service_args;
         }
         pub mod results {
             pub mod args;
@@ -79,20 +53,14 @@ mod tamga {
                 pub mod publish_args;
             }
         }
-        pub mod start {
-            pub mod args;
-        }
         pub mod station {
-            pub mod args;
-        }
-        pub mod verify {
             pub mod args;
         }
     }
     pub(crate) use commands::args::Arguments;
 }
-// The argument files refer to each other as `crate::commands` and `crate::support`.
-use tamga::{commands, support};
+// The argument files refer to the shared ones as `crate::support`.
+use tamga_workflows::support;
 
 #[allow(dead_code, reason = "only the parser is used")]
 #[path = "../../node/src/bin/tamga-node/arguments.rs"]
@@ -333,6 +301,10 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ),
     ("docs/guides/analyse.md", "tamga analyse", "client/tests/analyse.rs runs them from the page, without nodes"),
     ("docs/guides/commission.md", "tamga ", "tests/browser/office.mjs and country.mjs run them, with their own files"),
+    ("docs/guides/deployment.md", "tamga office", "tests/browser/office.mjs runs it"),
+    ("docs/guides/deployment.ky.md", "tamga office", "as above"),
+    ("docs/guides/deployment.ru.md", "tamga office", "as above"),
+    ("docs/guides/runbook.md", "sudo ", "changes the machine: tests/browser/deployment.mjs runs it from the page"),
     ("docs/guides/commission.ky.md", "tamga ", "a translation: the commands are those of docs/guides/commission.md"),
     ("docs/guides/commission.ru.md", "tamga ", "as above"),
     ("docs/guides/observers.ky.md", "tamga", "a translation: the commands are those of docs/guides/observers.md"),

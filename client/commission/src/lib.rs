@@ -7,4 +7,4 @@ pub mod health;
 mod new_passphrase;
 pub mod service;
 #[doc(hidden)]
-pub mod warnings;
+pub use tamga_workflows::warnings;

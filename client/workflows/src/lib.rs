@@ -1,5 +1,4 @@
-//! The steps behind the commands and pages that publish a commission's protocols (docs/guides/publish-protocols.md).
-//! Nothing here is part of the API.
+//! The steps behind the commands, the office's pages and the practice election. Nothing here is part of the API.
 //!
 //! ```text
 //! table ─► define ─► election files ─► rehearsal, or the ordinary ceremony ─► ledger
@@ -8,6 +7,12 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | [`prepare`] | definitions, keys and the founding ceremony |
+//! | [`registry`] | the voter roll and its tag keys |
+//! | [`record`] | drafts, signs and submits records and their documents; [`warnings`] says what signers should know |
+//! | [`holders`] | opens the totals of hidden counts |
+//! | [`verify`] | audits, receipts, bundles and copies |
+//! | [`support`] | files, keys, sources, reports, errors and the process runner |
 //! | [`table`] | reads a table, and works out what each column holds |
 //! | [`define`] | writes an election's files from a table of stations or results |
 //! | [`rehearsal`] | founds a rehearsal whose keys are all on this machine |
@@ -15,19 +20,27 @@
 //! | [`filing`] | submits records so that an interrupted run leaves no duplicates |
 //! | [`scans`] | adds scans to protocols that are already published |
 //!
-//! This crate knows nothing about terminals or HTML, and starts no processes. A step returns its result with the
-//! [`Notice`]s that the caller must show. Where a guess has no support, it fails with an error that names the option.
+//! This crate knows nothing about terminals or HTML. A step returns its [`Notice`]s, or passes its notices and
+//! questions to the caller's [`Frontend`](support::output::Frontend). Where a guess has no support, it fails with an
+//! error that names the option. A step's options are in `args.rs` beside it, and their comments become `--help`.
 
 #![doc(hidden)]
 
 pub mod define;
 mod error;
 pub mod filing;
+pub mod holders;
 pub mod import;
 mod notice;
+pub mod prepare;
+pub mod record;
+pub mod registry;
 pub mod rehearsal;
 pub mod scans;
+pub mod support;
 pub mod table;
+pub mod verify;
+pub mod warnings;
 
 pub use error::WorkflowError;
 pub use notice::{Notice, Problem, RowProblem};

@@ -55,7 +55,7 @@ mod tests;
 
 pub use pages::render_board;
 
-pub(crate) use names::{abbreviate, describe_board_key};
+pub(crate) use names::describe_board_key;
 
 use crate::health::WatchedFolder;
 use crate::service::ServiceClient;

@@ -9,6 +9,7 @@ use crate::help::WithGroupedHelp;
 use crate::support::error::{Failure, usage_error};
 use crate::support::output::Output;
 use crate::support::pins::Pins;
+use crate::support::terminal::open_terminal;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use std::ffi::OsString;
 use tamga_ledger::ids::ElectionId;
@@ -51,7 +52,7 @@ fn output_and_command(args: &[OsString]) -> (Output, String) {
     let language = requested_language(args);
     let args: Vec<&str> = args.iter().skip(1).filter_map(|word| word.to_str()).collect();
     let command = args.iter().find(|word| !word.starts_with('-') && !["ky", "ru", "en"].contains(word));
-    (Output::new(args.contains(&"--json"), language), command.map_or_else(String::new, |word| (*word).to_owned()))
+    (open_terminal(args.contains(&"--json"), language), command.map_or_else(String::new, |word| (*word).to_owned()))
 }
 
 fn lacks_genesis(error: &clap::Error) -> bool {

@@ -25,9 +25,9 @@ use command_line::parse_command_line;
 use commands::args::Arguments;
 use std::process::ExitCode;
 use std::sync::Arc;
-use support::output::Output;
 use support::source::report_unknown_certificates;
 use support::source::waiting::set_first_checkpoint_wait;
+use support::terminal::open_terminal;
 use tamga_platform::disk::{Disk, OsDisk};
 
 fn main() -> ExitCode {
@@ -37,8 +37,8 @@ fn main() -> ExitCode {
 fn run() -> ExitCode {
     // clap exits with 2 on a usage error, which matches our "could not check".
     let Arguments { json, lang, wait, command } = parse_command_line();
-    let output = Output::new(json, lang);
-    set_first_checkpoint_wait(wait, output);
+    let output = open_terminal(json, lang);
+    set_first_checkpoint_wait(wait, output.clone());
     support::child::exit_with_parent();
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let result = commands::run(&command, &disk, &output);

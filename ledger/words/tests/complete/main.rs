@@ -138,7 +138,7 @@ fn a_fuzzy_or_incomplete_translation_counts_as_missing() -> TestResult {
 
 /// The files that may contain Cyrillic string literals, each with the reason.
 const LETTERS: &[(&str, &str)] = &[
-    ("client/src/bin/tamga/support/confirm.rs", "answers that a person types"),
+    ("client/workflows/src/support/confirm.rs", "answers that a person types"),
     ("client/author/src/counting/file/heading.rs", "column headings of input tables"),
     ("client/author/src/election/checks.rs", "letters that reveal a wrong encoding"),
     ("client/author/src/election/file.rs", "titles that mark a rehearsal"),
@@ -152,9 +152,9 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/commission/src/service/member_table/cells.rs", "column headings and roles in input tables"),
     ("client/commission/src/service/member_table/names.rs", "words that stand in place of a name in input tables"),
     ("client/inbox/src/people_table.rs", "column headings and roles in input tables"),
-    ("client/src/bin/tamga/commands/office/steps/definition.rs", "the election's title, in all languages at once"),
-    ("client/src/bin/tamga/commands/office/steps/registry.rs", "column headings in input tables"),
-    ("client/src/bin/tamga/commands/registry/roll/unread_columns.rs", "column headings in input tables"),
+    ("client/office/src/office/steps/definition.rs", "the election's title, in all languages at once"),
+    ("client/office/src/office/steps/registry.rs", "column headings in input tables"),
+    ("client/workflows/src/registry/roll/unread_columns.rs", "column headings in input tables"),
     ("client/station/src/desk/reader.rs", "keys of the Russian keyboard layout"),
     ("client/station/src/enrolment/pages/mod.rs", "runs of letters that make a passphrase guessable"),
     ("client/verify/src/mirror/pages.rs", "names of languages"),

@@ -3,30 +3,31 @@
 use super::analyse::args::AnalyseArgs;
 use super::commission::args::CommissionArgs;
 use super::enrolment::args::EnrolmentArgs;
-use super::holders::args::HoldersCommand;
 use super::inbox::args::InboxCommand;
-use super::monitor::args::{DownloadArgs, MirrorArgs, WatchArgs};
-use super::office::args::OfficeArgs;
+use super::monitor::args::{MirrorArgs, WatchArgs};
 use super::paper_audit::args::PaperAuditArgs;
 use super::practice::args::PracticeArgs;
-use super::prepare::ceremony::args::CeremonyArgs;
-use super::prepare::election::args::ElectionCommand;
-use super::prepare::key_args::KeyCommand;
-use super::record::args::RecordCommand;
-use super::record::day_args::DayCommand;
-use super::record::documents_args::DocumentsCommand;
-use super::record::governance_args::GovernanceCommand;
-use super::record::legal_args::{ActCommand, CaseCommand};
-use super::registry::args::{RegistryCommand, RollCommand};
+use super::registry::service_args::RegistryCommand;
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
 use super::results::protocols::args::ProtocolsCommand;
-use super::start::args::StartArgs;
 use super::station::args::StationArgs;
-use super::verify::args::{
-    AuditArgs, BundleArgs, CheckpointArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
-};
 use clap::{Parser, Subcommand};
+use tamga_office::office::args::OfficeArgs;
+use tamga_office::start::args::StartArgs;
 use tamga_words::Language;
+use tamga_workflows::holders::args::HoldersCommand;
+use tamga_workflows::prepare::ceremony::args::CeremonyArgs;
+use tamga_workflows::prepare::election::args::ElectionCommand;
+use tamga_workflows::prepare::key_args::KeyCommand;
+use tamga_workflows::record::args::RecordCommand;
+use tamga_workflows::record::day_args::DayCommand;
+use tamga_workflows::record::documents_args::DocumentsCommand;
+use tamga_workflows::record::governance_args::GovernanceCommand;
+use tamga_workflows::record::legal_args::{ActCommand, CaseCommand};
+use tamga_workflows::registry::args::RollCommand;
+use tamga_workflows::verify::args::{
+    AuditArgs, BundleArgs, CheckpointArgs, DownloadArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
+};
 
 /// Verify an election ledger against its genesis digest, and write records to it. Trusts no server.
 ///

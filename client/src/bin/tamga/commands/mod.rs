@@ -1,4 +1,4 @@
-//! The commands, in one folder for each role.
+//! The commands, in one module for each role. Those that pages also run are in `tamga-workflows`.
 //!
 //! | folder | users | commands |
 //! |---|---|---|
@@ -23,28 +23,25 @@ mod analyse;
 pub(crate) mod args;
 mod commission;
 mod enrolment;
-mod holders;
 mod inbox;
 mod monitor;
-mod office;
 mod pages;
 mod paper_audit;
 mod practice;
-mod prepare;
-mod record;
 mod registry;
 mod results;
-mod start;
 mod station;
-mod verify;
 
 use crate::support::error::CliResult;
 use crate::support::output::Output;
 use args::Command;
 use record::{run_act, run_case, run_day, run_governance};
 use std::sync::Arc;
+use tamga_office::{holder, office, start};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
+use tamga_workflows::registry::roll;
+use tamga_workflows::{holders, prepare, record, verify};
 
 /// Runs the command that the user chose.
 pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -73,7 +70,7 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Inbox(arguments) => inbox::run(arguments, disk, output),
         Command::Export(arguments) => results::export::run(arguments, disk, output),
 
-        Command::Download(arguments) => monitor::download::run(arguments, disk, output),
+        Command::Download(arguments) => verify::download::run(arguments, disk, output),
         Command::Mirror(arguments) => monitor::mirror::run(arguments, output),
         Command::Watch(arguments) => monitor::watch::run(arguments, disk, output),
 
@@ -81,13 +78,13 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Ceremony(arguments) => prepare::ceremony::run(arguments, disk, output),
         Command::Key(arguments) => prepare::key::run(arguments, disk, output),
 
-        Command::Roll(arguments) => registry::roll::run(arguments, disk, output),
+        Command::Roll(arguments) => roll::run(arguments, disk, output),
         Command::Registry(arguments) => registry::run(arguments, disk, output),
 
         Command::Station(arguments) => station::run(arguments, disk, output),
         Command::Commission(arguments) => commission::run(arguments, disk, output),
         Command::Enrolment(arguments) => enrolment::run(arguments, disk, output),
-        Command::Holders(arguments) => holders::run(arguments, disk, output),
+        Command::Holders(arguments) => holders::run(arguments, holder::run, disk, output),
         Command::Record(arguments) => record::run(arguments, disk, output),
         Command::Documents(arguments) => record::documents::run(arguments, disk, output),
         Command::Day(arguments) => run_day(arguments, disk, output),

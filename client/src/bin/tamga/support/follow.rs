@@ -41,7 +41,7 @@ pub(crate) fn follow_sources(
     update: impl Fn(&VerifiedSource<'_>, u64) -> Result<u64, VerifyError> + Clone + Send + 'static,
 ) {
     for source in sources {
-        let output = *output;
+        let output = output.clone();
         let update = update.clone();
         thread::spawn(move || follow_source(&*source, &election, interval, &output, update));
     }

@@ -38,7 +38,8 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
     for warning in approved.filter_map(|request| request.seat_warning(output.language())) {
         output.print_notice(&format!("tamga: {warning}"));
     }
-    let keys = keys.iter().map(|path| load_record_key(disk, path, passphrase)).collect::<Result<Vec<_>, _>>()?;
+    let keys =
+        keys.iter().map(|path| load_record_key(disk, path, passphrase, output)).collect::<Result<Vec<_>, _>>()?;
     let signers: Vec<PublicKey> = keys.iter().map(|key| key.signer().public_key()).collect();
     let builder = record_builder(&opened);
     let replacements = approval.replacements.iter().map(|(scope, body)| builder.draft(*scope, &signers, body));

@@ -1,10 +1,10 @@
 //! The arguments of `tamga inbox`.
 
 use super::ledger_args::InboxLedgerCommand;
-use crate::commands::prepare::election::args::parse_date;
 use clap::{Args, Subcommand, ValueEnum};
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use tamga_workflows::prepare::election::args::parse_date;
 use toml::value::Date;
 
 #[derive(Debug, Subcommand)]

@@ -2,7 +2,6 @@
 
 use super::ledger_args::{InboxConnectArgs, InboxFoundArgs, InboxLedgerCommand, InboxOfficialArgs};
 use super::{NAME, open_inbox};
-use crate::commands::prepare::ceremony::{draft_and_sign, is_founded};
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
@@ -24,6 +23,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{BOOK_BYTES_MAX, Table};
 use tamga_words::{Language, say};
+use tamga_workflows::prepare::ceremony::{draft_and_sign, is_founded};
 
 pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
@@ -81,7 +81,7 @@ fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) 
         batch_seconds: arguments.batch_seconds,
         has_own_sheets: arguments.own_sheets,
     };
-    let record_key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
+    let record_key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let connected = ledger::connect(&inbox, connection, record_key.signer(), arguments.replace_keys);
     let (key, held) = connected.map_err(filing_failure)?;
     let content = ConnectionOutput { key, held };

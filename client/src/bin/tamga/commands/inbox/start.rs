@@ -44,8 +44,8 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
     let server = server.map_err(|error| invalid_file(arguments.listen.to_string().as_ref(), error))?;
     let (inbox, created) = open_or_create(arguments, &server, disk, output)?;
     if let Some((certificate, (chain, key))) = certificate.zip(files) {
-        let output = *output;
-        let warn = move |warnings: &[String]| warnings.iter().for_each(|warning| output.print_notice(warning));
+        let terminal = output.clone();
+        let warn = move |warnings: &[String]| warnings.iter().for_each(|warning| terminal.print_notice(warning));
         warn(&certificate.warnings(&inbox, output.language()));
         let disk = Arc::clone(disk);
         let read = move || read_certificate(&disk, &chain, &key).ok();

@@ -1,4 +1,4 @@
-//! Arguments of `tamga download`, `tamga mirror` and `tamga watch`.
+//! Arguments of `tamga mirror` and `tamga watch`.
 
 use crate::support::args::GenesisArgs;
 use clap::Args;
@@ -30,20 +30,6 @@ pub(crate) struct MirrorArgs {
     /// Keep running, and check for updates at this interval in seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) every: Option<u64>,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct DownloadArgs {
-    /// https://host:port or http://host:port of a node or mirror, or the folder of a copy.
-    #[arg(value_name = "URL|DIR")]
-    pub(crate) source: String,
-    /// The output folder. An existing copy in it is updated.
-    pub(crate) folder: PathBuf,
-    /// Do not copy the scans and other documents.
-    #[arg(long)]
-    pub(crate) no_documents: bool,
-    #[command(flatten)]
-    pub(crate) pinned: GenesisArgs,
 }
 
 /// Exit codes, with --once or --exit-on-alarm: 0 nothing is wrong, 1 somebody has shown something false, 2 not

@@ -1,7 +1,6 @@
 //! `tamga mirror` creates or updates an audited static copy of a ledger and its site.
 
 use super::args::MirrorArgs;
-use super::download::describe_bodies;
 use crate::support::audit::report_to_value;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, usage_error};
@@ -16,6 +15,7 @@ use tamga_client::site::MirrorSite;
 use tamga_client::verify::FailureKind;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, frozen_text, say};
+use tamga_workflows::verify::download::describe_bodies;
 
 #[derive(Serialize)]
 struct MirrorOutput<'a> {
@@ -83,7 +83,7 @@ fn update_once(
         }
     };
     let updated = mirror.update_with(source, site, progress);
-    bars.iter().for_each(indicatif::ProgressBar::finish_and_clear);
+    bars.iter().for_each(crate::support::output::ProgressBar::finish_and_clear);
     match updated {
         Ok(update) => {
             let content = build_output(update, &arguments.folder);

@@ -1,6 +1,5 @@
 //! Commands that copy, publish and watch a ledger.
 
 pub(super) mod args;
-pub(super) mod download;
 pub(super) mod mirror;
 pub(super) mod watch;

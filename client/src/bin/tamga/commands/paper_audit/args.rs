@@ -2,13 +2,13 @@
 
 use super::forecast_args::ForecastArgs;
 use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
-use crate::commands::record::signing_args::NumberingArgs;
 use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_client::author::TypedTime;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::AUDIT_DICE;
+use tamga_workflows::record::signing_args::NumberingArgs;
 
 #[derive(Debug, Args)]
 pub(crate) struct PaperAuditArgs {

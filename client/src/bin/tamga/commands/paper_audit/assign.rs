@@ -2,8 +2,6 @@
 
 use super::args::AssignArgs;
 use super::with_audited_ledger;
-use crate::commands::record::family::CommandFamily;
-use crate::commands::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::ledger::record_builder;
@@ -18,6 +16,8 @@ use tamga_ledger::state::State;
 use tamga_paper_audit::{pending_counts, status};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
+use tamga_workflows::record::family::CommandFamily;
+use tamga_workflows::record::propose::write_draft;
 
 pub(super) fn draft_assignment(arguments: &AssignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let path = &arguments.request;

@@ -122,7 +122,7 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
         nodes: NodeArgs { nodes: arguments.nodes.nodes.clone() },
         cache: AuditCacheArgs { afresh: false, memory: arguments.memory.clone() },
         disk: Arc::clone(disk),
-        output: *output,
+        output: output.clone(),
     };
     require_rules_4(&ledger.open()?)?;
     let state = ledger.audit()?;

@@ -3,9 +3,6 @@
 use super::args::{DiceArgs, PlanArgs, QuorumDraftArgs};
 use super::size::{estimate_selected, format_workload};
 use super::with_audited_ledger;
-use crate::commands::record::family::CommandFamily;
-use crate::commands::record::outcomes::claim_outcome;
-use crate::commands::record::propose::write_draft;
 use crate::support::dates::check_dice_roll;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::record_builder;
@@ -20,6 +17,9 @@ use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::words::TextOptions;
+use tamga_workflows::record::family::CommandFamily;
+use tamga_workflows::record::outcomes::claim_outcome;
+use tamga_workflows::record::propose::write_draft;
 
 pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let PlanArgs { size, roll_at, draft: drafting } = arguments;

@@ -11,7 +11,6 @@ mod method_args;
 mod size;
 mod status;
 
-use crate::commands::record::draft::counts::read_seed;
 use crate::support::args::{AuditCacheArgs, SourceArgs};
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
@@ -27,6 +26,7 @@ use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
+use tamga_workflows::record::draft::counts::read_seed;
 
 const NAME: &str = "paper-audit";
 

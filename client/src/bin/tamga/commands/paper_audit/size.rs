@@ -2,7 +2,6 @@
 
 use super::args::SizeArgs;
 use super::{NAME, with_audited_ledger};
-use crate::commands::record::outcomes::outcome_error;
 use crate::support::error::{CliResult, Failure, unknown_constituency, usage_error};
 use crate::support::output::Output;
 use serde::Serialize;
@@ -18,6 +17,7 @@ use tamga_paper_audit::{Workload, default_method, estimate_plan, words};
 use tamga_platform::disk::Disk;
 use tamga_verify::words::TextOptions;
 use tamga_words::say;
+use tamga_workflows::record::outcomes::outcome_error;
 
 #[derive(Serialize)]
 struct SizeOutput<'a> {

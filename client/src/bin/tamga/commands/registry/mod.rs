@@ -1,22 +1,19 @@
-//! The population registry's commands: `tamga roll` for the voter roll, and `tamga registry` for the services that it
-//! provides to polling stations (docs/guides/registry.md).
+//! `tamga registry`: the population registry's services for polling stations (docs/guides/registry.md).
 
-pub(super) mod args;
 mod offline_list;
-pub(super) mod roll;
 mod serve;
-mod tag_key;
+pub(super) mod service_args;
 
 use crate::support::error::{CliResult, Failure, invalid_file};
 use crate::support::files::read_text;
 use crate::support::output::Output;
-use args::RegistryCommand;
 use offline_list::write_offline_list;
+use service_args::RegistryCommand;
 use std::path::Path;
 use std::sync::Arc;
-use tag_key::create_tag_key;
 use tamga_client::station::{CARD_BYTES_MAX, StationCard};
 use tamga_platform::disk::Disk;
+use tamga_workflows::registry::tag_key::create_tag_key;
 
 const NAME: &str = "registry";
 

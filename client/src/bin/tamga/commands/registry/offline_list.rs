@@ -1,7 +1,6 @@
 //! `tamga registry pack` encrypts a station's offline voter list for its device.
 
-use super::args::RegistryPackArgs;
-use super::tag_key::load_tag_keys;
+use super::service_args::RegistryPackArgs;
 use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
 use crate::support::files::write_file;
@@ -18,6 +17,7 @@ use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::say;
+use tamga_workflows::registry::tag_key::load_tag_keys;
 
 #[derive(Serialize)]
 struct OfflineListOutput<'a> {
@@ -52,7 +52,8 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let RegistryPackArgs { table, keys, out, .. } = arguments;
     let card = read_station_card(&arguments.card, disk)?;
     let tags = load_tag_keys(&**disk, keys, output)?;
-    let key = arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
+    let key =
+        arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase, output)).transpose()?;
     let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
     let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
     let voters = voters.ignoring_columns(arguments.input.ignore_column.clone());

@@ -1,9 +1,7 @@
 //! `tamga registry serve`: attests voters to the stations' devices (docs/guides/registry.md).
 
-use super::args::RegistryServeArgs;
 use super::offline_list::{invalid_names, report_skipped_names};
-use super::roll::read_roll_for_ledger;
-use super::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
+use super::service_args::RegistryServeArgs;
 use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
@@ -28,6 +26,8 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
 use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
 use tamga_words::say;
+use tamga_workflows::registry::roll::read_roll_for_ledger;
+use tamga_workflows::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
 use tokio::net::TcpListener;
 
 /// How often each source of the ledger is checked for new records.

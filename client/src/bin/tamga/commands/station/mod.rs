@@ -52,8 +52,8 @@ impl StationDeviceArgs {
         UnitId { station: self.station, unit: self.unit }
     }
 
-    fn open(&self, disk: &Arc<dyn Disk>) -> Result<SigningKey, Failure> {
-        match load_record_key(disk, &self.key, &self.passphrase)? {
+    fn open(&self, disk: &Arc<dyn Disk>, output: &Output) -> Result<SigningKey, Failure> {
+        match load_record_key(disk, &self.key, &self.passphrase, output)? {
             Key::Memory(key) => Ok(*key),
             Key::Device(_) => Err(usage_error!(
                 "cli.device_key_not_a_file",
@@ -75,7 +75,7 @@ struct CardOutput<'a> {
 
 fn write_card(arguments: &StationCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let StationCardArgs { device, out } = arguments;
-    let card = StationCard::make(device.unit(), &device.open(disk)?, device.tls(disk)?.spki_sha256());
+    let card = StationCard::make(device.unit(), &device.open(disk, output)?, device.tls(disk)?.spki_sha256());
     write_file(disk, out, &serde_json::to_vec_pretty(&card).map_err(|error| library_error(error.to_string()))?)?;
     let content = CardOutput { unit: device.unit().to_string(), file: out };
     output.print(NAME, "written", &content, || {
@@ -127,7 +127,7 @@ fn connect_registry(
 fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let StationRunArgs { place, device, .. } = arguments;
     let election = place.pinned.genesis;
-    let key = device.open(disk)?;
+    let key = device.open(disk, output)?;
     let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor = connect_registry(arguments, &key, disk)?;

@@ -177,7 +177,7 @@ fn read_ledger(
     let place = arguments.place.source.clone();
     let election = arguments.place.pinned.genesis;
     let disk = Arc::clone(disk);
-    let output = *output;
+    let output = output.clone();
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || sender.send(take_snapshot(&place, &election, has_saved, new_signer, &disk, &output)).is_ok());
     let within = if has_saved && new_signer.is_none() { LEDGER_WITHIN } else { Duration::MAX };

@@ -8,12 +8,6 @@
 //! is only that file, because it also holds the proofs, and there are no parts.
 
 use super::args::ProtocolsEnterArgs;
-use crate::commands::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
-use crate::commands::record::draft::counts::create_seed_if_missing;
-use crate::commands::record::draft::proofs::draft_protocol_proofs;
-use crate::commands::record::draft::protocol::{build_protocol, explain_broken_protocol};
-use crate::commands::record::family::CommandFamily;
-use crate::commands::record::sets::sign_and_send;
 use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
@@ -44,6 +38,12 @@ use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
+use tamga_workflows::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
+use tamga_workflows::record::draft::counts::create_seed_if_missing;
+use tamga_workflows::record::draft::proofs::draft_protocol_proofs;
+use tamga_workflows::record::draft::protocol::{build_protocol, explain_broken_protocol};
+use tamga_workflows::record::family::CommandFamily;
+use tamga_workflows::record::sets::sign_and_send;
 
 const NAME: &str = "protocols";
 /// The maximum number of drafts per run.
@@ -110,7 +110,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
     require_confirmation((&typed.protocols, &hidden, &scans), (&definition, form), arguments, output)?;
-    let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
+    let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
     for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {

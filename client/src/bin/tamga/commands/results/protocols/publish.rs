@@ -57,7 +57,7 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output
             Some(checker.and_then(|checker| plan_import(request, &checker)).map_err(workflow_error)?.report);
         return content.print("shown", output);
     }
-    let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
+    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let runtime = Runtime::new().map_err(library_error)?;
     let mut session = open_session(&opened, &arguments.nodes.nodes, &runtime, disk, output)?;
     content.table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
@@ -186,7 +186,7 @@ pub(super) fn import_table(
 }
 
 pub(super) fn show_progress<T>(
-    bar: &indicatif::ProgressBar,
+    bar: &crate::support::output::ProgressBar,
     step: impl FnOnce(Progress<'_>) -> Result<T, WorkflowError>,
 ) -> Result<T, Failure> {
     let outcome = step(&|done, all| advance(bar, done, all));

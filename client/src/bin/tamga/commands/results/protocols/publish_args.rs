@@ -1,9 +1,9 @@
 //! Arguments of `tamga protocols define`, `rehearse` and `publish`.
 
-use crate::commands::prepare::election::args::parse_date;
 use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
+use tamga_workflows::prepare::election::args::parse_date;
 use tamga_workflows::table::ColumnChoice;
 use toml::value::Date;
 

@@ -1,0 +1,261 @@
+//! Follows the ledger for one holder, and carries out the orders from their page.
+
+use super::{HolderStage, Order, View};
+use crate::live_pages::Translations;
+use std::cell::Cell;
+use std::sync::mpsc::Receiver;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tamga_author::author::{Lack, lacking};
+use tamga_author::drafting::describe_prerequisite;
+use tamga_author::holder::HolderKeys;
+use tamga_keys::{Passphrases, SHARE_KEY_FILE, destroy_share_key};
+use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::state::State;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::Language;
+use tamga_workflows::holders::args::HolderArgs;
+use tamga_workflows::holders::audit::HolderAudit;
+use tamga_workflows::holders::release::{Question, describe_round, run_rounds};
+use tamga_workflows::holders::session::HolderSession;
+use tamga_workflows::holders::shares::ShareReport;
+use tamga_workflows::support::concurrent::lock;
+use tamga_workflows::support::error::{CliResult, Failure, library_error};
+use tamga_workflows::support::ledger::read_accepted_records;
+use tamga_workflows::support::output::Output;
+use tamga_workflows::support::source::open_source_without_waiting;
+
+const POLL_EVERY: Duration = Duration::from_secs(3);
+/// How long a question waits for its answer. After that the ledger may have changed, so the answer is "no".
+const ANSWER_WITHIN: Duration = Duration::from_secs(600);
+
+pub(super) struct Worker {
+    pub(super) arguments: HolderArgs,
+    pub(super) disk: Arc<dyn Disk>,
+    pub(super) output: Output,
+    pub(super) view: Arc<Mutex<View>>,
+    pub(super) orders: Receiver<Order>,
+}
+
+/// Why an unlocked session has ended.
+enum SessionEnd {
+    Lock,
+    /// A session remembers a declined question, so only a new one can ask it again.
+    Reopen,
+}
+
+impl Worker {
+    pub(super) fn run(&self) {
+        let HolderArgs { folder, passphrase, .. } = &self.arguments;
+        let mut passphrases = if passphrase.is_given() { passphrase.source() } else { Passphrases::nowhere() };
+        while folder.join(SHARE_KEY_FILE).exists() {
+            let ended = match HolderKeys::read(&*self.disk, folder, &passphrases) {
+                Ok(keys) => self.work_unlocked(keys),
+                Err(error) => {
+                    lock(&self.view).refusal = passphrases.are_somewhere().then(|| library_error(error).into());
+                    passphrases = self.wait_for_passphrase();
+                    continue;
+                }
+            };
+            match ended {
+                Ok(SessionEnd::Lock) => passphrases = Passphrases::nowhere(),
+                Ok(SessionEnd::Reopen) => {}
+                Err(failure) => {
+                    lock(&self.view).outage = Some(failure.into());
+                    std::thread::sleep(POLL_EVERY * 3);
+                }
+            }
+        }
+        *lock(&self.view) = View { stage: HolderStage::Destroyed, ..View::default() };
+    }
+
+    /// Shows a stage, and waits a moment for an order.
+    fn offer(&self, stage: HolderStage, notes: Translations, within: Duration) -> Option<Order> {
+        let mut view = lock(&self.view);
+        // The page has set `Working` for an order that is already in the channel.
+        if let Ok(order) = self.orders.try_recv() {
+            return Some(order);
+        }
+        view.stage = stage;
+        view.notes = notes;
+        drop(view);
+        self.orders.recv_timeout(within).ok()
+    }
+
+    fn wait_for_passphrase(&self) -> Passphrases {
+        let mut within = Duration::ZERO;
+        loop {
+            if let Some(Order::Unlock(typed)) = self.offer(HolderStage::Locked, Translations::default(), within) {
+                return Passphrases::fixed(typed.as_str());
+            }
+            let due = self.is_unlock_due();
+            let mut view = lock(&self.view);
+            view.is_unlock_due = matches!(due, Ok(true));
+            view.outage = due.err().map(Translations::from);
+            within = POLL_EVERY * 3;
+        }
+    }
+
+    /// Returns whether the election is at a stage that needs its holders. Without the keys there is no audit, so this
+    /// is only a reminder.
+    fn is_unlock_due(&self) -> Result<bool, Failure> {
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk)?;
+        let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
+        lock(&self.view).is_rehearsal = opened.trust.election().real != 1;
+        let quiet = self.output.without_progress();
+        Ok(match read_accepted_records(&opened, Kind::Seal, &quiet)?.len() {
+            0 => !read_accepted_records(&opened, Kind::Holders, &quiet)?.is_empty(),
+            // Holders act after the Voting seal, which is the second, and after the Archive seal.
+            seals => seals % 2 == 0,
+        })
+    }
+
+    /// Waits until the ledger names these keys. Returns `false` if the holder locks them first.
+    fn wait_until_named(&self, keys: &HolderKeys) -> Result<bool, Failure> {
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk)?;
+        let mut audited = None;
+        loop {
+            let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
+            if audited.replace(opened.size()) != Some(opened.size()) {
+                let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.output)?;
+                let mut view = lock(&self.view);
+                view.is_rehearsal = opened.trust.election().real != 1;
+                view.outage = None;
+                if state.holder_number(&keys.signer().public_key().id()).is_some() {
+                    return Ok(true);
+                }
+            }
+            if matches!(self.offer(HolderStage::Unnamed, Translations::default(), POLL_EVERY), Some(Order::Lock)) {
+                return Ok(false);
+            }
+        }
+    }
+
+    fn work_unlocked(&self, keys: HolderKeys) -> Result<SessionEnd, Failure> {
+        if !self.wait_until_named(&keys)? {
+            return Ok(SessionEnd::Lock);
+        }
+        let mut session = HolderSession::with_keys(|| Ok(keys), &self.arguments, &self.disk, &self.output)?;
+        let mut release = Release::Idle(Translations::default());
+        loop {
+            let outage = session.refresh().err();
+            lock(&self.view).outage = outage.map(Translations::from);
+            if matches!(release, Release::Running) {
+                let Some(next) = self.continue_release(&mut session) else { return Ok(SessionEnd::Reopen) };
+                release = next;
+            }
+            let shares = ShareReport::new(&session);
+            lock(&self.view).report = Translations::new(|language| match &release {
+                Release::Idle(totals) => [&shares.text(language), totals.get(language)].join("\n"),
+                Release::Running => shares.text(language),
+            });
+            let (stage, notes) = match release {
+                Release::Running => {
+                    (HolderStage::Working, Translations::new(|one| one.say("Waiting for the other holders.")))
+                }
+                Release::Idle(_) => {
+                    find_stage(&session.state, session.holder.number(&session.state).map_err(library_error)?)
+                }
+            };
+            let outcome = match self.offer(stage, notes, POLL_EVERY) {
+                Some(Order::Lock) => return Ok(SessionEnd::Lock),
+                Some(Order::Test) if stage == HolderStage::Test => take_key_test(&session),
+                Some(Order::Release) => {
+                    release = Release::Running;
+                    Ok(())
+                }
+                Some(Order::Destroy) if stage == HolderStage::Destroy => {
+                    match destroy_share_key(&*self.disk, &self.arguments.folder) {
+                        Ok(()) => return Ok(SessionEnd::Lock),
+                        Err(error) => Err(library_error(error)),
+                    }
+                }
+                _ => continue,
+            };
+            lock(&self.view).refusal = outcome.err().map(Translations::from);
+        }
+    }
+
+    /// Submits whatever this holder can submit now. Returns `None` if the holder has declined a question.
+    fn continue_release(&self, session: &mut HolderSession<'_>) -> Option<Release> {
+        let has_declined = Cell::new(false);
+        let ask = |question: &dyn Fn(Language) -> Question| {
+            let notes = Translations::new(|language| {
+                let Question { notes, effect } = question(language);
+                [notes.join("\n"), effect.to_owned()].join("\n\n")
+            });
+            let is_confirmed =
+                matches!(self.offer(HolderStage::Confirm, notes, ANSWER_WITHIN), Some(Order::Answer(true)));
+            has_declined.set(has_declined.get() || !is_confirmed);
+            is_confirmed
+        };
+        let release = match run_rounds(session, &ask, Duration::ZERO, &self.output) {
+            Ok(round) if !round.is_finished() => Release::Running,
+            Ok(round) => Release::Idle(Translations::new(|language| describe_round(&round, &session.state, language))),
+            Err(failure) => {
+                lock(&self.view).refusal = Some(failure.into());
+                Release::Idle(Translations::default())
+            }
+        };
+        (!has_declined.get()).then_some(release)
+    }
+}
+
+/// Whether the holder is opening the totals.
+enum Release {
+    Running,
+    /// Holds the description of the last release in this session, if there was one.
+    Idle(Translations),
+}
+
+fn take_key_test(session: &HolderSession<'_>) -> CliResult {
+    session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?).map(drop)
+}
+
+/// Returns what the holder with this `number` must do in `state`, and what is still outstanding.
+fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
+    let now_ms = SystemClock.now_ms();
+    let legal = state.legal_at(now_ms);
+    let constituencies = || state.definition().constituencies().iter().map(|constituency| constituency.number);
+    let unopened = |constituency| state.total_releases(constituency).last().filter(|release| release.opened.is_none());
+    let can_start = |constituency| state.next_release_set(constituency, &legal).is_ok();
+    let is_awaited = constituencies().any(|constituency| {
+        unopened(constituency).is_some() || (can_start(constituency) && !state.proposals(constituency).is_empty())
+    });
+    let mut outstanding = lacking(Stage::Results, state, now_ms);
+    outstanding.retain(|lack| matches!(lack, Lack::Protocols { .. } | Lack::Recounts { .. }));
+    let stage = if state.seal(Stage::Archive).is_some() {
+        HolderStage::Destroy
+    } else if state.untested_holders().contains(&number) && state.seal(Stage::Roll).is_none() {
+        HolderStage::Test
+    } else if state.may_release(now_ms).is_err() {
+        outstanding.clear();
+        if state.seal(Stage::Results).is_some() { HolderStage::Done } else { HolderStage::Waiting }
+    } else {
+        match (is_awaited, constituencies().any(can_start), outstanding.is_empty()) {
+            (true, ..) | (false, true, true) => HolderStage::Ready,
+            (false, true, false) => HolderStage::Early,
+            (false, false, true) => HolderStage::Done,
+            (false, false, false) => HolderStage::Waiting,
+        }
+    };
+    let has_hidden_ballots = |constituency| {
+        let mut counted = state.units().keys().filter(|unit| !legal.is_annulled(**unit));
+        counted.any(|unit| state.hidden_cell_in_force(*unit, constituency).is_some())
+    };
+    let is_too_small = state.may_release(now_ms).is_ok()
+        && constituencies()
+            .any(|one| state.total_releases(one).is_empty() && !can_start(one) && has_hidden_ballots(one));
+    let describe = |language: Language| {
+        let too_small = language.say(
+            "A total has too few proven ballots or stations to be opened without revealing votes. The result treats \
+             its ballots as uncounted.",
+        );
+        let lacks = outstanding.iter().filter(|_| !matches!(stage, HolderStage::Test | HolderStage::Destroy));
+        let notes = lacks.map(|lack| describe_prerequisite(lack, language));
+        notes.chain(is_too_small.then(|| too_small.to_owned())).collect::<Vec<_>>().join("\n")
+    };
+    (stage, Translations::new(describe))
+}

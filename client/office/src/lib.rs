@@ -1,0 +1,14 @@
+//! The pages for people who do not use a terminal. They call `tamga-workflows`. Nothing here is part of the API.
+//!
+//! | module | page |
+//! |---|---|
+//! | [`start`] | the first page: verify a file, audit an election, or open another page |
+//! | [`office`] | one party's steps from an empty machine to the archive |
+//! | [`holder`] | all of a holder's work |
+
+#![doc(hidden)]
+
+pub mod holder;
+mod live_pages;
+pub mod office;
+pub mod start;

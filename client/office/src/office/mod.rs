@@ -1,0 +1,117 @@
+//! `tamga office`: one party's guided steps from an empty machine to the archive (docs/guides/commission.md).
+//!
+//! ```text
+//! page ─► step ─► this program's own commands ─► outbox ─► exchange (commission's server) ─► every office's `shared`
+//! ```
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `party` | roles, invitations, and the names of the files that offices exchange |
+//! | `exchange` | the service on the commission's server that passes those files on |
+//! | `sync` | uploads this office's files, and downloads the others' |
+//! | `files` | writes the office's files, and finds damaged ones |
+//! | `steps` | each role's steps, for either round |
+//! | `pages` | the first page, and the list of steps |
+//!
+//! Invariants:
+//! - No secret key leaves its machine. The exchange holds no secrets except the access files that it issues.
+//! - The exchange is not trusted. People type the election's id and their node's code, and compare fingerprints.
+//! - A step's status follows from the files in the folder, so the office can be stopped at any point.
+
+pub mod args;
+mod exchange;
+mod files;
+mod pages;
+mod party;
+mod steps;
+mod sync;
+
+use crate::live_pages::{Translations, serve_pages};
+use args::OfficeArgs;
+use exchange::Exchange;
+use files::{stored, write};
+use party::{Index, Settings};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::paths::config_folder;
+use tamga_workflows::support::concurrent::lock;
+use tamga_workflows::support::error::{CliResult, invalid_file, library_error, usage_error, write_error};
+use tamga_workflows::support::output::Output;
+use tamga_workflows::support::programs::Services;
+
+const SETTINGS_FILE: &str = "office.json";
+/// How often the office looks for steps that need nobody's input.
+const ADVANCE_EVERY: Duration = Duration::from_millis(500);
+
+/// A machine that has its role.
+struct Office {
+    folder: PathBuf,
+    settings: Settings,
+    /// The exchange, if this is the commission's server.
+    exchange: Option<Arc<Exchange>>,
+    /// The parties, and the files that have been downloaded.
+    listing: Mutex<Arc<Index>>,
+    /// Why the exchange cannot be reached at the moment.
+    outage: Mutex<Option<Translations>>,
+    published: tokio::sync::Notify,
+    services: Services,
+    jobs: steps::Jobs,
+}
+
+impl Office {
+    /// Starts the office's background work. It must be called inside the runtime.
+    fn start(folder: PathBuf, settings: Settings, exchange: Option<Arc<Exchange>>, listing: Index) -> Arc<Self> {
+        let office = Arc::new(Self {
+            folder,
+            settings,
+            exchange,
+            listing: Mutex::new(Arc::new(listing)),
+            outage: Mutex::default(),
+            published: tokio::sync::Notify::new(),
+            services: Services::default(),
+            jobs: steps::Jobs::default(),
+        });
+        tokio::spawn(sync::keep_syncing(Arc::clone(&office)));
+        let advancing = Arc::clone(&office);
+        std::thread::spawn(move || {
+            loop {
+                steps::start_automatic_steps(&advancing);
+                std::thread::sleep(ADVANCE_EVERY);
+            }
+        });
+        office
+    }
+
+    fn listing(&self) -> Arc<Index> {
+        Arc::clone(&lock(&self.listing))
+    }
+}
+
+pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
+    let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("office"))).ok_or_else(|| {
+        usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
+    })?;
+    let folder = std::path::absolute(&folder).map_err(|error| invalid_file(&folder, error))?;
+    OsDisk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
+    let _lock = OsDisk.lock(&folder.join("lock")).map_err(|error| invalid_file(&folder, error))?;
+    let settings: Option<Settings> = stored(folder.join(SETTINGS_FILE)).read_json().map_err(library_error)?;
+    let listing = files::check_folder(&folder, output).map_err(library_error)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
+    let runtime = runtime.map_err(library_error)?;
+    let served = runtime.block_on(async {
+        let mut office = None;
+        if let Some(settings) = settings {
+            let exchange = match settings.host.as_ref().filter(|_| settings.role.hosts_exchange()) {
+                Some(host) => Some(Exchange::listen(&folder, host).await?),
+                None => None,
+            };
+            office = Some(Office::start(folder.clone(), settings, exchange, listing));
+        }
+        serve_pages("office", &arguments.browser, pages::router(folder, office), output).await
+    });
+    // The services stop when this process closes their input.
+    runtime.shutdown_background();
+    served
+}

@@ -1,0 +1,233 @@
+//! The office's page: first the choice of a role, and from then on that role's steps.
+
+use super::exchange::{Call, Exchange};
+use super::party::{Host, Index, Invitation, Role, Settings, is_short_name};
+use super::steps::{ShownStep, Status, change_invitations, render_invitations, show_steps, submit_step};
+use super::{Office, SETTINGS_FILE, stored, sync};
+use crate::live_pages::{LivePage, render_part};
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, State};
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tamga_web::{FormData, FormField, PageLanguage, language_code, redirect, url};
+use tamga_words::Language;
+use tamga_workflows::support::concurrent::lock;
+use tamga_workflows::support::error::{Failure, describe_failure, library_error};
+use tokio::task::block_in_place;
+use tokio::time::{sleep, timeout};
+
+/// The maximum size of a form. A national table of voters with their names fits.
+const REQUEST_BYTES_MAX: usize = 1 << 30;
+/// How long a button waits for its step. After that, the page shows the step as running.
+const STEP_WITHIN: Duration = Duration::from_secs(5);
+const FIRST_PORT: u16 = 7400;
+
+struct App {
+    folder: PathBuf,
+    /// `None` until the first page has been filled in. It is locked while the office is being set up.
+    office: tokio::sync::Mutex<Option<Arc<Office>>>,
+    /// The last form of the first page or of the invitations, if it was rejected.
+    rejected: Mutex<FormData>,
+}
+
+pub(super) fn router(folder: PathBuf, office: Option<Arc<Office>>) -> Router {
+    let app = Arc::new(App { folder, office: office.into(), rejected: Mutex::default() });
+    Router::new()
+        .route("/{language}", get(show).post(submit).layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX)))
+        .with_state(app)
+}
+
+async fn show(State(app): State<Arc<App>>, PageLanguage(language): PageLanguage) -> Response {
+    let office = app.office.lock().await.clone();
+    let form = lock(&app.rejected).clone();
+    match office {
+        Some(office) => block_in_place(|| render_office(&office, &form, language)),
+        None => {
+            let page =
+                LivePage { language, title: language.say("Set up this machine"), due: None, is_rehearsal: false };
+            page.render(&render_part("setup", &render_setup(&form, language)))
+        }
+    }
+}
+
+async fn submit(State(app): State<Arc<App>>, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
+    let mut office = app.office.lock().await;
+    match office.clone() {
+        None => match set_up(&app, &mut form, language).await {
+            Ok(started) => *office = started,
+            Err(failure) => form.reject("", describe_failure(&failure, language)),
+        },
+        Some(running) => {
+            drop(office);
+            if let Some(exchange) = running.exchange.as_ref().filter(|_| form.has("invite")) {
+                block_in_place(|| change_invitations(&running, exchange, &mut form, language));
+            } else if let Some(job) = block_in_place(|| submit_step(&running, std::mem::take(&mut form), language)) {
+                let finished = async {
+                    while !job.is_finished() {
+                        sleep(Duration::from_millis(50)).await;
+                    }
+                };
+                let _ = timeout(STEP_WITHIN, finished).await;
+            }
+        }
+    }
+    form.discard_files();
+    *lock(&app.rejected) = if form.has_errors() { form } else { FormData::default() };
+    redirect(language, "")
+}
+
+fn render_setup(form: &FormData, language: Language) -> Markup {
+    let blank = FormData::default();
+    let (hosting, joining) = if form.has("commission") { (form, &blank) } else { (&blank, form) };
+    let address = |prefix: &str, form: &FormData| {
+        html! {
+            div.fields {
+                (FormField::text("host", language.say("This machine's name or IP address"))
+                    .id(&[prefix, "host"].join("-")).state(form))
+                (FormField::number("port", language.say("First of eleven free ports")).id(&[prefix, "port"].join("-"))
+                    .value(FIRST_PORT).state(form))
+            }
+        }
+    };
+    html! {
+        (form.render_errors(language))
+        section.step.due {
+            h2 { (language.say("I have an invitation")) }
+            form #join method="post" action=(url(language, "")) {
+                (FormField::text("invitation", language.say("Invitation")).state(joining))
+                details open[joining.error("host").is_some()] {
+                    summary { (language.say("This machine is a server or the registry")) }
+                    (address("join", joining))
+                }
+                button { (language.say("Continue")) }
+            }
+        }
+        section.step {
+            h2 { (language.say("This is the central commission's server")) }
+            p { (language.say("Set it up first. It issues the invitations for all other machines.")) }
+            form #host method="post" action=(url(language, "")) {
+                (FormField::text("commission", language.say("Organisation's short name")).value("cec").state(hosting))
+                (address("host", hosting))
+                button.quiet { (language.say("Continue")) }
+            }
+        }
+    }
+}
+
+fn read_host(form: &mut FormData, language: Language) -> Option<Host> {
+    let port = form.number("port", language);
+    let host = port.and_then(|port| Host::new(form.text("host"), port));
+    if host.is_none() {
+        form.reject(
+            "host",
+            language.say("Type the name at which other machines reach this one, and a port below 65526."),
+        );
+    }
+    host
+}
+
+/// Gives this machine its role. Returns `None` after rejecting a field.
+async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Option<Arc<Office>>, Failure> {
+    let mut exchange = None;
+    let (role, invitation, host) = if form.has("commission") {
+        if !is_short_name(form.text("commission")) {
+            form.reject("commission", language.say("Use lower-case Latin letters, digits and hyphens."));
+        }
+        let Some(host) = read_host(form, language).filter(|_| !form.has_errors()) else { return Ok(None) };
+        let exchange = exchange.insert(Exchange::listen(&app.folder, &host).await?);
+        exchange.invite_organisation(form.text("commission"))?;
+        let Some((role, own)) = exchange.invitations().into_iter().next() else { return Ok(None) };
+        (role, Invitation { address: host.own_address(host.first).to_string(), ..own }, Some(host))
+    } else {
+        let Some(invitation) = Invitation::parse(form.text("invitation")) else {
+            form.reject(
+                "invitation",
+                language.say("The invitation is mistyped. Type the whole line, in Latin letters."),
+            );
+            return Ok(None);
+        };
+        let role: Role = sync::call(&invitation, &Call::Join).await?;
+        if !role.is_valid() || role.hosts_exchange() {
+            form.reject(
+                "invitation",
+                language.say("The invitation is mistyped. Type the whole line, in Latin letters."),
+            );
+        }
+        let host = if role.has_services() { read_host(form, language) } else { None };
+        (role, invitation, host)
+    };
+    if form.has_errors() {
+        return Ok(None);
+    }
+    let settings = Settings { role, invitation, host, language: language_code(language).to_owned() };
+    stored(app.folder.join(SETTINGS_FILE)).write_json(&settings).map_err(library_error)?;
+    Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default())))
+}
+
+fn render_office(office: &Office, form: &FormData, language: Language) -> Response {
+    let steps = show_steps(office, language);
+    let outage = html! { @if let Some(outage) = &*lock(&office.outage) { p.notice.bad { (outage.get(language)) } } };
+    let parts = html! {
+        (render_part("outage", &outage))
+        @if let Some(exchange) = &office.exchange {
+            (render_part("invitations", &render_invitations(office, exchange, form, language)))
+        }
+        @for (index, step) in steps.iter().enumerate() {
+            @if index == 0 { (render_part("first", &html! { h2 { (language.say("First round")) } })) }
+            @else if steps[index - 1].round != step.round {
+                (render_part("second", &html! { h2 { (language.say("Second round")) } }))
+            }
+            (render_part(&[step.id, &step.round.to_string()].join("-"), &render_step(step, language)))
+        }
+    };
+    let due = steps.iter().find(|step| step.card.status == Status::Due).map(|step| step.title);
+    LivePage { language, title: &office.settings.role.title(language), due, is_rehearsal: false }.render(&parts)
+}
+
+fn render_step(step: &ShownStep, language: Language) -> Markup {
+    let ShownStep { card, form, .. } = step;
+    let status = match card.status {
+        Status::Waiting | Status::Optional => "later",
+        Status::Automatic | Status::Running => "running",
+        Status::Due => "due",
+        Status::Done => "done",
+    };
+    let fields = |fields: &Markup| {
+        html! {
+            form method="post" action=(url(language, "")) enctype="multipart/form-data" autocomplete="off" {
+                input type="hidden" name="round" value=(step.round);
+                input type="hidden" name="step" value=(step.id);
+                (fields)
+            }
+        }
+    };
+    // An error is out of date once its step has been done without a form.
+    let has_errors = form.has_errors() && (card.status != Status::Done || card.fields.is_some());
+    html! {
+        section.step.(status) data-status=(status) {
+            h3 {
+                (step.title) @if card.status == Status::Done {
+                    span.visually-hidden { " (" (language.say("done")) ")" }
+                }
+            }
+            @if has_errors { div.lines.failure { (form.render_errors(language)) } }
+            (card.text)
+            @match &card.fields {
+                Some(shown) if card.status == Status::Due => (fields(shown)),
+                Some(shown) => details open[has_errors] {
+                    summary {
+                        @if card.status == Status::Done { (language.say("Change")) } @else {
+                            (language.say("Show this step"))
+                        }
+                    }
+                    (fields(shown))
+                },
+                None => {}
+            }
+        }
+    }
+}

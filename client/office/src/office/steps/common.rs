@@ -1,0 +1,297 @@
+//! The steps that several roles share.
+
+use super::super::party::{Item, Role, digest_of};
+use super::super::write;
+use super::round::{ID_FILE, Round, passphrase, read, read_text, render_output};
+use super::{Card, Status, Step};
+use maud::{Markup, html};
+use std::path::PathBuf;
+use tamga_keys::{KeyFile, Purpose, grouped};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::OsDisk;
+use tamga_station::enrolment::fingerprint;
+use tamga_web::{FormData, FormField};
+use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::pins::{Pin, PinnedServer, PinnedTitle, Pins};
+use tamga_workflows::support::programs::Readiness;
+
+pub(super) static PIN: Step =
+    Step { id: "pin", title: |language| language.say("Confirm the election"), show: show_pin, take: take_pin };
+pub(super) static KEY: Step =
+    Step { id: "key", title: |language| language.say("Create your key"), show: show_key, take: take_key };
+pub(super) static CONSOLE: Step = Step {
+    id: "console",
+    title: |language| language.say("Run the election in the console"),
+    show: show_console,
+    take: start_console,
+};
+pub(super) static HOLDER_PAGE: Step = Step {
+    id: "holder",
+    title: |language| language.say("Holder of hidden counts"),
+    show: show_holder_page,
+    take: start_holder_page,
+};
+pub(super) static REVOCATIONS: Step = Step {
+    id: "revocations",
+    title: |language| language.say("Copy the first round's revocations"),
+    show: show_revocations,
+    take: copy_revocations,
+};
+pub(super) static ARCHIVE: Step = Step {
+    id: "archive",
+    title: |language| language.say("Keep an audited copy of the ledger"),
+    show: show_archive,
+    take: take_archive,
+};
+
+pub(super) fn render_id(round: &Round<'_>, id: &ElectionId) -> Markup {
+    html! { p { (round.language.say("Genesis digest")) ": " code.election { (grouped(&id.to_string())) } } }
+}
+
+pub(super) fn render_id_field(round: &Round<'_>, step: &str, form: &FormData) -> Markup {
+    let language = round.language;
+    let hint = language.say("Type it from your own note of the ceremony, or from the official announcement.");
+    html! { (round.field(step, FormField::text, "id", language.say("Genesis digest"), form).hint(hint)) }
+}
+
+pub(super) fn read_id(round: &Round<'_>, form: &mut FormData) -> Option<ElectionId> {
+    form.text("id").parse().map_err(|error| form.reject("id", round.language.translate_error(&error))).ok()
+}
+
+fn show_pin(round: &Round<'_>, form: &FormData) -> Card {
+    match round.id() {
+        Some(id) => Card::done(render_id(round, &id)),
+        None if round.of_commission(Item::Genesis).is_none() => Card::waiting(round.describe_waiting_for_commission()),
+        None => Card::due(html! { (render_id_field(round, PIN.id, form)) button { (round.language.say("Continue")) } }),
+    }
+}
+
+fn take_pin(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    read_id(round, form).map_or(Ok(()), |id| pin_election(round, id))
+}
+
+/// Checks the commission's genesis record against `id`, keeps a copy, and pins the election with its nodes' addresses.
+pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
+    let Some(genesis) = round.of_commission(Item::Genesis) else { return Ok(()) };
+    let genesis = read(&genesis.path)?;
+    let trust = Trust::from_submission(Submission::from_bytes(&genesis).map_err(library_error)?, Some(&id));
+    let trust = trust.map_err(library_error)?;
+    let mut servers = Vec::new();
+    for party in &round.listing.parties {
+        let Role::Server { node, .. } = party else { continue };
+        let address = round.shared(party, Item::NodeAddress).map(|file| read_text(&file.path));
+        let address =
+            address.filter(|address| address.starts_with("https://") && trust.registry().member(*node).is_some());
+        servers.extend(
+            address.map(|address| {
+                (party.organisation(), PinnedServer { node: Some(*node), ..PinnedServer::new(address) })
+            }),
+        );
+    }
+    // An organisation asks its own node first.
+    servers.sort_by_key(|(organisation, _)| *organisation != round.role().organisation());
+    let servers: Vec<PinnedServer> = servers.into_iter().map(|(_, server)| server).collect();
+    let title = trust.election().title.clone();
+    let pin = Pin {
+        genesis: id,
+        source: servers.first().map(|server| server.address.clone()),
+        title: Some(PinnedTitle { ky: title.ky, ru: title.ru, en: title.en }),
+        rehearsal: Some(trust.election().real != 1),
+        single_office: false,
+        servers,
+    };
+    let mut pins = Pins::read(&OsDisk)?;
+    pins.0.insert(round.pin_name(&id), pin);
+    pins.write(&OsDisk)?;
+    write(&round.path("genesis.cbor"), genesis)?;
+    write(&round.path(ID_FILE), id.to_string())
+}
+
+/// Returns the folder of this party's key, and the request that it publishes. A holder has new keys in each round.
+fn locate_key(round: &Round<'_>) -> (PathBuf, Item) {
+    match round.role() {
+        Role::Holder(_) => (round.path("holder"), Item::HolderRequest),
+        _ => (round.keys(), Item::KeyRequest),
+    }
+}
+
+fn show_key(round: &Round<'_>, form: &FormData) -> Card {
+    let language = round.language;
+    let (folder, item) = locate_key(round);
+    if round.own(item).is_file() {
+        let key =
+            KeyFile::read_path(&OsDisk, &folder.join("record.key"), Purpose::Record).ok().map(|file| file.public_key());
+        let shown =
+            key.map(|key| if item == Item::HolderRequest { grouped(&key.id().to_string()) } else { fingerprint(&key) });
+        return Card::done(html! {
+            p { code.large { (shown.unwrap_or_default()) } }
+            p.hint { (language.say("Read this fingerprint to the organisations that sign for your key.")) }
+        });
+    }
+    if round.id().is_none() {
+        return Card::waiting("");
+    }
+    Card::due(html! {
+        (round.render_new_passphrase(KEY.id, "passphrase", language.say("New passphrase"), form))
+        button { (language.say("Create my key")) }
+    })
+}
+
+fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    round.check_new_passphrase("passphrase", form);
+    if form.has_errors() {
+        return Ok(());
+    }
+    let (folder, item) = locate_key(round);
+    let key = folder.join("record.key");
+    let request = folder.with_extension(if item == Item::HolderRequest { "holder" } else { "request" });
+    // A key that an interrupted attempt has left is used, and never replaced.
+    let program = match (round.role(), key.is_file()) {
+        (Role::Holder(name), false) => round.tamga("holders new").option("out", &folder).option("organisation", name),
+        (Role::Holder(name), true) => {
+            round.tamga("holders request").option("folder", &folder).option("organisation", name)
+        }
+        (role, exists) => {
+            let program = match exists {
+                false => round.tamga("key new").option("out", &folder),
+                true => round.tamga("key request").option("key", &key).option("out", &request),
+            };
+            match role {
+                Role::District { territory, .. } => {
+                    program.option("class", "territorial").option("territory", territory.to_string())
+                }
+                _ => program.option("class", "registry"),
+            }
+        }
+    };
+    round.with_genesis(program).passphrase(passphrase(form)).run()?;
+    round.publish(item, read(&request)?)
+}
+
+/// Renders the link to the pages of a service that this office has started.
+fn render_link(announcement: &serde_json::Value, title: &str) -> Markup {
+    html! {
+        p { a.button.open href=(announcement["address"].as_str().unwrap_or_default()) target="_blank" { (title) } }
+    }
+}
+
+/// Lists the requests that the commission's console has not been given yet, as `(from, to)`.
+fn list_new_requests(round: &Round<'_>) -> Vec<(PathBuf, PathBuf)> {
+    let parties = round.listing.parties.iter().filter(|_| round.is_commission());
+    let requests = parties.filter_map(|party| match party {
+        Role::Holder(_) => round.shared(party, Item::HolderRequest),
+        Role::District { .. } | Role::Registry => round.shared(party, Item::KeyRequest),
+        Role::Server { .. } | Role::Organisation(_) => None,
+    });
+    let copies = requests.filter_map(|file| {
+        let copy = round.path("console").join("requests").join(file.path.file_name()?);
+        read(&copy).ok().is_none_or(|bytes| digest_of(&bytes) != file.digest).then_some((file.path, copy))
+    });
+    copies.collect()
+}
+
+/// Identifies what the console must be started with. An organisation may take its record key away between signatures.
+fn describe_console_inputs(round: &Round<'_>) -> Option<String> {
+    let access = round.shared(round.role(), Item::Access)?;
+    Some([access.digest.to_string(), round.record_key().is_file().to_string()].join(" "))
+}
+
+fn show_console(round: &Round<'_>, _: &FormData) -> Card {
+    let has_key = !matches!(round.role(), Role::District { .. }) || round.record_key().is_file();
+    let Some(inputs) = describe_console_inputs(round).filter(|_| round.id().is_some() && has_key) else {
+        return Card::waiting("");
+    };
+    match round.office.services.find(&round.path("console.log")) {
+        Some((announcement, running)) if running == inputs && list_new_requests(round).is_empty() => {
+            Card::done(render_link(&announcement, round.language.say("Open the console")))
+        }
+        _ => Card::automatic(),
+    }
+}
+
+fn start_console(round: &Round<'_>, _: &mut FormData) -> CliResult {
+    for (request, copy) in list_new_requests(round) {
+        write(&copy, read(&request)?)?;
+    }
+    let log = round.path("console.log");
+    let Some((access, inputs)) = round.shared(round.role(), Item::Access).zip(describe_console_inputs(round)) else {
+        return Ok(());
+    };
+    if round.office.services.find(&log).is_some_and(|(_, running)| running == inputs) {
+        return Ok(());
+    }
+    let program = round.with_ledger(round.tamga("commission --no-browser"));
+    let mut program = program.option("folder", round.path("console")).option("enrolment", access.path);
+    if round.record_key().is_file() {
+        program = program.option("key", round.record_key());
+    }
+    round.office.services.start(&log, program, Readiness::Announces, inputs).map(drop)
+}
+
+fn show_holder_page(round: &Round<'_>, _: &FormData) -> Card {
+    match round.office.services.find(&round.path("holder.log")) {
+        Some((announcement, _)) => Card::done(render_link(&announcement, round.language.say("Open the holder's page"))),
+        None if round.own(Item::HolderRequest).is_file() => Card::automatic(),
+        None => Card::waiting(""),
+    }
+}
+
+fn start_holder_page(round: &Round<'_>, _: &mut FormData) -> CliResult {
+    let program = round.with_ledger(round.tamga("holders serve --no-browser")).option("folder", round.path("holder"));
+    round.office.services.start(&round.path("holder.log"), program, Readiness::Announces, String::new()).map(drop)
+}
+
+/// Returns the card of a step that may be taken at any time once the election runs. `report` has its last output.
+fn offer_repeatedly(round: &Round<'_>, report: &str, fields: Markup) -> Card {
+    if round.id().is_none() || round.of_commission(Item::Submitted).is_none() {
+        return Card::waiting("");
+    }
+    Card { status: Status::Optional, text: render_output(&read_text(&round.path(report))), fields: Some(fields) }
+}
+
+fn show_revocations(round: &Round<'_>, form: &FormData) -> Card {
+    let language = round.language;
+    let fields = html! {
+        p {
+            (language.say(
+                "A key that is revoked in the first round stays valid in the second, until one organisation does this."
+            ))
+        }
+        (round.render_passphrase(REVOCATIONS.id, form))
+        button { (language.say("Sign")) }
+    };
+    offer_repeatedly(round, "revocations.txt", fields)
+}
+
+fn copy_revocations(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    let first = round.first();
+    let program = round.with_ledger(round.tamga("election copy-revocations"));
+    let program = program.argument(first.id().map(|id| first.pin_name(&id)).unwrap_or_default());
+    // Each run has other revocations to sign, so it needs a file of its own.
+    let mut files = (1_u32..).map(|run| round.path(&["revocations-", &run.to_string(), ".records"].concat()));
+    let program = program
+        .option("key", round.record_key())
+        .option("records", files.find(|path| !path.exists()).unwrap_or_default());
+    write(&round.path("revocations.txt"), program.passphrase(passphrase(form)).run()?)
+}
+
+fn show_archive(round: &Round<'_>, _: &FormData) -> Card {
+    let language = round.language;
+    let fields = html! {
+        p {
+            (language.say("Do this after the Archive seal, and keep the folder in two places.")) " " code {
+                (round.path("archive").display())
+            }
+        }
+        button { (language.say("Download and audit")) }
+    };
+    offer_repeatedly(round, "archive.txt", fields)
+}
+
+fn take_archive(round: &Round<'_>, _: &mut FormData) -> CliResult {
+    write(&round.path("archive.txt"), "")?;
+    round.with_ledger(round.tamga("download")).argument(round.path("archive")).run()?;
+    write(&round.path("archive.txt"), round.with_genesis(round.tamga("audit").argument(round.path("archive"))).run()?)
+}

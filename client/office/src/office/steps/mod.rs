@@ -1,0 +1,218 @@
+//! Each role's steps, and the jobs that carry them out.
+//!
+//! | module | steps |
+//! |---|---|
+//! | `round` | none: it has one round's files, commands and form fields |
+//! | `definition` | the commission defines the election, or its second round |
+//! | `founding` | an organisation's keys, key card and signature; the draft and the genesis record |
+//! | `server` | a node; on the commission's server also the invitations and the enrolment service |
+//! | `registry` | the roll, and the registry service |
+//! | `common` | pinning the election, requesting a key, the console, the holder's page and the archive |
+
+mod common;
+mod definition;
+mod founding;
+mod registry;
+mod round;
+mod server;
+
+pub(super) use server::{change_invitations, render_invitations};
+
+use super::Office;
+use super::party::{Item, Role};
+use maud::{Markup, html};
+use round::Round;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+use tamga_web::{FormData, language_code};
+use tamga_words::Language;
+use tamga_workflows::support::concurrent::lock;
+use tamga_workflows::support::error::{CliResult, describe_failure};
+
+/// How long an automatic step rests after it has failed.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Status {
+    /// The step needs something from another step or party.
+    Waiting,
+    /// The step can be taken, and needs nobody's input.
+    Automatic,
+    Due,
+    /// The step can be taken, but nobody is asked to.
+    Optional,
+    Running,
+    Done,
+}
+
+/// A step as the page shows it.
+pub(super) struct Card {
+    pub(super) status: Status,
+    /// The step's result, or the reason why it waits.
+    pub(super) text: Markup,
+    /// The fields and the button that take the step, or take it again.
+    pub(super) fields: Option<Markup>,
+}
+
+impl Card {
+    fn waiting(reason: &str) -> Self {
+        Self { status: Status::Waiting, text: html! { @if !reason.is_empty() { p.hint { (reason) } } }, fields: None }
+    }
+
+    fn automatic() -> Self {
+        Self { status: Status::Automatic, text: html! {}, fields: None }
+    }
+
+    fn due(fields: Markup) -> Self {
+        Self { status: Status::Due, text: html! {}, fields: Some(fields) }
+    }
+
+    const fn done(text: Markup) -> Self {
+        Self { status: Status::Done, text, fields: None }
+    }
+}
+
+struct Step {
+    id: &'static str,
+    title: fn(Language) -> &'static str,
+    /// Works out the step's status from the files. The form is the last one that was rejected, or a blank one.
+    show: fn(&Round<'_>, &FormData) -> Card,
+    /// Takes the step. It returns `Ok` without doing anything after it has rejected a field.
+    take: fn(&Round<'_>, &mut FormData) -> CliResult,
+}
+
+fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
+    let is_first = round.number == 1;
+    let is_commission = round.is_commission();
+    let hosts = round.office.exchange.is_some();
+    let steps: &[(&'static Step, bool)] = match round.role() {
+        Role::Server { .. } => &[
+            (&server::CREATE_NODE, true),
+            (&common::PIN, true),
+            (&server::START_NODE, true),
+            (&server::ENROLMENT, hosts),
+        ],
+        Role::Organisation(_) => &[
+            (&founding::KEYS, is_first),
+            (&definition::DEFINE, is_commission),
+            (&founding::CARD, true),
+            (&founding::DRAFT, is_commission),
+            (&founding::SIGN, true),
+            (&founding::GENESIS, true),
+            (&definition::SUBMIT, is_commission),
+            (&common::CONSOLE, true),
+            (&common::REVOCATIONS, !is_first),
+            (&common::ARCHIVE, true),
+        ],
+        Role::Holder(_) => &[(&common::PIN, true), (&common::KEY, true), (&common::HOLDER_PAGE, true)],
+        Role::District { .. } => &[(&common::PIN, true), (&common::KEY, is_first), (&common::CONSOLE, true)],
+        Role::Registry => &[
+            (&common::PIN, true),
+            (&common::KEY, is_first),
+            (&registry::IMPORT, true),
+            (&registry::SUBMIT, true),
+            (&registry::SERVE, true),
+        ],
+    };
+    let mut steps: Vec<&Step> = steps.iter().filter(|(_, applies)| *applies).map(|(step, _)| *step).collect();
+    // Until the commission defines a second round, there is nothing else to show of it.
+    if !is_first && round.of_commission(Item::Definition).is_none() {
+        let may_define = round.first().of_commission(Item::Submitted).is_some();
+        steps.retain(|step| step.id == definition::DEFINE.id && may_define);
+    }
+    steps
+}
+
+/// A step's round and id.
+type StepKey = (u8, &'static str);
+
+enum Job {
+    Running,
+    /// Holds the form with its errors, and without its passphrases.
+    Failed(FormData, Instant),
+}
+
+/// The steps that are being taken, or have failed.
+#[derive(Default)]
+pub(super) struct Jobs(Mutex<BTreeMap<StepKey, Job>>);
+
+/// A step of one round, ready to be rendered.
+pub(super) struct ShownStep {
+    pub(super) round: u8,
+    pub(super) id: &'static str,
+    pub(super) title: &'static str,
+    pub(super) card: Card,
+    pub(super) form: FormData,
+}
+
+/// Returns the steps of both rounds, in order.
+pub(super) fn show_steps(office: &Office, language: Language) -> Vec<ShownStep> {
+    let mut shown = Vec::new();
+    for round in [1, 2].map(|number| Round::new(office, number, language)) {
+        for step in list_steps(&round) {
+            let form = match lock(&office.jobs.0).get(&(round.number, step.id)) {
+                Some(Job::Running) => None,
+                Some(Job::Failed(form, _)) => Some(form.clone()),
+                None => Some(FormData::default()),
+            };
+            let running = || Card { status: Status::Running, ..Card::waiting(language.say("Working")) };
+            let card = form.as_ref().map_or_else(running, |form| (step.show)(&round, form));
+            let form = form.unwrap_or_default();
+            shown.push(ShownStep { round: round.number, id: step.id, title: (step.title)(language), card, form });
+        }
+    }
+    shown
+}
+
+pub(super) fn start_automatic_steps(office: &Arc<Office>) {
+    let language = Language::ALL.into_iter().find(|one| language_code(*one) == office.settings.language);
+    let language = language.unwrap_or(Language::En);
+    for round in [1, 2].map(|number| Round::new(office, number, language)) {
+        for step in list_steps(&round) {
+            let is_resting = match lock(&office.jobs.0).get(&(round.number, step.id)) {
+                Some(Job::Failed(_, since)) => since.elapsed() < RETRY_AFTER,
+                job => job.is_some(),
+            };
+            if !is_resting && (step.show)(&round, &FormData::default()).status == Status::Automatic {
+                start_job(office, round.number, step, FormData::default(), language);
+            }
+        }
+    }
+}
+
+/// Takes the step that a submitted form names, if the page offers its form now.
+pub(super) fn submit_step(office: &Arc<Office>, form: FormData, language: Language) -> Option<JoinHandle<()>> {
+    let round = Round::new(office, if form.text("round") == "2" { 2 } else { 1 }, language);
+    let step = list_steps(&round).into_iter().find(|step| step.id == form.text("step"))?;
+    (step.show)(&round, &FormData::default()).fields?;
+    start_job(office, round.number, step, form, language)
+}
+
+/// Takes a step on a thread of its own, unless it is being taken already.
+fn start_job(
+    office: &Arc<Office>,
+    number: u8,
+    step: &'static Step,
+    mut form: FormData,
+    language: Language,
+) -> Option<JoinHandle<()>> {
+    let key = (number, step.id);
+    if matches!(lock(&office.jobs.0).insert(key, Job::Running), Some(Job::Running)) {
+        return None;
+    }
+    let office = Arc::clone(office);
+    Some(std::thread::spawn(move || {
+        if let Err(failure) = (step.take)(&Round::new(&office, number, language), &mut form) {
+            form.reject("", describe_failure(&failure, language));
+        }
+        round::PASSPHRASE_FIELDS.iter().for_each(|name| form.set(name, ""));
+        form.discard_files();
+        let mut jobs = lock(&office.jobs.0);
+        match form.has_errors() {
+            true => jobs.insert(key, Job::Failed(form, Instant::now())),
+            false => jobs.remove(&key),
+        };
+    }))
+}

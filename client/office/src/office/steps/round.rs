@@ -1,0 +1,202 @@
+//! One round as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
+
+use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role};
+use super::super::{Office, write};
+use maud::{Markup, html};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, PassphraseError};
+use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_web::{FormData, FormField};
+use tamga_words::{Language, say};
+use tamga_workflows::support::error::{CliResult, Failure, library_error, read_error, write_error};
+use tamga_workflows::support::programs::Program;
+
+/// The fields whose values are forgotten as soon as their step has ended.
+pub(super) const PASSPHRASE_FIELDS: [&str; 4] = ["passphrase", "passphrase-again", "second", "second-again"];
+/// The file in a round's folder with the id of the election. It exists once the election is founded and pinned.
+pub(super) const ID_FILE: &str = "election.id";
+
+#[derive(Clone)]
+pub(super) struct Round<'a> {
+    pub(super) office: &'a Office,
+    pub(super) number: u8,
+    pub(super) language: Language,
+    pub(super) listing: Arc<Index>,
+}
+
+/// A file that has been downloaded from the exchange.
+pub(super) struct SharedFile {
+    pub(super) path: PathBuf,
+    pub(super) digest: Digest,
+}
+
+pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
+    OsDisk.read(path, DEFINITION_BYTES_MAX as u64).map_err(|error| read_error(path, error))
+}
+
+/// Reads a text file. A missing file counts as empty.
+///
+/// The office checks at startup that those it relies on are intact.
+pub(super) fn read_text(path: &Path) -> String {
+    read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
+}
+
+/// Removes the files in a folder, but not its subfolders.
+pub(super) fn clear(folder: &Path) -> CliResult {
+    let names = match OsDisk.list(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        names => names.map_err(|error| read_error(folder, error))?,
+    };
+    let mut files = names.iter().map(|name| folder.join(name)).filter(|path| path.is_file());
+    files.try_for_each(|path| OsDisk.remove(&path).map_err(|error| write_error(&path, error)))
+}
+
+impl<'a> Round<'a> {
+    pub(super) fn new(office: &'a Office, number: u8, language: Language) -> Self {
+        Self { office, number, language, listing: office.listing() }
+    }
+
+    pub(super) fn first(&self) -> Self {
+        Self { number: 1, ..self.clone() }
+    }
+
+    pub(super) const fn role(&self) -> &'a Role {
+        &self.office.settings.role
+    }
+
+    pub(super) fn host(&self) -> Result<&'a Host, Failure> {
+        self.office
+            .settings
+            .host
+            .as_ref()
+            .ok_or_else(|| library_error(std::io::Error::from(ErrorKind::AddrNotAvailable)))
+    }
+
+    pub(super) fn is_commission(&self) -> bool {
+        self.listing.commission().as_ref() == Some(self.role())
+    }
+
+    /// Returns a path in the round's folder.
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.office.folder.join(["round-", &self.number.to_string()].concat()).join(name)
+    }
+
+    /// Returns the folder of the keys that both rounds use.
+    pub(super) fn keys(&self) -> PathBuf {
+        self.office.folder.join("keys")
+    }
+
+    pub(super) fn record_key(&self) -> PathBuf {
+        self.keys().join("record.key")
+    }
+
+    pub(super) fn shared(&self, party: &Role, item: Item) -> Option<SharedFile> {
+        let name = item.file_name(party, self.number);
+        Some(SharedFile { digest: *self.listing.files.get(&name)?, path: self.office.folder.join("shared").join(name) })
+    }
+
+    pub(super) fn of_commission(&self, item: Item) -> Option<SharedFile> {
+        self.shared(&self.listing.commission()?, item)
+    }
+
+    /// Returns the path of this office's own copy of a file that it publishes.
+    pub(super) fn own(&self, item: Item) -> PathBuf {
+        self.office.folder.join("outbox").join(item.file_name(self.role(), self.number))
+    }
+
+    pub(super) fn publish(&self, item: Item, bytes: impl AsRef<[u8]>) -> CliResult {
+        if bytes.as_ref().len() > item.bytes_max() {
+            return Err(write_error(&self.own(item), std::io::Error::from(ErrorKind::FileTooLarge)));
+        }
+        write(&self.own(item), bytes)?;
+        self.office.published.notify_one();
+        Ok(())
+    }
+
+    /// Returns the election's id once it is founded and pinned.
+    pub(super) fn id(&self) -> Option<ElectionId> {
+        read_text(&self.path(ID_FILE)).parse().ok()
+    }
+
+    /// Returns the name under which an election is pinned. It is unique, because a user may run several offices.
+    pub(super) fn pin_name(&self, id: &ElectionId) -> String {
+        ["round", &self.number.to_string(), &id.to_string()[..8]].join("-")
+    }
+
+    pub(super) fn tamga(&self, words: &str) -> Program {
+        Program::new("tamga", words, self.language)
+    }
+
+    /// Adds the election's digest to a command.
+    pub(super) fn with_genesis(&self, program: Program) -> Program {
+        program.option("genesis", self.id().map(|id| id.to_string()).unwrap_or_default())
+    }
+
+    /// Adds the pinned election as a command's next argument, and its digest.
+    pub(super) fn with_ledger(&self, program: Program) -> Program {
+        self.with_genesis(program.argument(self.id().map(|id| self.pin_name(&id)).unwrap_or_default()))
+    }
+
+    /// Gives a field an id that no other step's field has.
+    pub(super) fn field<'f>(
+        &self,
+        step: &str,
+        field: fn(&str, &str) -> FormField<'f>,
+        name: &str,
+        label: &str,
+        form: &'f FormData,
+    ) -> FormField<'f> {
+        field(name, label).id(&[step, &self.number.to_string(), name].join("-")).state(form)
+    }
+
+    pub(super) fn render_passphrase(&self, step: &str, form: &FormData) -> Markup {
+        html! { (self.field(step, FormField::password, "passphrase", self.language.say("Passphrase"), form)) }
+    }
+
+    /// Renders the two fields for a new passphrase. `name` is one of [`PASSPHRASE_FIELDS`].
+    pub(super) fn render_new_passphrase(&self, step: &str, name: &str, label: &str, form: &FormData) -> Markup {
+        html! {
+            div.fields {
+                (self.field(step, FormField::password, name, label, form))
+                (self.field(step, FormField::password, &[name, "-again"].concat(),
+                    self.language.say("The same passphrase again"), form))
+            }
+        }
+    }
+
+    /// Checks a new passphrase, and rejects its field if it is too short or was mistyped.
+    pub(super) fn check_new_passphrase(&self, name: &str, form: &mut FormData) {
+        let typed = form.get(name).unwrap_or_default();
+        let error = if typed.chars().count() < PASSPHRASE_CHARACTERS_MIN {
+            PassphraseError::Short
+        } else if form.get(&[name, "-again"].concat()) != Some(typed) {
+            PassphraseError::Different
+        } else {
+            return;
+        };
+        form.reject(name, self.language.translate_error(&error));
+    }
+
+    /// Says which parties a step is waiting for.
+    pub(super) fn describe_waiting<'r>(&self, parties: impl IntoIterator<Item = &'r Role>) -> String {
+        let parties: Vec<String> = parties.into_iter().map(|party| party.title(self.language)).collect();
+        say!(self.language, "Waiting for: {parties}", parties = parties.join("; "))
+    }
+
+    pub(super) fn describe_waiting_for_commission(&self) -> &'static str {
+        if self.is_commission() { "" } else { self.language.say("Waiting for the central commission.") }
+    }
+}
+
+/// Returns the passphrase that was typed into the usual field.
+pub(super) fn passphrase(form: &FormData) -> &str {
+    form.get("passphrase").unwrap_or_default()
+}
+
+/// Renders a command's output.
+pub(super) fn render_output(text: &str) -> Markup {
+    html! { @if !text.is_empty() { pre { (text) } } }
+}

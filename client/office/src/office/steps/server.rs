@@ -1,0 +1,312 @@
+//! A server's steps: its node and, on the commission's server, the invitations and the enrolment service.
+
+use super::super::exchange::Exchange;
+use super::super::party::{Item, Port, Role, digest_of, is_short_name};
+use super::super::{Office, stored, write};
+use super::definition::{read_plan, unpack};
+use super::round::{Round, passphrase, read, read_text, render_output};
+use super::{Card, Step};
+use maud::{Markup, html};
+use std::net::{Ipv4Addr, SocketAddr};
+use tamga_commission::service::{Party, issue_access_file};
+use tamga_keys::grouped;
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::entropy::OsEntropy;
+use tamga_web::{FormData, FormField, url};
+use tamga_words::Language;
+use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
+use tamga_workflows::support::programs::{Program, Readiness};
+
+pub(super) static CREATE_NODE: Step =
+    Step { id: "node", title: |language| language.say("Create the node"), show: show_creation, take: create_node };
+pub(super) static START_NODE: Step =
+    Step { id: "start", title: |language| language.say("Start the node"), show: show_start, take: start_node };
+pub(super) static ENROLMENT: Step = Step {
+    id: "enrolment",
+    title: |language| language.say("Start the enrolment service"),
+    show: show_enrolment,
+    take: start_enrolment,
+};
+
+/// The number of hexadecimal digits in a node's code.
+const CODE_DIGITS: usize = 24;
+/// The file with the address of the round's public site, to which printed protocols link.
+const SITE_FILE: &str = "site.txt";
+
+/// Returns the code by which an organisation recognises its own node's key card.
+pub(super) fn node_code(card: &[u8]) -> String {
+    grouped(&digest_of(card).to_string()[..CODE_DIGITS])
+}
+
+fn show_creation(round: &Round<'_>, form: &FormData) -> Card {
+    let language = round.language;
+    match read(&round.own(Item::NodeCard)) {
+        Ok(card) => Card::done(html! {
+            p { (language.say("Node's code")) ": " code.large { (node_code(&card)) } }
+            p.hint { (language.say("Tell it to the people who hold your organisation's keys.")) }
+        }),
+        Err(_) => Card::due(html! {
+            (round.render_new_passphrase(CREATE_NODE.id, "passphrase", language.say("New passphrase"), form))
+            button { (language.say("Create the node")) }
+        }),
+    }
+}
+
+fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    round.check_new_passphrase("passphrase", form);
+    let Role::Server { organisation, node } = round.role() else { return Ok(()) };
+    if form.has_errors() {
+        return Ok(());
+    }
+    let host = round.host()?;
+    let port = |port| host.port(round.number, port);
+    let folder = round.path("node");
+    if !folder.join("node.toml").is_file() {
+        let program = Program::new("tamga-node", "init", round.language).argument(&folder);
+        let program = program.option("node", node.to_string()).option("organisation", organisation);
+        let program = program.option("address", host.address(port(Port::Peers)));
+        let program = program.option("public", host.listener(port(Port::Public)).to_string());
+        let admin = SocketAddr::from((Ipv4Addr::LOCALHOST, port(Port::Admin)));
+        program.option("admin", admin.to_string()).passphrase(passphrase(form)).run()?;
+    }
+    round.publish(Item::NodeAddress, ["https://", &host.address(port(Port::Public))].concat())?;
+    round.publish(Item::NodeCard, read(&folder.join(["node-", &node.to_string(), ".card.json"].concat()))?)
+}
+
+/// Returns the card of a service that needs passphrases to start. If it has stopped, the card shows why.
+pub(super) fn show_service(round: &Round<'_>, log: &str, address: &str, fields: &Markup) -> Card {
+    let language = round.language;
+    let log = round.path(log);
+    if round.office.services.find(&log).is_some() {
+        return Card::done(html! { p { (language.say("Running at")) " " code { (address) } } });
+    }
+    Card::due(html! {
+        @if let Some(tail) = round.office.services.explain_stop(&log) {
+            p.notice.bad { (language.say("It has stopped. This is the end of its log:")) }
+            (render_output(&tail))
+        }
+        (fields)
+        button { (language.say_as("service", "Start")) }
+    })
+}
+
+fn show_start(round: &Round<'_>, form: &FormData) -> Card {
+    if round.id().is_none() || !round.own(Item::NodeCard).is_file() {
+        return Card::waiting("");
+    }
+    show_service(
+        round,
+        "node.log",
+        &read_text(&round.own(Item::NodeAddress)),
+        &round.render_passphrase(START_NODE.id, form),
+    )
+}
+
+fn start_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    let config = round.path("node").join("node.toml");
+    let node = |words| {
+        Program::new("tamga-node", words, round.language).option("config", &config).passphrase(passphrase(form))
+    };
+    if !round.path("joined").is_file() {
+        let id = round.id().map(|id| id.to_string()).unwrap_or_default();
+        let cards = round.listing.organisations().filter_map(|party| round.shared(party, Item::Card));
+        let join = node("join").argument(round.path("genesis.cbor")).option("id", id);
+        cards.fold(join, |join, card| join.option("card", card.path)).run()?;
+        write(&round.path("joined"), "")?;
+    }
+    let host = round.host()?;
+    let readiness = Readiness::Listens(host.own_address(host.port(round.number, Port::Public)));
+    round.office.services.start(&round.path("node.log"), node("run"), readiness, String::new()).map(drop)
+}
+
+/// Returns the enrolment service's changing options, one per line: the operator's own, the site and the registry.
+fn list_enrolment_options(round: &Round<'_>) -> String {
+    let registry = round.shared(&Role::Registry, Item::RegistryAddress).map(|file| read_text(&file.path));
+    let registry = registry.map(|address| ["\n--registry=", address.lines().next().unwrap_or_default()].concat());
+    let site = Some(read_text(&round.path(SITE_FILE))).filter(|site| !site.is_empty());
+    let site = site.map(|site| ["\n--site=", &site].concat());
+    read_text(&round.path("enrolment.options")) + &site.unwrap_or_default() + &registry.unwrap_or_default()
+}
+
+/// Lists the parties with a console that have no access file yet.
+fn list_without_access(round: &Round<'_>, exchange: &Exchange) -> Vec<(Role, Party)> {
+    let commission = round.listing.commission();
+    let roles = exchange.invitations().into_iter().map(|(role, _)| role);
+    let with_party = |role: Role| match &role {
+        _ if exchange.has(&Item::Access.file_name(&role, round.number)) => None,
+        _ if commission.as_ref() == Some(&role) => Some((role, Party::Central)),
+        Role::Organisation(name) => Some((role.clone(), Party::Organisation(name.clone()))),
+        Role::District { territory, .. } => Some((role.clone(), Party::Territory(*territory))),
+        _ => None,
+    };
+    roles.filter_map(with_party).collect()
+}
+
+fn show_enrolment(round: &Round<'_>, form: &FormData) -> Card {
+    let language = round.language;
+    let is_defined = round.id().is_some() && round.of_commission(Item::Submitted).is_some();
+    let Some(exchange) = round.office.exchange.as_ref().filter(|_| is_defined) else { return Card::waiting("") };
+    match round.office.services.find(&round.path("enrolment.log")) {
+        Some((announcement, options))
+            if options == list_enrolment_options(round) && list_without_access(round, exchange).is_empty() =>
+        {
+            let site = read_text(&round.path(SITE_FILE));
+            let text = html! {
+                p { (language.say("Running at")) " " code { (announcement["address"].as_str().unwrap_or_default()) } }
+                @if !options.contains("--registry") {
+                    p.hint.without-registry { (round.describe_waiting([&Role::Registry])) }
+                }
+                @if site.is_empty() { p.hint { (language.say("Printed protocols do not link to a public site yet.")) } }
+            };
+            let field = round.field(ENROLMENT.id, FormField::text, "site", language.say("Public site's address"), form);
+            let fields = html! { (field.value(&site)) button { (language.say("Continue")) } };
+            Card { fields: Some(fields), ..Card::done(text) }
+        }
+        _ => Card::automatic(),
+    }
+}
+
+fn start_enrolment(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    if !form.is_empty() {
+        let site = form.text("site");
+        if !site.is_empty() && (!site.starts_with("https://") || site.contains(char::is_whitespace)) {
+            form.reject("site", round.language.say("Type an address such as https://results.example.org."));
+            return Ok(());
+        }
+        write(&round.path(SITE_FILE), site)?;
+    }
+    let Some(exchange) = &round.office.exchange else { return Ok(()) };
+    let options = list_enrolment_options(round);
+    let running = round.office.services.find(&round.path("enrolment.log")).map(|(_, options)| options);
+    if running.as_ref() != Some(&options)
+        && let Err(failure) = serve_enrolment(round, options)
+    {
+        // Stations keep the registry that they know, so a service with the earlier options is better than none.
+        serve_enrolment(round, running.unwrap_or_default())?;
+        return Err(failure);
+    }
+    let file = round.path("issued.access");
+    for (role, party) in list_without_access(round, exchange) {
+        let issued =
+            issue_access_file(&OsDisk, &round.path("enrolment"), &party, &file, &OsEntropy).map_err(library_error)?;
+        // A district that does not vote in this round gets an empty file, so that it is not tried again.
+        let bytes = if issued.is_ok() { read(&file)? } else { Vec::new() };
+        exchange.store(Item::Access.file_name(&role, round.number), &bytes)?;
+        let _ = OsDisk.remove(&file);
+    }
+    Ok(())
+}
+
+fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
+    let host = round.host()?;
+    let port = host.port(round.number, Port::Enrolment);
+    let program = round.with_ledger(round.tamga("enrolment serve")).option("folder", round.path("enrolment"));
+    let mut program = program.option("listen", host.listener(port).to_string()).option("address", host.address(port));
+    if round.number == 2 {
+        program = program.option("first-round", round.first().path("enrolment"));
+    }
+    let program = options.lines().map(str::trim).filter(|line| !line.is_empty()).fold(program, Program::argument);
+    round.office.services.start(&round.path("enrolment.log"), program, Readiness::Announces, options).map(drop)
+}
+
+/// Returns the territories of the first round's definition, as roles. The list is cached, because reading is slow.
+fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
+    let Some(packed) = round.of_commission(Item::Definition) else { return Ok(Vec::new()) };
+    let cache = round.path("districts.json");
+    if let Ok(Some((digest, districts))) = stored(&cache).read_json::<(String, _)>().map_err(library_error)
+        && digest == packed.digest.to_string()
+    {
+        return Ok(districts);
+    }
+    unpack(&read(&packed.path)?, &round.path("election"))?;
+    let plan = read_plan(&round.path("election"))?;
+    let territories = plan.definition().territories().iter();
+    let districts: Vec<Role> =
+        territories.map(|one| Role::District { territory: one.number, title: one.title.ru.clone() }).collect();
+    stored(&cache).write_json(&(packed.digest.to_string(), &districts)).map_err(library_error)?;
+    Ok(districts)
+}
+
+/// Lists the parties other than organisations that can still be invited.
+fn list_uninvited(round: &Round<'_>, exchange: &Exchange) -> Vec<Role> {
+    let invited: Vec<Role> = exchange.invitations().into_iter().map(|(role, _)| role).collect();
+    let holders = invited.iter().filter(|role| matches!(role, Role::Organisation(_)));
+    let holders = holders.filter_map(|role| Some(Role::Holder(role.organisation()?.to_owned())));
+    let all = [Role::Registry].into_iter().chain(holders).chain(list_districts(round).unwrap_or_default());
+    all.filter(|role| invited.iter().all(|other| other.id() != role.id())).collect()
+}
+
+/// Renders the invitations, and the forms that add and withdraw them.
+pub(in super::super) fn render_invitations(
+    office: &Office,
+    exchange: &Exchange,
+    form: &FormData,
+    language: Language,
+) -> Markup {
+    let round = Round::new(office, 1, language);
+    let uninvited: Vec<_> =
+        list_uninvited(&round, exchange).iter().map(|role| (role.id(), role.title(language))).collect();
+    let action = url(language, "");
+    html! {
+        section.panel {
+            h2 { (language.say("Invitations")) }
+            (form.render_errors(language))
+            p {
+                (language.say(
+                    "Each machine types its own invitation once, for both rounds. Hand it over in person or in a \
+                     sealed envelope."
+                ))
+            }
+            div.fields {
+                @if round.of_commission(Item::Genesis).is_none() {
+                    form method="post" action=(action) {
+                        (FormField::text("organisation", language.say("Organisation's short name")).state(form))
+                        button #invite-organisation name="invite" value="organisation" { (language.say("Invite")) }
+                    }
+                }
+                @if !uninvited.is_empty() {
+                    form method="post" action=(action) {
+                        (FormField::select("party", language.say("Registry, holder or district"), uninvited))
+                        button #invite-party name="invite" value="party" { (language.say("Invite")) }
+                    }
+                }
+            }
+            @for (role, invitation) in exchange.invitations().iter().filter(|(role, _)| !role.hosts_exchange()) {
+                details data-party=(role.id()) {
+                    summary { (role.title(language)) }
+                    form method="post" action=(action) {
+                        p { code.large { (invitation) } }
+                        input type="hidden" name="number" value=(invitation.number);
+                        button.quiet name="invite" value="withdraw" { (language.say("Withdraw the invitation")) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Adds or withdraws an invitation, or rejects the form.
+pub(in super::super) fn change_invitations(
+    office: &Office,
+    exchange: &Exchange,
+    form: &mut FormData,
+    language: Language,
+) {
+    let round = Round::new(office, 1, language);
+    let changed = match form.text("invite") {
+        "organisation" if is_short_name(form.text("organisation")) => {
+            exchange.invite_organisation(form.text("organisation"))
+        }
+        "organisation" => {
+            return form.reject("organisation", language.say("Use lower-case Latin letters, digits and hyphens."));
+        }
+        "withdraw" => exchange.withdraw(form.text("number").parse().unwrap_or(0)),
+        _ => {
+            let chosen = list_uninvited(&round, exchange).into_iter().find(|role| role.id() == form.text("party"));
+            chosen.map_or(Ok(()), |role| exchange.invite(role))
+        }
+    };
+    if let Err(failure) = changed {
+        form.reject("", describe_failure(&failure, language));
+    }
+}

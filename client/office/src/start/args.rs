@@ -1,0 +1,10 @@
+//! Arguments of `tamga start`.
+
+use clap::Args;
+
+#[derive(Debug, Args)]
+pub struct StartArgs {
+    /// The port on this machine; 0 picks a free one.
+    #[arg(long, value_name = "PORT", default_value_t = 0)]
+    pub(crate) port: u16,
+}

@@ -1,0 +1,40 @@
+//! `tamga start`: a page for people who do not use a terminal. On Windows, double-clicking the program opens it.
+//!
+//! The page runs this program's own commands and shows their reports, so it cannot disagree with them.
+
+pub mod args;
+mod job;
+mod pages;
+mod report;
+
+use args::StartArgs;
+use serde::Serialize;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::process::open_browser;
+use tamga_web::LocalServer;
+use tamga_words::say;
+use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::output::Output;
+
+#[derive(Serialize)]
+struct ServerInfo {
+    address: String,
+}
+
+pub fn run(arguments: &StartArgs, output: &Output) -> CliResult {
+    let language = output.language();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
+    runtime.block_on(async {
+        let token = hex::encode(random_bytes::<32>(&OsEntropy));
+        let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
+        server.handle().mount(pages::router());
+        let info = ServerInfo { address: server.handle().address() };
+        let address = &info.address;
+        output.print("start", "serving", &info, || {
+            say!(language, "Open {address} in a browser. Keep this window open while you work.", address)
+        });
+        // If no browser opens, the user still has the printed address.
+        let _ = open_browser(address);
+        server.serve().await.map_err(library_error)
+    })
+}

@@ -1,0 +1,238 @@
+//! Arguments of `tamga holders` and `tamga record draft holders`.
+
+use crate::record::signing_args::NumberingArgs;
+use crate::support::args::{BrowserArgs, GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use clap::{Args, Subcommand};
+use std::path::PathBuf;
+use tamga_ledger::ids::RecordId;
+
+#[derive(Debug, Subcommand)]
+pub enum HoldersCommand {
+    #[command(flatten)]
+    Shares(ShareHolderCommand),
+    /// Create a holder's key card, with their name and the key that will decrypt the parts.
+    Card {
+        /// The holder's name.
+        #[arg(long)]
+        name: String,
+        #[command(flatten)]
+        key: HolderKeyArgs,
+        /// Output file for the key card.
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Appoint the three holders, and create a new test message for each of them to decrypt.
+    Drill {
+        /// The three holders' key cards.
+        #[arg(required = true, num_args = 3, value_name = "CARD")]
+        cards: Vec<PathBuf>,
+        /// Output file for the list of holders. It is not secret: units use it to encrypt their counts.
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Decrypt your test message with the key and the machine that you will use on election night.
+    Answer {
+        /// The list of holders.
+        holders: PathBuf,
+        #[command(flatten)]
+        key: HolderKeyArgs,
+        /// Output file for the signed answer.
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Show whose key works and who has not answered. Exit codes: 0 all three keys work, 1 not all do, 2 could not
+    /// check.
+    Check {
+        /// The list of holders.
+        holders: PathBuf,
+        /// The holders' signed answers, written by `tamga holders answer`.
+        answers: Vec<PathBuf>,
+    },
+    /// Check a closed unit's part against the ledger, and encrypt it for the holders. Shows no counts.
+    Seal {
+        /// The file written by `tamga record draft batch` or `protocol`.
+        part: PathBuf,
+        #[command(flatten)]
+        place: SourceArgs,
+        /// The list of holders.
+        #[arg(long, value_name = "FILE")]
+        holders: PathBuf,
+        /// Output file for the encrypted part.
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Check the holders against the ledger, and set up a station to encrypt its part for them.
+    Install {
+        /// The list of holders.
+        holders: PathBuf,
+        #[command(flatten)]
+        place: SourceArgs,
+        /// The station's folder.
+        #[arg(long, value_name = "DIR")]
+        folder: PathBuf,
+    },
+    /// Check with one holder's key that encrypted parts are intact. Reveals no counts and writes nothing.
+    Inspect {
+        /// The units' encrypted parts: the secret files that open their cells.
+        #[arg(required = true, value_name = "SEALED")]
+        parts: Vec<PathBuf>,
+        #[command(flatten)]
+        key: HolderKeyArgs,
+    },
+    /// Create the first holder's contribution to decrypting the parts, after the embargo. With this file, the second
+    /// holder can read every part.
+    Unlock {
+        /// The units' encrypted parts: the secret files that open their cells.
+        #[arg(required = true, value_name = "SEALED")]
+        parts: Vec<PathBuf>,
+        #[command(flatten)]
+        key: HolderKeyArgs,
+        /// Output file for the contribution. Give it only to the other holder.
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// Decrypt the parts as the second holder. Without --out, only reports whether each can be decrypted.
+    Open {
+        /// The units' encrypted parts: the secret files that open their cells.
+        #[arg(required = true, value_name = "SEALED")]
+        parts: Vec<PathBuf>,
+        #[command(flatten)]
+        key: HolderKeyArgs,
+        /// The file that the first holder created with `tamga holders unlock`.
+        #[arg(long, value_name = "FILE")]
+        with: PathBuf,
+        /// Folder for the decrypted parts, which `tamga record draft total` adds up.
+        #[arg(long, value_name = "DIR")]
+        out: Option<PathBuf>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub struct HolderKeyArgs {
+    /// The owner's record.key.
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum ShareHolderCommand {
+    /// Create a holder's keys in DIR, and the request DIR.holder. Works offline.
+    New {
+        /// A new folder for this holder and this election.
+        #[arg(long, value_name = "DIR")]
+        out: PathBuf,
+        #[command(flatten)]
+        request: HolderRequestArgs,
+        /// Use no passphrase (rehearsals only).
+        #[arg(long)]
+        clear: bool,
+    },
+    /// Write DIR.holder again, for example after replacing a lost record.key. Works offline.
+    Request {
+        /// The holder's folder.
+        #[arg(long, value_name = "DIR")]
+        folder: PathBuf,
+        #[command(flatten)]
+        request: HolderRequestArgs,
+    },
+    /// Do all of a holder's work on one page in the browser, which says when each step is due.
+    Serve(HolderServeArgs),
+    /// Decrypt a test share and record the result. The Roll seal needs this from every holder.
+    Test(HolderArgs),
+    /// Show the holders, their key tests and the progress of the totals. Exit code 1 if a key test is missing.
+    Status(SourceArgs),
+    /// Fetch and check this holder's shares. Submits nothing. Exit code 1 if a unit has sent an invalid share.
+    Verify {
+        #[command(flatten)]
+        holder: HolderArgs,
+        /// Keep checking new shares as they arrive, until the program is stopped.
+        #[arg(long)]
+        follow: bool,
+    },
+    /// Prove to the ledger that a unit has sent an invalid share. This publishes the share.
+    Complain {
+        #[command(flatten)]
+        holder: HolderArgs,
+        /// The record with the invalid share, as `tamga holders verify` reports it.
+        #[arg(long, value_name = "RECORD")]
+        record: RecordId,
+        /// Do not ask for confirmation of an irreversible step.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Open the totals of the hidden counts together with the other holders. Exits with code 2 if some totals are still
+    /// unopened; run the command again to continue.
+    Release {
+        #[command(flatten)]
+        holder: HolderArgs,
+        /// Open the totals without asking, even if some were released before or protocols are still missing. Also
+        /// confirm complaints about invalid shares.
+        #[arg(long)]
+        yes: bool,
+        /// How long to wait for the other holders at each step.
+        #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
+        timeout: u64,
+    },
+    /// Destroy this holder's share key after the Archive seal.
+    Destroy {
+        #[command(flatten)]
+        holder: HolderArgs,
+        /// Do not ask for confirmation of an irreversible step.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+pub struct HolderRequestArgs {
+    /// The holder's organisation, by its name in the genesis record.
+    #[arg(long, value_name = "ORGANISATION")]
+    pub organisation: String,
+    #[command(flatten)]
+    pub pinned: GenesisArgs,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct HolderServeArgs {
+    #[command(flatten)]
+    pub holder: HolderArgs,
+    #[command(flatten)]
+    pub browser: BrowserArgs,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct HolderArgs {
+    #[command(flatten)]
+    pub place: SourceArgs,
+    /// The holder's folder.
+    #[arg(long, value_name = "DIR")]
+    pub folder: PathBuf,
+    #[command(flatten)]
+    pub nodes: NodeArgs,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct HoldersDraftArgs {
+    #[command(flatten)]
+    pub place: SourceArgs,
+    /// The holders' requests, from different organisations.
+    #[arg(required = true, value_name = "HOLDER")]
+    pub requests: Vec<PathBuf>,
+    /// How many holders are needed to open a total.
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    pub threshold: u8,
+    /// An additional signing organisation, if the holders' organisations do not form a quorum.
+    #[arg(long, value_name = "ORGANISATION")]
+    pub by: Vec<String>,
+    #[command(flatten)]
+    pub numbering: NumberingArgs,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+}

@@ -1,0 +1,138 @@
+//! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
+
+use super::args::HolderArgs;
+use super::audit::HolderAudit;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::ledger::require_shares;
+use crate::support::output::{Output, advance};
+use crate::support::sender::NodeClient;
+use crate::support::source::{open_source, scratch_space};
+use crate::support::verdict::ReportedVerdict;
+use std::sync::Arc;
+use std::time::Duration;
+use tamga_author::author::RecordBuilder;
+use tamga_author::holder::{Holder, HolderKeys, read_proofs};
+use tamga_device::WantedShare;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_verify::source::{LedgerFiles, Source};
+use tamga_verify::verify::VerifiedSource;
+
+/// How often a waiting holder asks for a new checkpoint.
+pub const POLL_EVERY: Duration = Duration::from_secs(1);
+
+/// A holder with its connection to the ledger.
+pub struct HolderSession<'a> {
+    pub holder: Holder,
+    pub builder: RecordBuilder,
+    /// The state at the last audited checkpoint.
+    pub state: State,
+    pub(super) sender: NodeClient,
+    source: Box<dyn Source>,
+    /// The checkpoint that `state` was last found to match, as the source serves it.
+    audited_note: Vec<u8>,
+    arguments: &'a HolderArgs,
+    audit: HolderAudit,
+    output: &'a Output,
+}
+
+impl<'a> HolderSession<'a> {
+    /// Unlocks the holder's keys and audits the ledger.
+    pub fn open(arguments: &'a HolderArgs, disk: &Arc<dyn Disk>, output: &'a Output) -> Result<Self, Failure> {
+        let unlock = || HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source());
+        Self::with_keys(|| unlock().map_err(library_error), arguments, disk, output)
+    }
+
+    /// Like [`open`](Self::open), but gets the keys from `unlock` once the ledger has been reached.
+    pub fn with_keys(
+        unlock: impl FnOnce() -> Result<HolderKeys, Failure>,
+        arguments: &'a HolderArgs,
+        disk: &Arc<dyn Disk>,
+        output: &'a Output,
+    ) -> Result<Self, Failure> {
+        let election = arguments.place.pinned.genesis;
+        let source = open_source(&arguments.place.source, disk)?;
+        let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
+        require_shares(&opened)?;
+        let keys = unlock()?;
+        let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);
+        let state = audit.run(&opened, output)?;
+        let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;
+        let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
+        let audited_note = opened.checkpoint.note().to_string().into_bytes();
+        drop(opened);
+        let builder = RecordBuilder::new(election, Arc::new(OsEntropy));
+        Ok(Self { holder, builder, state, sender, source, audited_note, arguments, audit, output })
+    }
+
+    /// Audits the entries that were published since the last call, and checks the shares that the holder has not
+    /// checked yet.
+    pub fn refresh(&mut self) -> CliResult {
+        // An unchanged checkpoint needs neither further requests nor signature checks, unless shares are missing.
+        let note = LedgerFiles::new(&*self.source).checkpoint()?;
+        if note == self.audited_note && self.holder.wanted(&self.state).is_empty() {
+            return Ok(());
+        }
+        let opened = VerifiedSource::open(&*self.source, &self.arguments.place.pinned.genesis)?;
+        if opened.size() < self.state.size() {
+            // The source has fallen back to a node that lags behind.
+            return Ok(());
+        }
+        if opened.size() > self.state.size() {
+            self.state = self.audit.resume(&self.state, &opened, self.output)?;
+        }
+        self.audited_note = opened.checkpoint.note().to_string().into_bytes();
+        let wanted = self.holder.wanted(&self.state);
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        let total = wanted.len() as u64;
+        let requests: Vec<_> = wanted.iter().map(|proof| WantedShare::new(proof.record, proof.digest)).collect();
+        let bar = self.output.progress("fetching shares");
+        let signer = self.holder.keys().signer();
+        let mut fetched = self.sender.fetch_shares(&requests, signer, |done| advance(&bar, done as u64, total));
+        bar.finish_and_clear();
+        let bar = self.output.progress("checking shares");
+        bar.set_length(total);
+        let mut failure = None;
+        read_proofs(&opened, &wanted, |proof, record| {
+            if let Some(ciphertext) = fetched.ciphertexts.remove(&proof.record)
+                && let Err(error) = self.holder.receive(&self.state, &record, &ciphertext)
+            {
+                failure.get_or_insert(error);
+            }
+            bar.inc(1);
+        })?;
+        bar.finish_and_clear();
+        failure.map_or(Ok(()), |error| Err(library_error(error)))
+    }
+
+    /// Submits one record, waits until a checkpoint covers it, and returns its leaf index.
+    pub fn record(&self, submission: &Submission) -> Result<u64, Failure> {
+        let judged = self.sender.submit_for_verdict(submission)?;
+        let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
+            return Err(rejection_error(&judged.verdict, self.output));
+        };
+        match self.sender.wait_for_publication(&submission.signed.id(), Some(leaf), self.output).size {
+            Some(_) => Ok(leaf.get()),
+            None => Err(unpublished_error()),
+        }
+    }
+}
+
+pub(super) fn rejection_error(verdict: &ReportedVerdict, output: &Output) -> Failure {
+    usage_error!(
+        "cli.holder_record_rejected",
+        "the ledger rejected this holder's record: {verdict}",
+        verdict = verdict.describe(output.language())
+    )
+}
+
+pub(super) fn unpublished_error() -> Failure {
+    usage_error!(
+        "cli.holder_record_unpublished",
+        "this holder's record was accepted, but no checkpoint covers it yet. Run the command again later"
+    )
+}

@@ -1,0 +1,354 @@
+//! `tamga ceremony`: the organisations create an election's genesis record, each on its own machine
+//! (docs/guides/founding.md).
+//!
+//! ```text
+//! card (each organisation) ─► draft (one) ─► show, compare aloud ─► sign --id … (each) ─► merge ─► check (each)
+//! ```
+
+pub mod args;
+mod folder;
+pub mod plan;
+mod status;
+
+use crate::support::args::PassphraseArgs;
+use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
+use crate::support::files::{read_file, write_file, write_json};
+use crate::support::keys::load_record_key;
+use crate::support::output::{Output, headline};
+use args::{
+    CeremonyArgs, CeremonyCardArgs, CeremonyCheckArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
+    CeremonySignArgs, CeremonyStep,
+};
+use folder::{CeremonyFolder, format_after_signing, resolve_files};
+use plan::CeremonyInputs;
+use serde::{Deserialize, Serialize};
+use status::print_status;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::ceremony::{CeremonyError, Review, assemble_under, default_rules};
+use tamga_author::author::{GenesisDraft, Share};
+use tamga_keys::{NodeCard, OrganisationCard, Purpose, check_mode, grouped, read_key};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Title;
+use tamga_ledger::record::RECORD_BYTES_MAX;
+use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_words::{Language, frozen_text, say};
+
+const NAME: &str = "ceremony";
+/// The maximum size of a card or of an organisation's signature file.
+const FILE_BYTES_MAX: u64 = 256 * 1024;
+
+pub fn run(arguments: &CeremonyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match &arguments.step {
+        None => print_status(&arguments.folder, disk, output),
+        Some(CeremonyStep::Card(arguments)) => write_card(arguments, disk, output),
+        Some(CeremonyStep::Draft(arguments)) => draft(arguments, disk, output),
+        Some(CeremonyStep::Show(papers)) => show(papers, disk, output),
+        Some(CeremonyStep::Sign(arguments)) => sign(arguments, disk, output),
+        Some(CeremonyStep::Merge(arguments)) => merge(arguments, disk, output),
+        Some(CeremonyStep::Check(arguments)) => check(arguments, disk, output),
+    }
+}
+
+fn read_ceremony_json<T: for<'de> Deserialize<'de>>(
+    disk: &Arc<dyn Disk>,
+    path: &Path,
+    what: &str,
+) -> Result<T, Failure> {
+    let bytes = read_file(disk, path, FILE_BYTES_MAX)?;
+    let text = tamga_keys::decode_text(&bytes);
+    serde_json::from_slice(text.as_ref().map_or(&bytes, |text| text.as_bytes()))
+        .map_err(|error| library_error(format!("{} is not {what}: {error}", path.display())))
+}
+
+#[derive(Serialize)]
+struct OrganisationCardOutput {
+    organisation: String,
+    fingerprint: String,
+    text: String,
+}
+
+fn write_card(arguments: &CeremonyCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let passphrases = arguments.passphrase.source();
+    let key = |purpose: Purpose| {
+        check_mode(&arguments.keys.join(purpose.file())).map_err(library_error)?;
+        read_key(&**disk, &arguments.keys, purpose, &passphrases).map_err(library_error)
+    };
+    let record = key(Purpose::Record)?;
+    let standby = key(Purpose::Standby)?;
+    let nodes: Vec<NodeCard> =
+        arguments.nodes.iter().map(|path| read_ceremony_json(disk, path, "a node's card")).collect::<Result<_, _>>()?;
+    let title =
+        Title { ky: arguments.title_ky.clone(), ru: arguments.title_ru.clone(), en: arguments.title_en.clone() };
+    let card = OrganisationCard::make(&arguments.name, title, record.signer(), standby.signer(), nodes);
+    let card = card.map_err(library_error)?;
+    card.check().map_err(library_error)?;
+    if let Some(folder) = arguments.out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
+        disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
+    }
+    write_json(disk, &arguments.out, &card)?;
+    let written =
+        OrganisationCardOutput { organisation: card.name.clone(), fingerprint: card.fingerprint(), text: card.text() };
+    let language = output.language();
+    let out = arguments.out.display();
+    output.print_verified(NAME, &written, || {
+        let fingerprint = language.say("fingerprint");
+        let next = say!(
+            language,
+            "written to {out}: give it to all other organisations, and read the fingerprint aloud to them",
+            out
+        );
+        format!("{}\n{fingerprint}  {}\n{next}", written.text, written.fingerprint)
+    });
+    Ok(())
+}
+
+/// Returns whether a ceremony folder has its genesis record.
+pub fn is_founded(folder: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> {
+    Ok(CeremonyFolder::read(folder, disk)?.is_founded())
+}
+
+/// Drafts the genesis record in a ceremony folder, and signs it with `keys`, if there are any.
+pub fn draft_and_sign(
+    folder: &Path,
+    keys: &[PathBuf],
+    passphrase: &PassphraseArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let papers = CeremonyFilesArgs { draft: folder.to_owned(), cards: Vec::new(), election: None, parts: Vec::new() };
+    let arguments = CeremonyDraftArgs { papers: papers.clone(), plan: None, rules: None };
+    if keys.is_empty() {
+        return draft(&arguments, disk, output);
+    }
+    let (id, ..) = write_draft(&arguments, disk, output)?;
+    sign(&CeremonySignArgs { papers, id, keys: keys.to_vec(), passphrase: passphrase.clone(), out: None }, disk, output)
+}
+
+fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let (_, review, path) = write_draft(arguments, disk, output)?;
+    let language = output.language();
+    let out = path.display();
+    let read = arguments.papers.draft.display();
+    let next = say!(language, "written to {out}; everyone runs: tamga ceremony show {read}", out, read);
+    print_review(output, &review, &next, language);
+    Ok(())
+}
+
+/// Writes the genesis draft, and returns the election's id, the draft's summary and its path.
+fn write_draft(
+    arguments: &CeremonyDraftArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<(ElectionId, Review, PathBuf), Failure> {
+    let (files, folder) = resolve_files(&arguments.papers, disk)?;
+    let inputs = CeremonyInputs::read(disk, &files, output)?;
+    let plan = inputs.plan(disk, arguments.plan.as_deref())?;
+    let ceremony_error =
+        |error: CeremonyError| localized_error(tamga_words::error_code(&error), |language| error.in_words(language));
+    let rules = arguments.rules.unwrap_or_else(|| default_rules(&inputs.parts));
+    let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy).map_err(ceremony_error)?;
+    // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
+    let founded = folder.is_some_and(|folder| folder.is_founded());
+    let earlier = disk.read(&files.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);
+    let earlier = earlier.and_then(|bytes| GenesisDraft::from_bytes(&bytes).ok());
+    let draft = earlier.filter(|earlier| earlier.election() == draft.election()).unwrap_or(draft);
+    let review = inputs.review(&draft).map_err(ceremony_error)?;
+    write_file(disk, &files.draft, draft.draft().bytes())?;
+    Ok((draft.election_id(), review, files.draft))
+}
+
+fn print_review(output: &Output, review: &Review, next: &str, language: Language) {
+    output.print_verified(NAME, review, || {
+        let fingerprints: Vec<String> =
+            review.organisations.iter().map(|(name, fingerprint)| format!("  {fingerprint}  {name}")).collect();
+        format!(
+            "{}\n\n{}:\n{}\n\n{}:\n  {}\n\n{next}",
+            review.lines_in(language).join("\n"),
+            language.say("key cards; each organisation reads its own aloud"),
+            fingerprints.join("\n"),
+            language.say("THE ELECTION'S ID, to be read aloud by everyone"),
+            review.read_aloud
+        )
+    });
+}
+
+/// Reads and reviews the genesis draft. Reports a verification failure if it does not match the user's own copies of
+/// the cards and the definition.
+fn read_and_review(
+    disk: &Arc<dyn Disk>,
+    files: &CeremonyFilesArgs,
+    output: &Output,
+) -> Result<(GenesisDraft, Review, Option<CeremonyFolder>), Failure> {
+    let (files, folder) = resolve_files(files, disk)?;
+    let draft =
+        GenesisDraft::from_bytes(&read_file(disk, &files.draft, RECORD_BYTES_MAX as u64)?).map_err(library_error)?;
+    match CeremonyInputs::read(disk, &files, output)?.review(&draft) {
+        Ok(review) => Ok((draft, review, folder)),
+        Err(error) => Err(report_mismatch(output, &error, output.language())),
+    }
+}
+
+fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -> Failure {
+    let content = MismatchOutput { error: frozen_text(&error) };
+    output.report_refutation(NAME, &content, || error.in_words(language))
+}
+
+fn show(files: &CeremonyFilesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let (_, review, _) = read_and_review(disk, files, output)?;
+    let language = output.language();
+    let next = language.say("if all of this is correct and everyone reads out the same id: tamga ceremony sign");
+    print_review(output, &review, next, language);
+    Ok(())
+}
+
+fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let (draft, review, folder) = read_and_review(disk, &arguments.papers, output)?;
+    let language = output.language();
+    if arguments.id != draft.election_id() {
+        let found = &review.read_aloud;
+        return Err(library_error(say!(
+            language,
+            "this draft has the id {found}, not the one that was read aloud: nothing was signed",
+            found
+        )));
+    }
+    if arguments.out.is_some() && arguments.keys.len() > 1 {
+        return Err(usage_error!(
+            "cli.one_signature_only",
+            "--out holds only one signature: give a single --key, or omit --out"
+        ));
+    }
+    let mut out = PathBuf::new();
+    for path in &arguments.keys {
+        let key = load_record_key(disk, path, &arguments.passphrase, output)?;
+        out = match (&arguments.out, &folder) {
+            (Some(out), _) => out.clone(),
+            (None, Some(folder)) => folder.signature_path(&key.signer().public_key())?,
+            (None, None) => return Err(missing_out_error("share.json")),
+        };
+        let share = draft.share_with(key.signer()).map_err(library_error)?;
+        write_json(disk, &out, &share)?;
+    }
+    let next = match folder.filter(|_| arguments.out.is_none()) {
+        Some(_) => {
+            let folder = CeremonyFolder::read(&arguments.papers.draft, disk)?;
+            let missing: Vec<String> = folder.unsigned(&draft).into_iter().map(str::to_owned).collect();
+            let mut written = out;
+            if missing.is_empty() {
+                written = folder.genesis();
+                write_genesis(draft, &folder.shares(), &written, disk)?;
+            }
+            format_after_signing(&missing, &written, language)
+        }
+        None => {
+            let out = out.display();
+            say!(language, "signed; give {out} to the person who merges the signatures", out)
+        }
+    };
+    print_review(output, &review, &next, language);
+    Ok(())
+}
+
+/// Returns the error for a missing `--out`, which is required when there is no ceremony folder.
+fn missing_out_error(example: &str) -> Failure {
+    usage_error!(
+        "cli.output_missing",
+        "no output file was given: pass --out {example}, or the ceremony folder instead of the draft",
+        example
+    )
+}
+
+#[derive(Serialize)]
+struct GenesisOutput {
+    election_id: String,
+    read_aloud: String,
+}
+
+impl GenesisOutput {
+    fn new(id: &ElectionId) -> Self {
+        let election_id = id.to_string();
+        Self { read_aloud: grouped(&election_id), election_id }
+    }
+}
+
+/// Merges the signatures and writes the genesis record. Fails unless every organisation has signed this draft.
+fn write_genesis(draft: GenesisDraft, shares: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>) -> CliResult {
+    let share = |path: &PathBuf| read_ceremony_json(disk, path, "a signature of tamga ceremony sign");
+    let shares: Vec<Share> = shares.iter().map(share).collect::<Result<_, _>>()?;
+    let genesis = draft.merge(&shares).map_err(library_error)?;
+    Trust::from_submission(genesis.clone(), None).map_err(library_error)?;
+    write_file(disk, out, &genesis.to_bytes())
+}
+
+fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let folder = arguments.draft.is_dir().then(|| CeremonyFolder::read(&arguments.draft, disk)).transpose()?;
+    let path = folder.as_ref().map_or_else(|| arguments.draft.clone(), CeremonyFolder::draft);
+    let shares = match &folder {
+        Some(folder) if arguments.shares.is_empty() => folder.shares(),
+        _ => arguments.shares.clone(),
+    };
+    let draft = GenesisDraft::from_bytes(&read_file(disk, &path, RECORD_BYTES_MAX as u64)?).map_err(library_error)?;
+    let out = arguments.out.clone().or_else(|| folder.as_ref().map(CeremonyFolder::genesis));
+    let out = out.ok_or_else(|| missing_out_error("genesis.cbor"))?;
+    let missing = folder.as_ref().filter(|_| arguments.shares.is_empty()).map(|folder| folder.unsigned(&draft));
+    if let Some(missing) = missing.filter(|missing| !missing.is_empty()) {
+        let names = missing.join(", ");
+        return Err(usage_error!(
+            "cli.organisations_not_signed",
+            "these organisations have not signed this draft yet: {names}",
+            names
+        ));
+    }
+    let founded = GenesisOutput::new(&draft.election_id());
+    write_genesis(draft, &shares, &out, disk)?;
+    let language = output.language();
+    let out = out.display();
+    let id = &founded.read_aloud;
+    output.print_verified(NAME, &founded, || {
+        say!(
+            language,
+            "all organisations have signed\nelection {id}\nwritten to {out}: the genesis file for every node; \
+             everyone runs: tamga ceremony check",
+            id,
+            out
+        )
+    });
+    Ok(())
+}
+
+fn check(arguments: &CeremonyCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let bytes = read_file(disk, &arguments.genesis_file, SUBMISSION_BYTES_MAX as u64)?;
+    let genesis = Submission::from_bytes(&bytes).map_err(library_error)?;
+    let founded = GenesisOutput::new(&arguments.id);
+    let language = output.language();
+    match Trust::from_submission(genesis, Some(&arguments.id)) {
+        Ok(trust) => {
+            let all = trust.election().organisations.len();
+            let id = &founded.read_aloud;
+            output.print_verified(NAME, &founded, || {
+                say!(
+                    language,
+                    "election {id}\nsigned by all {all} organisations; this is the record you agreed on",
+                    id,
+                    all
+                )
+            });
+            Ok(())
+        }
+        Err(error) => {
+            let content = MismatchOutput { error: frozen_text(&error) };
+            Err(output
+                .report_refutation(NAME, &content, || format!("{}: {}", headline(false, language), content.error)))
+        }
+    }
+}
+
+/// The JSON output for a draft or genesis record that fails its check.
+#[derive(Serialize)]
+struct MismatchOutput {
+    error: String,
+}

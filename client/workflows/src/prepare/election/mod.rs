@@ -1,0 +1,160 @@
+//! `tamga election`: works with the files that define an election. Only `submit` and the commands about
+//! a second round need a ledger.
+
+pub mod args;
+mod copy;
+mod import;
+mod rounds;
+mod second_round;
+mod show;
+
+use super::ceremony::plan::SettingsFile;
+use crate::support::definition::read_plan;
+use crate::support::error::{CliResult, library_error, localized_error, usage_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::output::Output;
+use crate::support::source::open_source;
+use crate::support::submit_all::submit_all;
+use args::{DefinitionArgs, ElectionCommand, ElectionSubmitArgs};
+use rounds::{copy_revocations, list_revocations, verify_second_round};
+use serde::Serialize;
+use show::{DefinitionDetails, DefinitionSummary};
+use std::path::Path;
+use std::sync::Arc;
+use tamga_author::author::RecordBuilder;
+use tamga_author::election::{shipped_election, shipped_elections};
+use tamga_ledger::definition::part_digest;
+use tamga_ledger::ids::{Digest, PublicKey};
+use tamga_ledger::kinds::{Body as _, DefinitionPart};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::say;
+
+const NAME: &str = "election";
+
+pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match arguments {
+        ElectionCommand::Check(place) => {
+            let election = read_plan(NAME, &place.definition, &**disk, output)?;
+            let content = DefinitionSummary::new(&election);
+            output.print(NAME, "clean", &content, || content.text(output.language()));
+            Ok(())
+        }
+        ElectionCommand::Show(place) => {
+            let election = read_plan(NAME, &place.definition, &**disk, output)?;
+            let content = DefinitionDetails::new(&election);
+            output.print(NAME, "shown", &content, || content.text(output.language()));
+            Ok(())
+        }
+        ElectionCommand::Copy(arguments) => copy::run(arguments, disk, output),
+        ElectionCommand::Import(arguments) => import::run(arguments, disk, output),
+        ElectionCommand::Parts { place, out } => write_parts(place, out, disk, output),
+        ElectionCommand::Submit(arguments) => submit_definition(arguments, disk, output),
+        ElectionCommand::SecondRound(arguments) => second_round::run(arguments, disk, output),
+        ElectionCommand::VerifySecondRound(arguments) => verify_second_round(arguments, disk, output),
+        ElectionCommand::Revocations(arguments) => list_revocations(arguments, disk, output),
+        ElectionCommand::CopyRevocations(arguments) => copy_revocations(arguments, disk, output),
+        ElectionCommand::List => {
+            let codes: Vec<&str> = shipped_elections().iter().map(|election| election.code).collect();
+            #[derive(Serialize)]
+            struct Codes<'a> {
+                elections: &'a [&'a str],
+            }
+            output.print(NAME, "shown", &Codes { elections: &codes }, || codes.join("\n"));
+            Ok(())
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct PartsOutput {
+    /// The path of each definition part, with the digest that the genesis record lists for it, in order.
+    parts: Vec<(String, Digest)>,
+}
+
+fn write_parts(place: &DefinitionArgs, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let election = read_plan(NAME, &place.definition, &**disk, output)?;
+    disk.create_dir_all(out).map_err(library_error)?;
+    let (name, settings) = SettingsFile::render(&election)?;
+    write_file(disk, &out.join(name), settings.as_bytes())?;
+    let mut content = PartsOutput { parts: Vec::new() };
+    for (number, part) in election.parts().iter().enumerate() {
+        let path = out.join(format!("part-{number}.cbor"));
+        let bytes = part.to_bytes();
+        write_file(disk, &path, &bytes)?;
+        content.parts.push((path.display().to_string(), part_digest(&bytes)));
+    }
+    output.print(NAME, "written", &content, || {
+        content.parts.iter().map(|(path, digest)| format!("{digest}  {path}")).collect::<Vec<_>>().join("\n")
+    });
+    Ok(())
+}
+
+/// Submits the definition's parts. They must be exactly the parts that the genesis record lists, in the same order, or
+/// the ledger would reject them.
+fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let due = &opened.trust.election().parts;
+    let mut parts = Vec::with_capacity(arguments.parts.len());
+    match &arguments.parts[..] {
+        [definition]
+            if definition.is_dir()
+                || definition.extension().is_some_and(|end| end == "toml")
+                || definition.to_str().and_then(shipped_election).is_some() =>
+        {
+            parts.extend_from_slice(read_plan(NAME, definition, &**disk, output)?.parts());
+            if parts.iter().map(|part| part_digest(&part.to_bytes())).ne(due.iter().copied()) {
+                let definition = definition.display();
+                return Err(usage_error!(
+                    "cli.definition_mismatch",
+                    "{definition}: this election was not founded on this definition; use the one that everyone signed",
+                    definition
+                ));
+            }
+        }
+        paths => {
+            for (position, path) in paths.iter().enumerate() {
+                let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
+                let digest = part_digest(&bytes);
+                if due.get(position) != Some(&digest) {
+                    let file = path.display();
+                    if due.contains(&digest) {
+                        return Err(usage_error!(
+                            "cli.parts_out_of_order",
+                            "{file} is out of order: list the parts in order",
+                            file
+                        ));
+                    }
+                    let title = &opened.trust.election().title;
+                    let found = SettingsFile::title(&**disk, path);
+                    return Err(localized_error("cli.part_of_other_definition", |language| {
+                        let own = language.select(&title.ky, &title.ru, &title.en);
+                        let found = found.as_deref().unwrap_or("?");
+                        say!(
+                            language,
+                            "{file} belongs to another definition ({found}); this election was founded on the \
+                             definition of “{own}”",
+                            file,
+                            found,
+                            own
+                        )
+                    }));
+                }
+                parts.push(DefinitionPart::from_bytes(&bytes).map_err(library_error)?);
+            }
+        }
+    }
+    if parts.len() != due.len() {
+        return Err(usage_error!(
+            "cli.definition_parts_missing",
+            "give all the parts that the genesis record lists ({due})",
+            due = due.len()
+        ));
+    }
+    let draft = |builder: &RecordBuilder, commission: PublicKey| {
+        parts.iter().map(|part| builder.draft(Scope::Election, &[commission], part)).collect()
+    };
+    submit_all(NAME, &opened, &arguments.submit, draft, disk, output)
+}

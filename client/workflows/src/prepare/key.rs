@@ -1,0 +1,180 @@
+//! `tamga key` creates the keys of members, observers, custodians and machines, and requests their registration.
+
+use super::key_args::{ClassName, KeyCommand, KeyNewArgs, KeyRequestArgs};
+use crate::record::draft::keys::draft_keys;
+use crate::record::family::CommandFamily;
+use crate::support::args::ScopeArgs;
+use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
+use crate::support::files::write_file;
+use crate::support::keys::load_record_key;
+use crate::support::ledger::scope_from_args;
+use crate::support::output::Output;
+use crate::support::signers::REQUEST_EXTENSION;
+use ed25519_dalek::SigningKey;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_author::author::{Grant, TypedTime, place_fits};
+use tamga_keys::{Purpose, write_key};
+use tamga_ledger::codec::INTEGER_MAX;
+use tamga_ledger::ids::{ElectionId, PublicKey};
+use tamga_ledger::kinds::{HolderClass, territory_scope};
+use tamga_ledger::record::Scope;
+use tamga_ledger::sign::Signer;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{Entropy, OsEntropy, random_bytes};
+use tamga_words::say;
+
+const NAME: &str = "key";
+
+pub fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match arguments {
+        KeyCommand::New(arguments) => new_key(arguments, disk, output),
+        KeyCommand::Request(arguments) => request(arguments, disk, output),
+        KeyCommand::Draft(arguments) => draft_keys(CommandFamily::Day, arguments, disk, output),
+    }
+}
+
+/// The output of `tamga key` for one key.
+#[derive(Serialize)]
+struct KeyOutput {
+    /// The public key, in the form that `--by` accepts to name a signer.
+    public_key: PublicKey,
+    /// The key's id in the ledger.
+    key: String,
+    file: String,
+}
+
+impl KeyOutput {
+    fn new(key: PublicKey, file: &Path) -> Self {
+        Self { public_key: key, key: key.id().to_string(), file: file.display().to_string() }
+    }
+
+    fn show(made: &[Self], output: &Output) {
+        #[derive(Serialize)]
+        struct KeyListOutput<'a> {
+            keys: &'a [KeyOutput],
+        }
+        let text = || {
+            let language = output.language();
+            let public = language.say("public key");
+            let id = language.say("key id");
+            let line = |one: &Self| format!("{public}: {}\n{id}: {}\n→ {}", one.public_key, one.key, one.file);
+            made.iter().map(line).collect::<Vec<_>>().join("\n")
+        };
+        match made {
+            [only] => output.print(NAME, "written", only, text),
+            keys => output.print(NAME, "written", &KeyListOutput { keys }, text),
+        }
+    }
+}
+
+fn new_key(arguments: &KeyNewArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let KeyNewArgs { out: folders, clear, passphrase, class, genesis, about, territory, from, until } = arguments;
+    let grant = match (class, genesis) {
+        (Some(class), Some(genesis)) => {
+            Some((RequestedGrant::new(*class, (about, *territory), (*from, *until))?, genesis))
+        }
+        _ => None,
+    };
+    let protection = if *clear { None } else { Some(passphrase.source().get_new().map_err(library_error)?) };
+    let protection = protection.as_ref().map(|one| (one, &OsEntropy as &dyn Entropy));
+    let mut keys = Vec::new();
+    for out in folders {
+        let key = SigningKey::from_bytes(&random_bytes(&OsEntropy));
+        disk.create_dir_all(out).map_err(library_error)?;
+        write_key(&**disk, out, Purpose::Record, &key, protection).map_err(library_error)?;
+        let mut file = out.join(Purpose::Record.file());
+        if let Some((grant, genesis)) = &grant {
+            // Append the extension to the full name, where `--by` looks for it: `1.chair` and `1.secretary` are
+            // different people.
+            let mut name = out.file_name().unwrap_or_default().to_owned();
+            name.push(format!(".{}", REQUEST_EXTENSION));
+            file = out.with_file_name(name);
+            grant.write_request(genesis, &key, &file, disk)?;
+        }
+        keys.push(KeyOutput::new(tamga_ledger::sign::public_key(&key), &file));
+    }
+    KeyOutput::show(&keys, output);
+    Ok(())
+}
+
+fn request(arguments: &KeyRequestArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let KeyRequestArgs { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
+    let grant = RequestedGrant::new(*class, (about, *territory), (*from, *until))?;
+    let signer = load_record_key(disk, key, passphrase, output)?;
+    let public = grant.write_request(&pinned.genesis, signer.signer(), out, disk)?;
+    KeyOutput::show(&[KeyOutput::new(public, out)], output);
+    Ok(())
+}
+
+/// The class, scope and validity period requested for a key.
+struct RequestedGrant {
+    class: HolderClass,
+    scope: Scope,
+    from_ms: u64,
+    until_ms: u64,
+}
+
+impl RequestedGrant {
+    fn new(
+        name: ClassName,
+        (about, territory): (&ScopeArgs, Option<u32>),
+        (from, until): (Option<TypedTime>, Option<TypedTime>),
+    ) -> Result<Self, Failure> {
+        let class = HolderClass::from(name);
+        let scope = territory.map_or(scope_from_args(about, None)?, territory_scope);
+        let now_ms = SystemClock.now_ms();
+        if !place_fits(class, scope) || territory.is_some() != (class == HolderClass::Territorial) {
+            return Err(wrong_scope_error(name));
+        }
+        let from_ms = from.map_or(0, |time| time.on_day_of(now_ms));
+        let until_ms = until.map_or(INTEGER_MAX, |time| time.on_day_of(now_ms));
+        if from_ms >= until_ms {
+            return Err(usage_error!(
+                "cli.key_period",
+                "the key would expire before it becomes valid: check --from and --until"
+            ));
+        }
+        Ok(Self { class, scope, from_ms, until_ms })
+    }
+
+    /// Writes the key's registration request, which includes a proof of possession of the key.
+    fn write_request(
+        &self,
+        election: &ElectionId,
+        signer: &dyn Signer,
+        out: &Path,
+        disk: &Arc<dyn Disk>,
+    ) -> Result<PublicKey, Failure> {
+        let grant = Grant::new(self.class, self.scope).valid(self.from_ms, self.until_ms);
+        let grant = grant.possess_with(election, signer).map_err(library_error)?;
+        write_file(disk, out, &tamga_ledger::codec::encode(&grant))?;
+        Ok(grant.key)
+    }
+}
+
+/// Returns an error that explains which scopes are valid for this class of key.
+fn wrong_scope_error(class: ClassName) -> Failure {
+    localized_error("cli.invalid_key_scope", |language| {
+        let (options, why) = match class {
+            ClassName::Registry => ("", language.localize("a registry key covers the whole election")),
+            ClassName::Device | ClassName::Scanner => {
+                ("--station N --unit N", language.localize("a machine belongs to one unit"))
+            }
+            ClassName::Member => ("--station N", language.say("a member signs at one station or unit")),
+            ClassName::Observer => {
+                ("--station N", language.localize("an observer's key covers the country, a station or a unit"))
+            }
+            ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
+            ClassName::Custodian => {
+                ("--station N", language.localize("a custodian's key covers the country or a station"))
+            }
+        };
+        match options {
+            "" => format!("{why}: {}", language.localize("do not give a station or a constituency")),
+            options => format!("{why}: {}", say!(language, "give {options}", options)),
+        }
+    })
+}

@@ -1,0 +1,88 @@
+//! Shows the signers of a confirmation the protocol that they confirm, even offline.
+//!
+//! The act names the protocol only by its id. So `draft` saves the protocol beside the draft, and `show` and `sign`
+//! read it from there. The id is the protocol's hash, so that file needs no trust.
+
+use super::describe::{RecordSummary, describe_record};
+use crate::support::audit::require_audit;
+use crate::support::error::{Failure, usage_error};
+use crate::support::files::write_file;
+use crate::support::ledger::read_published_record;
+use crate::support::output::Output;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::Draft;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_verify::words::TextOptions;
+use tamga_words::say;
+
+/// Returns the effect that confirms the `named` protocol, or else the unit's hand protocol in force. Saves that
+/// protocol beside the `draft` file.
+pub(super) fn prepare_confirmation(
+    named: Option<RecordId>,
+    scope: Scope,
+    draft: &Path,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<ActEffect, Failure> {
+    let version = opened.trust.election().rules_version;
+    if version < 5 {
+        return Err(usage_error!(
+            "cli.needs_rules_5",
+            "this needs rules version 5, and the election has version {version}",
+            version
+        ));
+    }
+    let Scope::Unit(unit) = scope else {
+        return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
+    };
+    let protocol = match named {
+        Some(id) => id,
+        None => {
+            let (_, state) = require_audit("act", opened, output.language(), output)?;
+            let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
+            let missing = || usage_error!("cli.no_hand_protocol", "unit {unit} has no hand protocol to confirm", unit);
+            in_force.ok_or_else(missing)?.id
+        }
+    };
+    if let Some(record) = read_published_record(opened, &protocol)? {
+        write_file(disk, &protocol_path(draft, &protocol), &record.to_bytes())?;
+    }
+    Ok(ActEffect::Confirm { protocol })
+}
+
+impl RecordSummary<'_> {
+    /// Adds the figures of the protocol that `draft` confirms, if it is a confirmation. `path` is the draft's file.
+    pub(super) fn with_confirmed(mut self, draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Self {
+        self.confirmed_protocol = describe_confirmed(draft, path, disk, wording);
+        self
+    }
+}
+
+/// Describes the protocol that `draft` confirms, or says which file is missing. `path` is the draft's own file. Returns
+/// `None` if the draft is not a confirmation.
+fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
+    let record = Some(draft.record()).filter(|record| record.kind == Kind::LegalAct as u16)?;
+    let ActEffect::Confirm { protocol } = LegalAct::from_bytes(&record.body).ok()?.effect else { return None };
+    let path = protocol_path(path, &protocol);
+    let saved = disk.read(&path, RECORD_BYTES_MAX as u64).ok().and_then(|bytes| Draft::from_bytes(&bytes).ok());
+    let saved = saved.filter(|saved| saved.id() == protocol && saved.record().kind == Kind::Protocol as u16);
+    let description = saved.and_then(|saved| describe_record(saved.record(), wording).ok());
+    Some(description.unwrap_or_else(|| {
+        say!(
+            wording.language,
+            "WARNING: the protocol's figures cannot be shown, because {path} is missing or holds another record. Ask \
+             the drafter for that file before you sign",
+            path = path.display()
+        )
+    }))
+}
+
+fn protocol_path(draft: &Path, protocol: &RecordId) -> PathBuf {
+    draft.with_file_name(format!("protocol-{}.cbor", &protocol.to_string()[..16]))
+}

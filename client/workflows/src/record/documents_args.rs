@@ -1,0 +1,64 @@
+//! Arguments of `tamga documents`.
+
+use super::signing_args::NumberingArgs;
+use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use clap::{Args, Subcommand};
+use std::path::PathBuf;
+use tamga_ledger::ids::Digest;
+
+#[derive(Debug, Subcommand)]
+pub enum DocumentsCommand {
+    /// Upload the documents of submitted records, if submitting could not. Exit codes: 0 stored or withheld, 2 not all.
+    Send(SendDocumentsArgs),
+    /// Fetch a document, check it against its digest, and save its pages.
+    Get(GetDocumentArgs),
+    /// Draft an organisation's vote to take down an abusive file. The file is removed once a quorum has voted.
+    TakeDown(Box<TakeDownArgs>),
+}
+
+#[derive(Debug, Args)]
+pub struct SendDocumentsArgs {
+    /// The file with the records or their drafts. The folder tamga-documents must be next to it.
+    pub records: PathBuf,
+    #[command(flatten)]
+    pub place: SourceArgs,
+    #[command(flatten)]
+    pub nodes: NodeArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct GetDocumentArgs {
+    /// The digest that the record names.
+    pub digest: Digest,
+    #[command(flatten)]
+    pub place: SourceArgs,
+    #[command(flatten)]
+    pub nodes: NodeArgs,
+    /// For an encrypted document: the record.key of one of its parties.
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+    /// The output folder.
+    #[arg(long, value_name = "DIR")]
+    pub out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct TakeDownArgs {
+    /// The digest of a whole document, or of one of its pages.
+    pub digest: Digest,
+    #[command(flatten)]
+    pub place: SourceArgs,
+    /// The organisation that votes.
+    #[arg(long, value_name = "NAME")]
+    pub by: String,
+    /// The reason, such as the number of a decision. It stays public for good.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: String,
+    #[command(flatten)]
+    pub numbering: NumberingArgs,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+}

@@ -1,0 +1,338 @@
+//! `tamga record seed`, and the records of a machine count: ballot batches, the opening of a unit's own count, and
+//! national totals. This module manages the secret seed and part files.
+
+use crate::record::day_args::{SeedArgs, TotalBasisName};
+use crate::record::warning::print_warning;
+use crate::support::audit::require_audit;
+use crate::support::error::{
+    CliResult, Failure, draft_error, invalid_file, join_errors, library_error, unknown_constituency, usage_error,
+};
+use crate::support::files::{read_file, write_file};
+use crate::support::ledger::{record_builder, require_parts};
+use crate::support::output::Output;
+use crate::support::preview::request_preview;
+use crate::warnings::describe_admission_refusal;
+use serde::Serialize;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::Draft;
+use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, read_counts};
+use tamga_author::drafting::{
+    BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
+};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{ElectionId, PublicKey};
+use tamga_ledger::kinds::{Basis, TotalOpening};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_ledger::verdict::Refusal;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_verify::report::is_single_office;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::{Language, say};
+use zeroize::{Zeroize as _, Zeroizing};
+
+const NAME: &str = "day";
+
+#[derive(Serialize)]
+struct SeedOutput<'a> {
+    file: &'a Path,
+}
+
+/// Creates a unit's secret seed in a file that only its owner can read. An existing file is never overwritten.
+pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let path = &arguments.out;
+    if !create_seed_if_missing(path, disk)? {
+        let path = path.display();
+        return Err(usage_error!(
+            "cli.seed_exists",
+            "{path} already exists: commitments made with a seed can only be opened with that seed",
+            path
+        ));
+    }
+    output.print_verified(NAME, &SeedOutput { file: path }, || format!("→ {}", path.display()));
+    Ok(())
+}
+
+/// Creates a unit's secret seed file unless it exists, and returns whether it was created.
+pub fn create_seed_if_missing(path: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> {
+    if !matches!(disk.read(path, 80), Err(error) if error.kind() == ErrorKind::NotFound) {
+        return Ok(false);
+    }
+    let mut bytes: [u8; 32] = random_bytes(&OsEntropy);
+    let text = Zeroizing::new(hex::encode(bytes) + "\n");
+    bytes.zeroize();
+    write_file(disk, path, text.as_bytes())?;
+    Ok(true)
+}
+
+pub fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, Failure> {
+    let text = Zeroizing::new(read_file(disk, path, 80)?);
+    let mut bytes = Zeroizing::new([0; 32]);
+    let decoded = hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice());
+    decoded.map_err(|_| {
+        let path = path.display();
+        usage_error!("cli.invalid_seed", "{path}: a seed must have 64 hexadecimal digits", path)
+    })?;
+    Ok(UnitSeed::new(*bytes))
+}
+
+/// Reads a file with a unit's secret counts, and checks that it belongs to this election.
+fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> Result<Part, Failure> {
+    let bytes = Zeroizing::new(read_file(disk, path, PART_BYTES_MAX as u64)?);
+    let part = Part::from_json(&bytes).map_err(|error| invalid_file(path, error))?;
+    if part.election != *opened.trust.election_id() {
+        let path = path.display();
+        let election = part.election;
+        return Err(usage_error!(
+            "cli.other_election",
+            "{path}: the file belongs to another election, {election}",
+            path,
+            election
+        ));
+    }
+    Ok(part)
+}
+
+/// Saves a unit's part: the secret counts that open its cells. Call this before writing the draft, because the draft's
+/// commitments cannot be opened without the part.
+///
+/// Fails if `path` already holds the part for a different election, unit or kind of count (machine or hand). That part
+/// is still needed to open the national totals.
+pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliResult {
+    let existing = disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new);
+    let existing = existing.ok().and_then(|bytes| Part::from_json(&bytes).ok());
+    let identity = |part: &Part| (part.election, part.unit, part.basis);
+    if let Some(existing) = existing.filter(|existing| identity(existing) != identity(part)) {
+        let path = path.display();
+        return Err(usage_error!(
+            "cli.part_would_be_lost",
+            "{path}: this would overwrite another count, {part}: pass a different file with --part",
+            path,
+            part = format_args!("{:?}", existing)
+        ));
+    }
+    write_file(disk, path, part.to_json().as_bytes())
+}
+
+/// The input files from which a unit's ballot batch is drafted.
+pub struct BatchFiles<'a> {
+    pub seed: &'a Path,
+    pub counts: &'a Path,
+    pub part: &'a Path,
+}
+
+/// Drafts a unit's next ballot batch and saves its updated secret totals.
+pub(super) fn draft_batch(
+    files: &BatchFiles<'_>,
+    (number, last): (u32, bool),
+    (scope, signers): (Scope, &[PublicKey]),
+    (opened, known): (&VerifiedSource<'_>, &Definition),
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Draft, Failure> {
+    let language = output.language();
+    let Scope::Unit(unit) = scope else {
+        return Err(usage_error!("cli.batch_needs_unit", "a batch belongs to a unit: pass --station and --unit"));
+    };
+    let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
+    let counts = read_counts(&text, known).map_err(|faults| {
+        let path = files.counts.display();
+        library_error(faults.iter().map(|fault| format!("{path}: {fault}")).collect::<Vec<_>>().join("\n"))
+    })?;
+    if !counts.contains_key(&number) {
+        output.print_notice(&format!(
+            "tamga: WARNING: {}: batch {number} has no line, so no papers",
+            files.counts.display()
+        ));
+    }
+    if let Some(later) = counts.keys().next_back().filter(|later| last && **later > number) {
+        let path = files.counts.display();
+        return Err(usage_error!(
+            "cli.batch_after_last",
+            "{path}: batch {later} comes after the last one, {number}",
+            path,
+            later,
+            number
+        ));
+    }
+    // If there is no part file yet, start with batch 1.
+    let earlier = match disk.read(files.part, PART_BYTES_MAX as u64) {
+        Err(error) if error.kind() == ErrorKind::NotFound => None,
+        _ => Some(read_part(files.part, opened, disk)?),
+    };
+    let is_first = earlier.is_none();
+    let input = BatchInput { unit, number, last, counts: &counts, seed: read_seed(files.seed, disk)?, earlier };
+    let next = NextBatch::new(&opened.trust, known, input).map_err(|error| invalid_file(files.part, error))?;
+    if next.needs_unique_seed {
+        claim_seed_for_unit(files.seed, (*opened.trust.election_id(), unit), is_first, disk)?;
+    }
+    let draft = record_builder(opened).draft(scope, signers, &next.body).map_err(library_error)?;
+    // If the node does not respond, its ledger may already have the batch, so fail. The command can safely be rerun.
+    let preview = request_preview(opened, draft.record(), 1, None, language)?;
+    next.check_resumed(preview.as_ref()).map_err(|error| invalid_file(files.part, error))?;
+    save_part(&next.part, files.part, disk)?;
+    if let Some(preview) = &preview {
+        next.check_not_recorded(preview).map_err(draft_error)?;
+    }
+    Ok(draft)
+}
+
+/// Prevents two units from sharing a seed. A marker file next to the seed records which unit uses it.
+///
+/// Before rules version 3, two units with the same seed get the same blinding factors. The same happens if a
+/// rehearsal's seed is reused in the real election.
+fn claim_seed_for_unit(
+    seed: &Path,
+    (election, unit): (ElectionId, UnitId),
+    is_first: bool,
+    disk: &Arc<dyn Disk>,
+) -> CliResult {
+    let mut note = seed.as_os_str().to_owned();
+    note.push(".unit");
+    let note = PathBuf::from(note);
+    let own = format!("{election} {unit}\n");
+    match disk.read(&note, 200) {
+        Ok(there) if there == own.as_bytes() => Ok(()),
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            // A read-only medium must not stop a unit from counting.
+            let _ = disk.replace(&note, own.as_bytes());
+            Ok(())
+        }
+        // The unit has already committed batches with this seed and cannot switch to another.
+        _ if !is_first => Ok(()),
+        _ => {
+            let seed = seed.display();
+            let note = note.display();
+            Err(usage_error!(
+                "cli.seed_of_other_unit",
+                "{seed} belongs to another unit, according to {note}. If two units shared a seed, the ledger would \
+                 reveal how individual ballots were marked: create a new one (tamga record seed). If that unit was \
+                 given by mistake, delete {note}",
+                seed,
+                note
+            ))
+        }
+    }
+}
+
+/// Audits the ledger and returns its state. Fails if the embargo has not ended.
+fn audit_after_embargo(opened: &VerifiedSource<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
+    let (_, state) = require_audit(NAME, opened, Language::En, output)?;
+    check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
+    Ok(state)
+}
+
+/// Builds the record body that reveals a unit's machine count for its own constituency.
+pub(super) fn open_own_count(
+    path: &Path,
+    scope: Scope,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<TotalOpening, Failure> {
+    let Scope::Unit(unit) = scope else {
+        return Err(usage_error!("cli.opening_needs_unit", "an opening belongs to a unit: pass --station and --unit"));
+    };
+    let part = read_part(path, opened, disk)?;
+    let path = path.display().to_string();
+    // Check this before spending minutes on an audit.
+    if (part.unit, part.basis) != (unit, Basis::Machine) {
+        let problem = PartProblem::Incomplete(format!("{part:?}"));
+        return Err(draft_error(DraftError::UnusablePart { path, problem }));
+    }
+    let state = audit_after_embargo(opened, scope, output)?;
+    let opening = open_unit_count(&state, &part, &path).map_err(draft_error)?;
+    warn_of_withheld_counts(&state, unit, &opening.counts, output);
+    Ok(opening)
+}
+
+/// Warns if the nodes would turn a scanner's `counts` away, because they may lack a few of the unit's ballots.
+pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64], output: &Output) {
+    if !counts.is_empty() && state.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add)) {
+        print_warning(describe_admission_refusal(Refusal::SmallCell, output.language()), output);
+    }
+}
+
+/// Builds the record body that reveals the national total of a constituency's hidden cells.
+pub(super) fn open_total(
+    paths: &[PathBuf],
+    side: TotalBasisName,
+    scope: Scope,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<TotalOpening, Failure> {
+    require_parts(opened)?;
+    let Scope::Constituency(number) = scope else {
+        return Err(usage_error!(
+            "cli.total_needs_constituency",
+            "a total belongs to a constituency: pass --constituency"
+        ));
+    };
+    let basis = match side {
+        TotalBasisName::Machine => Basis::Machine,
+        TotalBasisName::Hand => Basis::Hand,
+    };
+    let state = audit_after_embargo(opened, scope, output)?;
+    state.definition().constituency(number).ok_or_else(|| unknown_constituency(number))?;
+    let mut builder = TotalBuilder::new(&state, basis, number).map_err(draft_error)?;
+    add_parts(&mut builder, paths, opened, disk, output)?;
+    let body = builder.build().map_err(draft_error)?;
+    if let Some(papers) = builder.exposed_ballots() {
+        let warning = if is_single_office(state.definition()) {
+            say!(
+                output.language(),
+                "WARNING: some ballots ({papers}) are in only one of the two totals, machine or hand. Together, the \
+                 totals would reveal how those ballots were marked. The machine total is preliminary and can stay \
+                 unopened",
+                papers
+            )
+        } else {
+            say!(
+                output.language(),
+                "WARNING: in constituency {number}, some ballots ({papers}) are in only one of the two totals, \
+                 machine or hand. Together, the totals would reveal how those ballots were marked. The machine total \
+                 is preliminary and can stay unopened",
+                number,
+                papers
+            )
+        };
+        output.print_notice(&format!("tamga: {warning}"));
+    }
+    Ok(body)
+}
+
+/// Reads each unit's file of secret counts and adds it to a national total.
+///
+/// All unusable or missing files are reported together. Every run of the command needs a slow audit, so fixing
+/// one file per run would take too long.
+fn add_parts(
+    builder: &mut TotalBuilder<'_>,
+    paths: &[PathBuf],
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let mut failures: Vec<(Option<UnitId>, Failure)> = Vec::new();
+    for path in paths {
+        match read_part(path, opened, disk) {
+            Err(failure) => failures.push((None, failure)),
+            Ok(part) => match builder.add(&part, &path.display().to_string()) {
+                Ok(true) => {}
+                Ok(false) => output.print_notice(&format!("tamga: unit {} is annulled and not in the sum", part.unit)),
+                Err(error @ DraftError::UnusablePart { problem: PartProblem::Unsummable(_), .. }) => {
+                    return Err(draft_error(error));
+                }
+                Err(error) => failures.push((Some(part.unit), draft_error(error))),
+            },
+        }
+    }
+    // An unusable copy does not matter if the same unit also has a valid one.
+    failures.retain(|(unit, _)| unit.is_none_or(|unit| !builder.contains(unit)));
+    failures.extend(builder.check_none_missing().err().map(|error| (None, draft_error(error))));
+    if failures.is_empty() { Ok(()) } else { Err(join_errors(failures.into_iter().map(|(_, failure)| failure))) }
+}

@@ -1,0 +1,218 @@
+//! `tamga record draft governance`: drafts the organisations' decisions about nodes, keys and the trust policy.
+//!
+//! The draft is circulated, and each organisation reviews it and signs on the machine that holds its key. One of them
+//! then merges the signatures and submits the record.
+//!
+//! ```text
+//! draft (reads the ledger) ─► draft.cbor ─► sign (offline, shows the record) ─► share.json … ─► merge ─► submit
+//! ```
+
+use crate::record::family::CommandFamily;
+use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, PolicyArgs};
+use crate::record::propose::write_draft;
+use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
+use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file};
+use crate::support::keys::load_record_key;
+use crate::support::ledger::record_builder;
+use crate::support::output::Output;
+use crate::support::signers::organisation_record_keys;
+use crate::support::source::open_source;
+use serde::Serialize;
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::{
+    node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
+};
+use tamga_ledger::ids::{Digest, PublicKey};
+use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
+use tamga_ledger::kinds::{Governance as Decision, NodeKeys};
+use tamga_ledger::record::RECORD_BYTES_MAX;
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::{VerifiedSource, last_sequence};
+use tamga_words::say;
+
+/// The maximum size of an executable to hash.
+const PROGRAM_BYTES_MAX: u64 = 1 << 30;
+const NAME: &str = "governance";
+/// How many of its author's sequence numbers the decision for a cluster epoch skips. Unpublished records may have them,
+/// and are restored after the decision. The ledger accepts numbers up to 255 below an author's highest.
+const UNPUBLISHED_NUMBERS_MAX: u64 = 200;
+
+/// A node's `public.json`, as produced by `tamga-node keygen` and `tamga-node show-keys`. The certificate is ignored.
+#[derive(serde::Deserialize)]
+struct PublicNode {
+    id: u32,
+    cosigner_name: String,
+    cosigner_key: PublicKey,
+    log_key: PublicKey,
+    promise_key: PublicKey,
+    batch_key: PublicKey,
+    tls_spki_sha256: Digest,
+}
+
+/// Reads a node's public keys from its `public.json`.
+fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure> {
+    let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
+    let node: PublicNode = serde_json::from_str(&text).map_err(|error| {
+        let path = path.display();
+        usage_error!("cli.invalid_node_keys", "{path} is not a node's public.json: {error}", path, error)
+    })?;
+    Ok(NodeKeys {
+        id: node.id,
+        cosigner_name: node.cosigner_name,
+        cosigner_key: node.cosigner_key,
+        log_key: node.log_key,
+        promise_key: node.promise_key,
+        batch_key: node.batch_key,
+        tls_spki_sha256: node.tls_spki_sha256,
+    })
+}
+
+fn build_decision(
+    what: &DecisionKind,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Decision, Failure> {
+    let trust = &opened.trust;
+    Ok(match what {
+        DecisionKind::ClusterEpoch { voters, learners } => {
+            let sorted = |ids: &[u32]| ids.iter().copied().collect::<BTreeSet<u32>>().into_iter().collect::<Vec<_>>();
+            let voters = sorted(voters);
+            let learners = sorted(learners);
+            let unknown = voters.iter().chain(&learners).find(|id| trust.registry().member(**id).is_none());
+            if let Some(unknown) = unknown {
+                return Err(usage_error!(
+                    "cli.unknown_node",
+                    "there is no node {unknown}, or it has been removed",
+                    unknown
+                ));
+            }
+            if let Some(twice) = learners.iter().find(|id| voters.contains(id)) {
+                return Err(usage_error!(
+                    "cli.voter_and_learner",
+                    "node {twice} is listed as both a voter and a learner",
+                    twice
+                ));
+            }
+            let head = opened.checkpoint.checkpoint().head();
+            Decision::ClusterEpoch {
+                number: trust.registry().cluster_epoch().saturating_add(1),
+                size: head.size.get(),
+                sha256: Digest(*head.roots.sha256.as_bytes()),
+                blake3: Digest(*head.roots.blake3.as_bytes()),
+                voters,
+                learners,
+            }
+        }
+        DecisionKind::Add { organisation, role, keys } => {
+            node_add(organisation, (*role).into(), read_node_keys(disk, keys)?)
+        }
+        DecisionKind::Role { node, role } => node_set_role(*node, (*role).into()),
+        DecisionKind::Remove { node, reason } => node_remove(*node, (*reason).into()),
+        DecisionKind::Rotate { keys, reason } => node_rotate_keys(read_node_keys(disk, keys)?, (*reason).into()),
+        DecisionKind::OrganisationKeys { organisation, record_key: path, passphrase, standby, reason } => {
+            let own = trust.registry().organisation(organisation);
+            let own = own.ok_or_else(|| unknown_organisation(organisation))?;
+            let standby = standby.unwrap_or(own.standby_cosigner_key);
+            let key = load_record_key(disk, path, passphrase, output)?;
+            organisation_keys(trust.election_id(), organisation, key.signer(), standby, (*reason).into())
+                .map_err(library_error)?
+        }
+        DecisionKind::Release { version, programs, digests } => {
+            let rules = trust.election().rules_version;
+            if rules < 2 {
+                return Err(usage_error!(
+                    "cli.release_needs_rules_2",
+                    "this election was founded under rules version 1, which has no releases"
+                ));
+            }
+            let sum = |path: &PathBuf| Ok(Digest(Sha256::digest(read_file(disk, path, PROGRAM_BYTES_MAX)?).into()));
+            let mut found = programs.iter().map(sum).collect::<Result<Vec<_>, Failure>>()?;
+            found.extend(digests);
+            release(version, found)
+        }
+        DecisionKind::ConfirmClock { leaf } => Decision::ClockCorrection { leaf: *leaf },
+        DecisionKind::Policy { file } => {
+            let text = read_text(&**disk, file, RECORD_BYTES_MAX as u64)?;
+            let number = trust.registry().epochs().len() as u32 + 1;
+            // Run the ledger's own check now, before anyone signs.
+            check_epoch(trust.registry(), trust.election(), number, &text).map_err(library_error)?;
+            Decision::PolicyEpoch { number, policy: text }
+        }
+        DecisionKind::Revoke { .. } => {
+            return Err(usage_error!("cli.revocation_not_governance", "a revocation is not a decision about nodes"));
+        }
+    })
+}
+
+/// Writes a trust policy based on the currently registered organisations and nodes.
+pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    #[derive(Serialize)]
+    struct PolicyOutput {
+        epoch: u32,
+        policy: String,
+    }
+    let source = open_source(&arguments.place.source, disk)?;
+    let trust = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.trust;
+    if let Some(unknown) = arguments.without.iter().find(|name| trust.registry().organisation(name).is_none()) {
+        return Err(unknown_organisation(unknown));
+    }
+    let text = policy_text(&trust, arguments.quorum, &arguments.without).map_err(library_error)?;
+    let epoch = trust.registry().epochs().len() as u32 + 1;
+    check_epoch(trust.registry(), trust.election(), epoch, &text).map_err(library_error)?;
+    write_file(disk, &arguments.out, text.as_bytes())?;
+    let content = PolicyOutput { epoch, policy: text };
+    output.print_verified(NAME, &content, || format!("{}→ {}", content.policy, arguments.out.display()));
+    Ok(())
+}
+
+pub(crate) fn draft_decision(
+    family: CommandFamily,
+    arguments: &DecisionCommonArgs,
+    decision: &DecisionKind,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let trust = &opened.trust;
+    let signers = organisation_record_keys(&opened, &arguments.by)?;
+    let commission = trust.election().organisations.first().map(|one| one.name.as_str());
+    let revokes = matches!(decision, DecisionKind::Revoke { .. });
+    let alone = revokes && arguments.by.len() == 1 && arguments.by.first().map(String::as_str) == commission;
+    if !alone && !trust.policy().satisfied_by_organisations(arguments.by.iter().map(String::as_str)) {
+        return Err(usage_error!(
+            "cli.no_quorum",
+            "these organisations do not form a quorum under the trust policy: add more signers with --by"
+        ));
+    }
+    let builder = record_builder(&opened);
+    let draft = match decision {
+        DecisionKind::Revoke { keys, reason } => builder.revoke_keys(&signers, keys, (*reason).into()),
+        other => builder.governance(&signers, &build_decision(other, &opened, disk, output)?),
+    };
+    let draft = draft.map_err(library_error)?;
+    if let Err(refusal) = preview_decision(trust, draft.record()) {
+        let mut why = output.language().localize(refusal.text()).to_owned();
+        if let Some(field) = invalid_decision_field(trust, draft.record()) {
+            why = format!("{why} {}", say!(output.language(), "Check this field: {field}.", field));
+        }
+        return Err(usage_error!(
+            "cli.decision_would_be_rejected",
+            "the ledger will reject this decision ({refusal}): {why}",
+            refusal,
+            why
+        ));
+    }
+    let mut numbering = arguments.numbering.clone();
+    if let (DecisionKind::ClusterEpoch { .. }, None, Some(author)) =
+        (decision, numbering.sequence, draft.record().author_key())
+    {
+        let published = last_sequence(&opened, &author, |_, _| {})?;
+        numbering.sequence = Some(published.saturating_add(UNPUBLISHED_NUMBERS_MAX + 1));
+    }
+    write_draft(family, &opened, (draft, &numbering), &arguments.out, disk, output)
+}

@@ -1,0 +1,258 @@
+//! Drafts legal acts and the steps of cases.
+
+use super::schedule::{resolve_extension, warn_of_early_counts};
+use crate::record::confirmation::prepare_confirmation;
+use crate::record::duplicates::ensure_new;
+use crate::record::family::CommandFamily;
+use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
+use crate::record::outcomes::claim_outcome;
+use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::propose::{propose, write_draft};
+use crate::record::warning::print_warning;
+use crate::support::audit::require_audit;
+use crate::support::dates::warn_of_distant_date;
+use crate::support::documents::{DocumentFile, find_parties};
+use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
+use crate::support::ledger::read_labels;
+use crate::support::ledger::{
+    read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_rules_4, scope_from_args,
+};
+use crate::support::output::Output;
+use crate::support::preview::number_drafts;
+use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer, resolve_key};
+use crate::support::source::open_source;
+use crate::warnings::late_recount_warning;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::{Draft, TypedTime};
+use tamga_author::drafting::{act_effective_ms, acts_to_record};
+use tamga_ledger::documents::Secrecy;
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, Kind, LegalAct, Stage, VotingSeal};
+use tamga_ledger::record::Scope;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::say;
+
+fn build_effect(
+    effect: &ActKind,
+    arguments: &ActCommonArgs,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<ActEffect, Failure> {
+    let scope = scope_from_args(&arguments.about, Some(opened))?;
+    let definition = read_labels(opened)?;
+    // People name a candidate by the number on the ballot, and records by position.
+    let find = |number: &u32| match scope {
+        Scope::Constituency(constituency) if definition.constituency(constituency).is_some() => {
+            let unknown =
+                || usage_error!("cli.unknown_ballot_number", "nobody on this ballot has the number {number}", number);
+            definition.find_position(constituency, *number).ok_or_else(unknown)
+        }
+        _ => Ok(*number),
+    };
+    Ok(match effect {
+        ActKind::Annul => ActEffect::Annul,
+        ActKind::Cancel { act } => ActEffect::Cancel { act: *act },
+        ActKind::Suspend { act } => ActEffect::Suspend { act: *act },
+        ActKind::Strike { position } => ActEffect::Strike { position: find(position)? },
+        ActKind::Withdraw { position } => ActEffect::Withdraw { position: find(position)? },
+        ActKind::Recount => ActEffect::Recount,
+        ActKind::Lot { order } => ActEffect::Lot { order: order.iter().map(find).collect::<Result<_, _>>()? },
+        ActKind::Extend { until } => ActEffect::Extend { until_ms: resolve_extension(*until, scope, opened)? },
+        ActKind::Elect { positions } => {
+            let mut positions = positions.iter().map(find).collect::<Result<Vec<_>, _>>()?;
+            positions.sort_unstable();
+            ActEffect::Elect { positions }
+        }
+        ActKind::Succeed { vacated, successor } => {
+            ActEffect::Succeed { vacated: find(vacated)?, successor: find(successor)? }
+        }
+        ActKind::RaiseCapacity { for_constituency, ballots } => {
+            require_rules_4(opened)?;
+            ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
+        }
+        ActKind::Confirm { protocol } => prepare_confirmation(*protocol, scope, &arguments.out, opened, disk, output)?,
+    })
+}
+
+/// Warns if a recount that is ordered now can never be filed.
+fn warn_of_late_recount(opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
+    if opened.trust.election().rules_version >= 5 {
+        return Ok(());
+    }
+    let seals = read_accepted_records(opened, Kind::Seal, output)?;
+    let mut seals = seals.iter().filter_map(|one| VotingSeal::of_record(&one.record).ok());
+    if seals.any(|one| one.seal.stage == Stage::Results as u8) {
+        print_warning(late_recount_warning(output.language()), output);
+    }
+    Ok(())
+}
+
+pub(crate) fn draft_act(
+    family: CommandFamily,
+    arguments: &ActCommonArgs,
+    effect: &ActKind,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let commission: Vec<String> = commission_names(&opened);
+    let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
+    let signers = organisation_record_keys(&opened, by)?;
+    let needs_two = matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. });
+    if needs_two {
+        require_second_signer(&opened, &signers)?;
+    }
+    let is_commission = *by == commission || (needs_two && commission.iter().all(|name| by.contains(name)));
+    if !is_commission && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
+        return Err(usage_error!(
+            "cli.act_signers",
+            "an act must be signed by the commission alone or by a quorum of organisations: add more signers with --by"
+        ));
+    }
+    let scope = scope_from_args(&arguments.about, Some(&opened))?;
+    let mut document = DocumentFile::read(disk, &arguments.document, false)?;
+    if let Some(author) = signers.first().filter(|_| arguments.encrypt) {
+        let parties = || find_parties(&opened, &signers, scope, None, output);
+        document = document.encrypt(author, parties, &arguments.out, disk)?;
+    }
+    let act = LegalAct {
+        number: arguments.number.clone(),
+        date: arguments.date.clone(),
+        issuer: Issuer::from(arguments.issuer) as u8,
+        issuer_number: arguments.issuer_number,
+        effect: build_effect(effect, arguments, &opened, disk, output)?,
+        effective_ms: match arguments.effective {
+            Some(time) => act_effective_ms(opened.trust.election(), time, SystemClock.now_ms()).map_err(draft_error)?,
+            None => 0,
+        },
+        final_act: u8::from(arguments.final_act),
+        document: document.digest,
+    };
+    if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", act.date).parse() {
+        warn_of_distant_date(date_ms, SystemClock.now_ms(), output);
+    }
+    if let ActEffect::Extend { until_ms } = act.effect {
+        warn_of_early_counts(until_ms, &opened, output);
+    }
+    if act.effect == ActEffect::Recount {
+        warn_of_late_recount(&opened, output)?;
+    }
+    let needs_results = act.effect.states_outcome() || matches!(act.effect, ActEffect::Lot { .. });
+    let audited = match needs_results && opened.trust.election().has_stated_outcomes() {
+        true => Some(require_audit("act", &opened, output.language(), output)?.1),
+        false => None,
+    };
+    let acts = match arguments.duplicates.allow_duplicate {
+        true => vec![act],
+        false => acts_to_record(&read_recorded_acts(&opened, output)?, scope, act).map_err(draft_error)?,
+    };
+    document.keep(&arguments.out, disk, output)?;
+    let builder = record_builder(&opened);
+    let draft = |act: &LegalAct| {
+        let draft = builder.legal_act(&signers, scope, act).map_err(library_error)?;
+        match &audited {
+            Some(state) => claim_outcome(draft, state, output),
+            None => Ok(draft),
+        }
+    };
+    if let [act] = acts.as_slice() {
+        return write_draft(family, &opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
+    }
+    let drafts = acts.iter().map(draft).collect::<Result<_, _>>()?;
+    propose_all(family, &opened, drafts, arguments, disk, output)
+}
+
+/// Assigns sequence numbers to the drafts and writes them. If the signers' keys were given, also signs and submits
+/// them. There can be several drafts, because a legal act that was recorded more than once needs a separate
+/// cancellation or suspension for each copy.
+fn propose_all(
+    family: CommandFamily,
+    opened: &VerifiedSource<'_>,
+    drafts: Vec<Draft>,
+    arguments: &ActCommonArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let count = drafts.len();
+    let warning = say!(
+        output.language(),
+        "WARNING: the act was recorded more than once, and each copy needs a record of its own. Sign and submit all \
+         {count} drafts",
+        count
+    );
+    output.print_notice(&format!("tamga: {warning}"));
+    let numbering = &arguments.numbering;
+    let signers = load_signing_keys(numbering, disk, output)?;
+    let key = load_reservation_key(numbering, disk, output)?;
+    let key = key.as_ref().or(signers.first());
+    for (number, (draft, outlook)) in (1..).zip(number_drafts(opened, drafts, (numbering.sequence, key), output)?) {
+        let sequence = Some(outlook.sequence());
+        let proposal = Proposal { draft, soft: &[], labels: &[], sequence, key, signers: &signers, yes: numbering.yes };
+        propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+    }
+    Ok(())
+}
+
+/// Returns `act.cbor` for the first draft, `act-2.cbor` for the second, and so on.
+fn numbered_path(first: &Path, number: u32) -> PathBuf {
+    if number == 1 {
+        return first.to_owned();
+    }
+    let name = first.file_name().unwrap_or_default().to_string_lossy();
+    first.with_file_name(format!("{}-{number}.cbor", name.strip_suffix(".cbor").unwrap_or(&name)))
+}
+
+pub(crate) fn draft_case(
+    family: CommandFamily,
+    arguments: &CaseDraftArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let author = resolve_key(&opened, &arguments.by, disk)?;
+    let mut document = DocumentFile::read(disk, &arguments.document, false)?;
+    let mut case = Case {
+        category: match arguments.category {
+            CaseCategory::Complaint => 1,
+            CaseCategory::Incident => 2,
+            CaseCategory::DisputedIdentification => 3,
+        },
+        state: match arguments.state {
+            CaseStep::Filed => CaseState::Filed,
+            CaseStep::Examined => CaseState::Examined,
+            CaseStep::Granted => CaseState::Granted,
+            CaseStep::Dismissed => CaseState::Dismissed,
+            CaseStep::Withdrawn => CaseState::Withdrawn,
+            CaseStep::Appealed => CaseState::Appealed,
+        } as u8,
+        opened_by: Maybe(arguments.opened_by),
+        deadline_ms: arguments.deadline.map_or(0, |time| time.on_day_of(SystemClock.now_ms())),
+        target: Maybe(arguments.target),
+        act: Maybe(arguments.act),
+        document: document.digest,
+    };
+    warn_of_distant_date(case.deadline_ms, SystemClock.now_ms(), output);
+    let scope = match (scope_from_args(&arguments.about, Some(&opened))?, arguments.opened_by) {
+        // Every step must have the case's scope. If the case is not published yet, the node reports the mismatch.
+        (Scope::Election, Some(filed)) => {
+            read_published_record(&opened, &filed).ok().flatten().map_or(Scope::Election, |record| record.scope)
+        }
+        (scope, _) => scope,
+    };
+    if arguments.encrypt || Secrecy::from_case(&case) != Secrecy::Public {
+        let parties = || find_parties(&opened, &[author], scope, arguments.opened_by, output);
+        document = document.encrypt(&author, parties, &arguments.out, disk)?;
+    }
+    case.document = document.keep(&arguments.out, disk, output)?;
+    let draft = record_builder(&opened).case(author, scope, &case).map_err(library_error)?;
+    if !arguments.duplicates.allow_duplicate {
+        ensure_new(&opened, draft.record(), output)?;
+    }
+    write_draft(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+}

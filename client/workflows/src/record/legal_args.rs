@@ -1,0 +1,245 @@
+//! Arguments for legal acts and cases.
+
+use super::signing_args::{DuplicateArgs, MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use crate::support::args::{ScopeArgs, SourceArgs};
+use clap::{Args, Subcommand, ValueEnum};
+use std::path::PathBuf;
+use tamga_author::author::{TimeError, TypedTime};
+use tamga_author::drafting::parse_act_number;
+use tamga_ledger::ids::RecordId;
+
+#[derive(Debug, Subcommand)]
+pub enum ActCommand {
+    /// Draft a legal act for signing.
+    Draft(Box<ActDraftArgs>),
+    /// Show an act and sign it with one organisation's record key. Works offline.
+    Sign(SignArgs),
+    /// Combine the signatures of all signers.
+    Merge(MergeArgs),
+    /// Submit the signed act and wait for the verdict.
+    Submit(SubmitArgs),
+}
+
+#[derive(Debug, Subcommand)]
+pub enum CaseCommand {
+    /// Draft a step in a case for signing.
+    Draft(Box<CaseDraftArgs>),
+    /// Show a step in a case and sign it. Works offline.
+    Sign(SignArgs),
+    /// Attach the signature to the draft.
+    Merge(MergeArgs),
+    /// Submit the signed step and wait for the verdict.
+    Submit(SubmitArgs),
+}
+
+/// Parses a time. It also accepts 0, which the ledger uses for "no time" and scripts may pass on.
+fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
+    if text == "0" { Ok(TypedTime::At(0)) } else { text.parse() }
+}
+
+#[derive(Debug, Args)]
+pub struct ActDraftArgs {
+    #[command(flatten)]
+    pub common: ActCommonArgs,
+    #[command(subcommand)]
+    pub effect: ActKind,
+}
+
+/// The options that all legal acts share.
+#[derive(Debug, Args)]
+pub struct ActCommonArgs {
+    #[command(flatten)]
+    pub place: SourceArgs,
+    /// A signing organisation; the first is the author. Either the commission signs alone (the default), or a quorum
+    /// under the trust policy signs.
+    #[arg(long, value_name = "ORGANISATION")]
+    pub by: Vec<String>,
+    #[command(flatten)]
+    pub numbering: NumberingArgs,
+    #[command(flatten)]
+    pub duplicates: DuplicateArgs,
+    #[command(flatten)]
+    pub about: ScopeArgs,
+    /// The act's number, as assigned by its issuer.
+    #[arg(long, value_parser = parse_act_number)]
+    pub number: String,
+    /// The act's date, such as 2025-12-05.
+    #[arg(long, value_parser = tamga_author::author::iso_date)]
+    pub date: String,
+    /// The body that issued the act.
+    #[arg(long, value_enum)]
+    pub issuer: IssuerName,
+    /// The number of the commission or court that issued the act, if there are several of its kind.
+    #[arg(long, default_value_t = 0)]
+    pub issuer_number: u32,
+    /// The act's document: a PDF file, an image or a text. It is published when the record is submitted.
+    #[arg(long, value_name = "FILE")]
+    pub document: PathBuf,
+    /// Encrypt the document to the signers and the commissions, because it contains personal data.
+    #[arg(long)]
+    pub encrypt: bool,
+    /// The time at which the act takes effect, in Bishkek time: 20:45 (today) or 2026-12-18 20:45. Default: when it is
+    /// recorded.
+    #[arg(long, value_name = "TIME", alias = "effective-ms", value_parser = parse_time_or_zero)]
+    pub effective: Option<TypedTime>,
+    /// Mark the act as final, with no further appeal.
+    #[arg(long = "final")]
+    pub final_act: bool,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum IssuerName {
+    Candidate,
+    Precinct,
+    Constituency,
+    Central,
+    Court,
+    Appeal,
+    Supreme,
+}
+
+impl From<IssuerName> for tamga_ledger::kinds::Issuer {
+    fn from(name: IssuerName) -> Self {
+        match name {
+            IssuerName::Candidate => Self::Candidate,
+            IssuerName::Precinct => Self::Precinct,
+            IssuerName::Constituency => Self::Constituency,
+            IssuerName::Central => Self::Central,
+            IssuerName::Court => Self::Court,
+            IssuerName::Appeal => Self::Appeal,
+            IssuerName::Supreme => Self::Supreme,
+        }
+    }
+}
+
+#[derive(Debug, Subcommand)]
+pub enum ActKind {
+    /// Annul the vote in a constituency, station or unit.
+    Annul,
+    /// Cancel an earlier act.
+    Cancel {
+        /// The record id of the earlier act.
+        act: RecordId,
+    },
+    /// Suspend an earlier act until this one is cancelled.
+    Suspend {
+        /// The record id of the earlier act.
+        act: RecordId,
+    },
+    /// Remove a candidate; votes for them do not count.
+    Strike {
+        /// The candidate's position on the ballot.
+        position: u32,
+    },
+    /// Record that a candidate withdraws or gives up their seat.
+    Withdraw {
+        /// The candidate's position on the ballot.
+        position: u32,
+    },
+    /// Order a recount at a station or unit.
+    Recount,
+    /// Record the drawing of lots between tied candidates.
+    Lot {
+        /// Ballot positions in the order drawn.
+        #[arg(required = true, num_args = 2..)]
+        order: Vec<u32>,
+    },
+    /// Extend voting at a station or unit.
+    Extend {
+        /// The new closing time, in Bishkek time: 20:45 (on the station's election day) or 2026-12-18 20:45.
+        #[arg(value_name = "TIME")]
+        until: TypedTime,
+    },
+    /// Declare candidates elected.
+    Elect {
+        /// The ballot positions of the elected candidates.
+        #[arg(required = true, num_args = 1..)]
+        positions: Vec<u32>,
+    },
+    /// Give a vacant seat to another candidate.
+    Succeed {
+        /// Ballot position of the candidate who held the seat.
+        vacated: u32,
+        /// Ballot position of the candidate who takes the seat.
+        successor: u32,
+    },
+    /// Allow a unit more ballots than its admitted voters account for. Two organisations sign (rules version 4).
+    RaiseCapacity {
+        /// The constituency that the ballots belong to.
+        #[arg(long = "for", value_name = "CONSTITUENCY")]
+        for_constituency: u32,
+        /// The number of ballots that the unit may have for that constituency.
+        #[arg(long, value_name = "N")]
+        ballots: u32,
+    },
+    /// Confirm that a unit's hand protocol agrees with its ballots and its signed voter list. Two organisations sign
+    /// (rules version 5).
+    Confirm {
+        /// The record id of the protocol. Default: the hand protocol in force.
+        #[arg(long, value_name = "RECORD")]
+        protocol: Option<RecordId>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub struct CaseDraftArgs {
+    #[command(flatten)]
+    pub place: SourceArgs,
+    /// The party that opens or decides the case: an organisation's name, a member's or observer's name (if NAME.request
+    /// is in the current folder) or a public key.
+    #[arg(long, value_name = "NAME|KEY")]
+    pub by: String,
+    #[command(flatten)]
+    pub numbering: NumberingArgs,
+    #[command(flatten)]
+    pub duplicates: DuplicateArgs,
+    #[command(flatten)]
+    pub about: ScopeArgs,
+    /// The kind of case.
+    #[arg(long, value_enum, default_value = "complaint")]
+    pub category: CaseCategory,
+    /// The step of the complaint or incident case that this record reports.
+    #[arg(long, value_enum)]
+    pub state: CaseStep,
+    /// Id of the record that opened the case; omit it when filing.
+    #[arg(long, value_name = "RECORD")]
+    pub opened_by: Option<RecordId>,
+    /// The deadline for a decision, in Bishkek time, such as 2026-12-18 20:45.
+    #[arg(long, value_name = "TIME", alias = "deadline-ms", value_parser = parse_time_or_zero)]
+    pub deadline: Option<TypedTime>,
+    /// Id of the record that the case concerns.
+    #[arg(long, value_name = "RECORD")]
+    pub target: Option<RecordId>,
+    /// Id of the act that decides the case.
+    #[arg(long, value_name = "RECORD")]
+    pub act: Option<RecordId>,
+    /// A PDF file, an image or a text. A decision is published; anything else is encrypted to the parties.
+    #[arg(long, value_name = "FILE")]
+    pub document: PathBuf,
+    /// Encrypt a decision too, because it contains personal data.
+    #[arg(long)]
+    pub encrypt: bool,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum CaseCategory {
+    Complaint,
+    Incident,
+    DisputedIdentification,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum CaseStep {
+    Filed,
+    Examined,
+    Granted,
+    Dismissed,
+    Withdrawn,
+    Appealed,
+}

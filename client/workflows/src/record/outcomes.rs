@@ -1,0 +1,66 @@
+//! Checks the outcome that a draft states against the signer's own audit of the ledger.
+
+use crate::support::audit::require_audit;
+use crate::support::error::{CliResult, Failure, library_error, localized_error};
+use crate::support::output::Output;
+use crate::support::source::open_source;
+use std::sync::Arc;
+use tamga_author::author::Draft;
+use tamga_ledger::kinds::OutcomeClaim;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::statements::StatementStatus;
+use tamga_ledger::verdict::RefusalKind;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+
+/// Adds the claim that a draft needs, if any. Fails if its outcome does not follow from `state`.
+pub fn claim_outcome(draft: Draft, state: &State, output: &Output) -> Result<Draft, Failure> {
+    let draft = draft.with_claim(state, SystemClock.now_ms()).map_err(library_error)?;
+    check_outcome(&draft, state, output)?;
+    Ok(draft)
+}
+
+/// Checks the drafts that state an outcome against the ledger at `place`. An offline signer only gets a warning.
+pub(super) fn check_before_signing(
+    drafts: &[Draft],
+    place: Option<&str>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let Some(first) = drafts.iter().find(|draft| OutcomeClaim::from_record(draft.record()).is_some()) else {
+        return Ok(());
+    };
+    let language = output.language();
+    let Some(place) = place else {
+        let warning = language.say(
+            "WARNING: this record states an outcome that has not been checked here. Check it with --ledger before you \
+             hand over the signature",
+        );
+        output.print_notice(&format!("tamga: {warning}"));
+        return Ok(());
+    };
+    let source = open_source(place, disk)?;
+    let opened = VerifiedSource::open(&*source, &first.record().election)?;
+    let (_, state) = require_audit("record", &opened, language, output)?;
+    drafts.iter().try_for_each(|draft| check_outcome(draft, &state, output))
+}
+
+fn check_outcome(draft: &Draft, state: &State, output: &Output) -> CliResult {
+    let now_ms = SystemClock.now_ms();
+    if let Some(refusal) = state.outcome_refusal(now_ms, draft.record()) {
+        return Err(outcome_error(refusal));
+    }
+    if state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
+        output.print_notice(&format!(
+            "tamga: {}",
+            output.language().say("WARNING: the calculation does not confirm this act")
+        ));
+    }
+    Ok(())
+}
+
+/// Reports why an outcome cannot be stated or audited.
+pub fn outcome_error(refusal: RefusalKind) -> Failure {
+    localized_error("cli.outcome_refused", |language| format!("{} ({refusal})", language.localize(refusal.text())))
+}

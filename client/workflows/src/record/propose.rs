@@ -1,0 +1,89 @@
+//! The last step of every `draft` command: it numbers the draft, writes it, and submits it if all keys were given.
+
+use super::describe::{RecordSummary, read_wording};
+use super::family::CommandFamily;
+use super::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use super::signatures::sign_with_keys;
+use super::signing_args::NumberingArgs;
+use super::submit::{confirm_if_irreversible, submit_to_source};
+use crate::support::args::NodeArgs;
+use crate::support::documents::DocumentSender;
+use crate::support::error::{CliResult, usage_error};
+use crate::support::files::write_file;
+use crate::support::ledger::read_labels;
+use crate::support::output::Output;
+use crate::support::preview::{DraftOutlook, number_draft};
+use crate::support::signers::signer_names;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_author::author::Draft;
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+
+/// Assigns a sequence number to a draft, writes it and prints what is to be signed.
+pub fn write_draft(
+    family: CommandFamily,
+    opened: &VerifiedSource<'_>,
+    (draft, numbering): (Draft, &NumberingArgs),
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let signers = load_signing_keys(numbering, disk, output)?;
+    let key = load_reservation_key(numbering, disk, output)?;
+    let key = key.as_ref().or(signers.first());
+    let proposal = Proposal {
+        draft,
+        soft: &[],
+        labels: &[],
+        sequence: numbering.sequence,
+        key,
+        signers: &signers,
+        yes: numbering.yes,
+    };
+    propose(family, opened, proposal, out, disk, output)
+}
+
+/// Like [`write_draft`], but also prints warnings for the signing members, and takes keys that are already unlocked.
+pub(super) fn propose(
+    family: CommandFamily,
+    opened: &VerifiedSource<'_>,
+    proposal: Proposal<'_>,
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
+    let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
+    write_file(disk, out, draft.bytes())?;
+    let wording = read_wording(opened, std::slice::from_ref(&draft), language);
+    let mut content = RecordSummary::new(family, &draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
+    content.names = signer_names(opened, &draft, labels);
+    if draft.record().scope != tamga_ledger::record::Scope::Election {
+        content.add_labels(draft.record(), &read_labels(opened)?, language);
+    }
+    content.outlook = Some(outlook);
+    if !signers.is_empty() {
+        output.print_early(&content.text(&format!("→ {}", out.display()), language));
+        if content.outlook.as_ref().is_some_and(DraftOutlook::is_refused) {
+            return Err(usage_error!(
+                "cli.record_would_be_rejected",
+                "nothing was submitted: the ledger would currently reject the record"
+            ));
+        }
+        let record = draft.record().clone();
+        let submission = sign_with_keys(draft, signers)?;
+        confirm_if_irreversible(family, &submission, yes, output)?;
+        submit_to_source(family, &submission, opened, output)?;
+        let nodes = &NodeArgs { nodes: Vec::new() };
+        DocumentSender { file: out, opened, nodes, disk, output }.send_after_submitting([&record]);
+        return Ok(());
+    }
+    let next = language.say("each signer runs:");
+    let path = out.display();
+    let name = family.name();
+    let done = format!("→ {path}; {next} tamga {name} sign {path} --key record.key");
+    output.print_verified(name, &content, || content.text(&done, language));
+    Ok(())
+}

@@ -1,0 +1,275 @@
+//! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
+//! Signers use the same commands as for a single record, and sign all of them at once.
+
+use super::describe::{describe_record, read_wording};
+use super::family::CommandFamily;
+use super::proposal::Proposal;
+use super::send_set::send_set;
+use super::signatures::{find_signature_files, signature_path, signed_path};
+use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
+use crate::support::args::NodeArgs;
+use crate::support::documents::DocumentSender;
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::files::{read_file, write_file, write_json};
+use crate::support::keys::load_record_key;
+use crate::support::ledger::record_builder;
+use crate::support::output::Output;
+use crate::support::pins::pinned_wording;
+use crate::support::preview::{first_sequence, number_draft};
+use crate::support::signers::signer_names;
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet};
+use tamga_keys::Key;
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::ProtocolNotice;
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_verify::words::TextOptions;
+use tamga_words::Language;
+
+/// The contents of a file with several records.
+pub enum SetFile {
+    Drafts(DraftSet),
+    Signed(SignedSet),
+}
+
+/// Reads a file that contains a set of records. Returns `None` if the file has another format or is unreadable. The
+/// caller reports unreadable files.
+pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
+    let Ok(bytes) = disk.read(path, SET_BYTES_MAX as u64) else { return Ok(None) };
+    let drafts = DraftSet::from_bytes(&bytes).map(|set| set.map(SetFile::Drafts));
+    let set = drafts.or_else(|| SignedSet::from_bytes(&bytes).map(|set| set.map(SetFile::Signed)));
+    set.transpose().map_err(|error| invalid_file(path, error))
+}
+
+/// A description of a file with several records, for text and JSON output.
+#[derive(Serialize)]
+struct SetSummary {
+    /// The id of the first record in the set.
+    record: String,
+    election: String,
+    records: Vec<RecordDescription>,
+    signers: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct RecordDescription {
+    record: String,
+    sequence: u64,
+    says: String,
+    /// The human-readable description. Unlike `says`, it omits the constituency in a presidential election, which has
+    /// only one.
+    #[serde(skip)]
+    description: String,
+}
+
+impl SetSummary {
+    /// Summarises a set of draft records without consulting the ledger.
+    fn from_file(set: &DraftSet, disk: &dyn Disk, language: Language) -> Result<Self, Failure> {
+        let wording = set.drafts().first().map(|draft| pinned_wording(&draft.record().election, disk, language));
+        Self::new(set, wording.unwrap_or(TextOptions::new(language)))
+    }
+
+    fn new(set: &DraftSet, wording: TextOptions) -> Result<Self, Failure> {
+        let describe = |draft: &Draft| {
+            let says = describe_record(draft.record(), TextOptions::new(wording.language))?;
+            let description = describe_record(draft.record(), wording)?;
+            Ok(RecordDescription {
+                record: draft.id().to_string(),
+                sequence: draft.record().sequence,
+                says,
+                description,
+            })
+        };
+        let first = set.drafts().first();
+        Ok(Self {
+            record: first.map(|draft| draft.id().to_string()).unwrap_or_default(),
+            election: first.map(|draft| draft.record().election.to_string()).unwrap_or_default(),
+            records: set.drafts().iter().map(describe).collect::<Result<_, Failure>>()?,
+            signers: set.signers().iter().map(ToString::to_string).collect(),
+        })
+    }
+
+    fn text(&self, signers: &[String], done: &str, language: Language) -> String {
+        let name = language.say_as("prove", "record");
+        let records: String =
+            self.records.iter().map(|one| format!("{}\n  {name} {}\n", one.description, one.record)).collect();
+        let election = format!("{} {}", language.say("election"), self.election);
+        format!("{records}{election}\n{} {}\n{done}", language.say("to be signed by"), signers.join(", "))
+    }
+}
+
+/// The cell proofs and the protocol notice that are signed together with a draft.
+pub struct FollowUpRecords<'a> {
+    pub proofs: Vec<Draft>,
+    /// The signers of a protocol notice, if the draft is a protocol that has to wait for the end of the embargo.
+    pub notice_by: Option<&'a [PublicKey]>,
+}
+
+/// Assigns sequence numbers to a draft and its follow-up records, writes them to one file, and submits them if the
+/// signers' keys were given.
+pub(super) fn propose_set(
+    family: CommandFamily,
+    opened: &VerifiedSource<'_>,
+    (proposal, followers): (Proposal<'_>, FollowUpRecords<'_>),
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let Proposal { draft, soft, labels, sequence, key, signers, .. } = proposal;
+    let count = 1 + followers.proofs.len() + usize::from(followers.notice_by.is_some());
+    let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
+    let (draft, _) = number_draft(opened, draft, (Some(first), key), output)?;
+    let mut rest = followers.proofs;
+    if let Some(members) = followers.notice_by {
+        let notice = ProtocolNotice { protocol: draft.id() };
+        rest.push(record_builder(opened).draft(draft.record().scope, members, &notice).map_err(library_error)?);
+    }
+    let names = signer_names(opened, &draft, labels);
+    let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.with_sequence(sequence));
+    let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(library_error)?;
+    let set = DraftSet::new(drafts).map_err(library_error)?;
+    write_file(disk, out, &set.to_bytes())?;
+    soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
+    let content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
+    let path = out.display();
+    if signers.is_empty() {
+        let name = family.name();
+        let done = format!("→ {path}; {} tamga {name} sign {path} --key record.key", language.say("each signer runs:"));
+        output.print_verified(name, &content, || content.text(&names, &done, language));
+        return Ok(());
+    }
+    output.print_early(&content.text(&names, &format!("→ {path}"), language));
+    sign_and_send(family, (set, out), signers, opened, disk, output)
+}
+
+/// Signs the drafts with the keys of all their signers, and submits them. `file` is where the set was written.
+pub fn sign_and_send(
+    family: CommandFamily,
+    (set, file): (DraftSet, &Path),
+    signers: &[Key],
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let signatures = sign_locally(&set, signers)?;
+    let nodes = &NodeArgs { nodes: Vec::new() };
+    send_set(family, &merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, disk, output })
+}
+
+pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliResult {
+    let language = output.language();
+    let (content, done) = match file {
+        SetFile::Drafts(set) => (SetSummary::from_file(set, disk, language)?, language.say("a draft, not signed yet")),
+        SetFile::Signed(set) => (
+            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, disk, language)?,
+            language.say("signed by all"),
+        ),
+    };
+    output.print(CommandFamily::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
+    Ok(())
+}
+
+pub(super) fn sign_set(
+    family: CommandFamily,
+    set: &DraftSet,
+    arguments: &SignArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let content = SetSummary::from_file(set, &**disk, language)?;
+    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let id = key.signer().public_key().id();
+    let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
+    write_json(disk, &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
+    let done = format!("{} {id}\n→ {}", language.say("signed with key"), out.display());
+    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
+    Ok(())
+}
+
+pub(super) fn merge_set(
+    family: CommandFamily,
+    set: DraftSet,
+    arguments: &MergeArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let content = SetSummary::from_file(&set, &**disk, language)?;
+    let paths = if arguments.shares.is_empty() {
+        find_signature_files(&arguments.draft, disk)?
+    } else {
+        arguments.shares.clone()
+    };
+    let signed = merge_signatures(set, &read_signatures(&paths, disk)?)?;
+    let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
+    write_file(disk, &out, &signed.to_bytes())?;
+    let done = format!("{}\n→ {}", language.say("signed by all"), out.display());
+    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
+    Ok(())
+}
+
+/// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
+/// remaining signatures are read from signature files in the same folder.
+pub(super) fn submit_set(
+    family: CommandFamily,
+    file: SetFile,
+    arguments: &SubmitArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let signed = match file {
+        SetFile::Signed(set) => set,
+        SetFile::Drafts(set) => {
+            let open = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
+            let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
+            let mut signatures = sign_locally(&set, &keys)?;
+            if keys.len() < set.signers().len() {
+                signatures.extend(read_signatures(&find_signature_files(&arguments.record, disk)?, disk)?);
+            }
+            merge_signatures(set, &signatures)?
+        }
+    };
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let nodes = &arguments.nodes;
+    send_set(family, &signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, disk, output })
+}
+
+fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure> {
+    keys.iter().map(|key| set.sign_with(key.signer()).map_err(library_error)).collect()
+}
+
+fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Share>>, Failure> {
+    let parse = |path: &PathBuf| {
+        let parsed = serde_json::from_slice(&read_file(disk, path, SET_BYTES_MAX as u64)?);
+        parsed.map_err(|error| {
+            usage_error!(
+                "cli.invalid_signature_file",
+                "{path} is not a signature file: {error}",
+                path = path.display(),
+                error
+            )
+        })
+    };
+    paths.iter().map(parse).collect()
+}
+
+fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSet, Failure> {
+    let signed: Vec<_> = signatures.iter().filter_map(|shares| Some(shares.first()?.key.id())).collect();
+    let missing: Vec<String> =
+        set.signers().iter().filter(|id| !signed.contains(id)).map(ToString::to_string).collect();
+    if !missing.is_empty() {
+        return Err(usage_error!(
+            "cli.keys_not_signed",
+            "these keys have not signed yet: {keys}",
+            keys = missing.join(", ")
+        ));
+    }
+    set.merge(signatures).map_err(library_error)
+}

@@ -1,0 +1,141 @@
+//! `tamga record show`, `sign` and `merge`. They need no network.
+
+use super::describe::RecordSummary;
+use super::family::CommandFamily;
+use super::outcomes::check_before_signing;
+use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
+use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
+use super::signing_args::{MergeArgs, SignArgs};
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file, write_json};
+use crate::support::keys::load_record_key;
+use crate::support::output::Output;
+use crate::support::pins::pinned_wording;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_author::author::{Draft, Share};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, Kind};
+use tamga_ledger::record::RECORD_BYTES_MAX;
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
+use tamga_platform::disk::Disk;
+
+fn read_draft(disk: &Arc<dyn Disk>, path: &Path) -> Result<Draft, Failure> {
+    Draft::from_bytes(&read_file(disk, path, RECORD_BYTES_MAX as u64)?).map_err(library_error)
+}
+
+/// Prints a description of a draft or a signed record.
+pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    #[derive(Serialize)]
+    struct ShowOutput<'a> {
+        #[serde(flatten)]
+        content: RecordSummary<'a>,
+        signed: bool,
+    }
+    if let Some(set) = read_set(path, disk)? {
+        return show_set(&set, &**disk, output);
+    }
+    let language = output.language();
+    let bytes = read_file(disk, path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
+    let (draft, signed) = match Submission::from_bytes(&bytes) {
+        Ok(submission) => (to_unsigned_draft(&submission)?, true),
+        Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
+    };
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let summary = RecordSummary::new(CommandFamily::Record, &draft, &[], wording)?;
+    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, wording), signed };
+    let done = match signed {
+        true => language.say("signed by all"),
+        false => language.say("a draft, not signed yet"),
+    };
+    output.print(CommandFamily::Record.name(), "shown", &content, || content.content.text(done, language));
+    Ok(())
+}
+
+/// Returns a submission's record as an unsigned draft.
+fn to_unsigned_draft(submission: &Submission) -> Result<Draft, Failure> {
+    let record = submission.signed.parse().map_err(library_error)?;
+    Draft::from_bytes(&record.to_bytes()).map_err(library_error)
+}
+
+pub(super) fn sign_record(
+    family: CommandFamily,
+    arguments: &SignArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
+        warn_of_unchecked_keys(set.drafts(), output);
+        check_before_signing(set.drafts(), arguments.ledger.as_deref(), disk, output)?;
+        return sign_set(family, &set, arguments, disk, output);
+    }
+    let draft = read_draft(disk, &arguments.draft)?;
+    warn_of_unchecked_keys(std::slice::from_ref(&draft), output);
+    check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
+    let language = output.language();
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let content =
+        RecordSummary::new(family, &draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
+    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let share = draft.share_with(key.signer()).map_err(library_error)?;
+    let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
+    write_json(disk, &out, &share)?;
+    let signed = language.say("signed with key");
+    let done = format!("{signed} {}\n→ {}", share.key.id(), out.display());
+    output.print_verified(family.name(), &content, || content.text(&done, language));
+    Ok(())
+}
+
+/// Warns the organisations that sign for stations' keys together. A draft has neither the names nor the key forms.
+fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
+    let grants_station_key = |draft: &Draft| {
+        let record = draft.record();
+        let is_joint = record.kind == Kind::Key as u16 && record.signers.len() > 1;
+        let mut grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
+        is_joint && grants.any(|grant| grant.class == HolderClass::Member as u8)
+    };
+    if drafts.iter().any(grants_station_key) {
+        output.print_notice(output.language().say(
+            "Warning: this draft does not show whose keys these are. Compare them with the signed key forms, or sign \
+             in a console.",
+        ));
+    }
+}
+
+pub(super) fn merge_record(
+    family: CommandFamily,
+    arguments: &MergeArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
+        return merge_set(family, set, arguments, disk, output);
+    }
+    let draft = read_draft(disk, &arguments.draft)?;
+    // Under the older commands, `merge` outputs a `decision` field, even for `day` records.
+    let shape = if family == CommandFamily::Day { CommandFamily::Governance } else { family };
+    let language = output.language();
+    let wording = pinned_wording(&draft.record().election, &**disk, language);
+    let content = RecordSummary::new(shape, &draft, &[], wording)?;
+    let beside = arguments.shares.is_empty();
+    let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };
+    let mut shares: Vec<Share> = Vec::new();
+    for path in &paths {
+        let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
+        let share: Share = serde_json::from_str(&text).map_err(|error| {
+            let path = path.display();
+            usage_error!("cli.invalid_signature_file", "{path} is not a signature file: {error}", path, error)
+        })?;
+        shares.push(share);
+    }
+    if beside {
+        ensure_all_signed(&draft, &shares)?;
+    }
+    let submission = draft.merge(&shares).map_err(library_error)?;
+    let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
+    write_file(disk, &out, &submission.to_bytes())?;
+    let signed = language.say("signed by all");
+    let done = format!("{signed}\n→ {}", out.display());
+    output.print_verified(family.name(), &content, || content.text(&done, language));
+    Ok(())
+}

@@ -1,0 +1,217 @@
+//! `tamga record submit` sends a signed record to a node and reports its verdict and publication.
+
+use super::describe::irreversible_effect;
+use super::duplicates::ensure_new;
+use super::family::CommandFamily;
+use super::sets::{read_set, submit_set};
+use super::signatures::sign_with_keys;
+use super::signing_args::SubmitArgs;
+use crate::support::args::NodeArgs;
+use crate::support::confirm::confirm;
+use crate::support::documents::DocumentSender;
+use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
+use crate::support::error::{CliResult, Failure, draft_error, embargo_error, library_error, usage_error};
+use crate::support::files::read_file;
+use crate::support::keys::load_record_key;
+use crate::support::output::Output;
+use crate::support::preview::{preview_or_warn, print_invalid_field};
+use crate::support::sender::{NodeClient, NodeVerdict, Publication};
+use crate::support::source::open_source;
+use crate::support::verdict::ReportedVerdict;
+use serde::Serialize;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tamga_author::author::Draft;
+use tamga_author::drafting::discloses_counts;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::record::Record;
+use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
+use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::verdict::{Refusal, RefusalKind};
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::{Language, say};
+
+#[derive(Serialize)]
+struct SubmitOutput {
+    record: String,
+    node: u32,
+    leaf: Option<u64>,
+    verdict: ReportedVerdict,
+    accepted: bool,
+    /// The size of a published checkpoint that covers the record, or `None` if none appeared in time.
+    published: Option<u64>,
+    /// The organisations whose cosignatures were still missing when the wait for a checkpoint ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    waits_for: Vec<String>,
+}
+
+/// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
+pub(super) fn submit_record(
+    family: CommandFamily,
+    arguments: &SubmitArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    if let Some(set) = read_set(&arguments.record, disk)? {
+        return submit_set(family, set, arguments, disk, output);
+    }
+    let bytes = read_file(disk, &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
+    let submission = if arguments.keys.is_empty() {
+        Submission::from_bytes(&bytes).map_err(|error| not_signed_error(&bytes, error))?
+    } else {
+        let open = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
+        let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
+        sign_with_keys(Draft::from_bytes(&bytes).map_err(library_error)?, &keys)?
+    };
+    confirm_if_irreversible(family, &submission, arguments.yes, output)?;
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let record = submission.signed.parse().map_err(library_error)?;
+    if !arguments.duplicates.allow_duplicate {
+        ensure_new(&opened, &record, output)?;
+    }
+    submit_to_nodes(family, &submission, &opened, &arguments.nodes, output)?;
+    let documents = DocumentSender { file: &arguments.record, opened: &opened, nodes: &arguments.nodes, disk, output };
+    documents.send_after_submitting([&record]);
+    Ok(())
+}
+
+/// Submits a record to the node that was consulted when it was drafted.
+pub(super) fn submit_to_source(
+    family: CommandFamily,
+    submission: &Submission,
+    opened: &VerifiedSource<'_>,
+    output: &Output,
+) -> CliResult {
+    submit_to_nodes(family, submission, opened, &NodeArgs { nodes: Vec::new() }, output)
+}
+
+fn submit_to_nodes(
+    family: CommandFamily,
+    submission: &Submission,
+    opened: &VerifiedSource<'_>,
+    nodes: &NodeArgs,
+    output: &Output,
+) -> CliResult {
+    let parsed = submission.signed.parse().map_err(library_error)?;
+    if is_held_by_embargo(opened, &parsed)? {
+        suggest_notice(opened, &parsed, output);
+        return Err(embargo_error(embargo_end_ms(opened, parsed.scope)?));
+    }
+    if discloses_counts(opened, &parsed).map_err(draft_error)? {
+        ensure_acceptable(family, submission.signed.id(), &parsed, opened, output)?;
+    }
+    let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
+    let record = submission.signed.id();
+    let NodeVerdict { node, leaf, verdict, accepted } = sender.submit_for_verdict(submission)?;
+    let language = output.language();
+    let mut content = SubmitOutput {
+        record: record.to_string(),
+        node,
+        leaf: leaf.map(LeafIndex::get),
+        verdict,
+        accepted,
+        published: None,
+        waits_for: Vec::new(),
+    };
+    // Print the verdict now, because publication may take a minute.
+    output.print_early(&format_verdict(&content, language));
+    if content.verdict.is_refused_as(Refusal::ContentInvalid) {
+        print_invalid_field(opened, &parsed, output);
+    }
+    // The entry only says that the record expired, although it has no deadline.
+    if content.verdict.is_refused_as(Refusal::Expired) && parsed.not_after_ms == 0 {
+        output.print_notice(&format!("tamga: {}", language.localize(RefusalKind::OutcomeOutdated.text())));
+    }
+    let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
+    content.published = size;
+    content.waits_for = waits_for;
+    let text = || format_publication(&content, language);
+    if accepted {
+        output.print_verified(family.name(), &content, text);
+        Ok(())
+    } else {
+        Err(output.report_refutation(family.name(), &content, text))
+    }
+}
+
+/// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.
+///
+/// The check is needed because the ledger may have changed since the record was drafted. Even a rejected record can be
+/// published, and comparing its counts with those of an accepted version could reveal how a single ballot was marked.
+fn ensure_acceptable(
+    family: CommandFamily,
+    id: RecordId,
+    record: &Record,
+    opened: &VerifiedSource<'_>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let Some(refusal) = preview_or_warn(opened, record, 0, None, output)?.and_then(|answer| answer.refusal) else {
+        return Ok(());
+    };
+    let content = SubmitOutput {
+        record: id.to_string(),
+        node: opened.files.source().node()?.unwrap_or(0),
+        leaf: None,
+        verdict: ReportedVerdict::from_refusal_code(refusal.code),
+        accepted: false,
+        published: None,
+        waits_for: Vec::new(),
+    };
+    let why = language.say("not sent: the ledger would reject the record, which could make its counts public");
+    Err(output
+        .report_refutation(family.name(), &content, || format!("{}\n  {why}", format_verdict(&content, language))))
+}
+
+/// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
+fn not_signed_error(bytes: &[u8], error: impl tamga_words::ToMessage) -> Failure {
+    if Draft::from_bytes(bytes).is_err() {
+        return library_error(error);
+    }
+    usage_error!(
+        "cli.draft_unsigned",
+        "this is an unsigned draft: run sign and merge first, or pass the signers' keys with --key"
+    )
+}
+
+/// Formats the node's verdict.
+fn format_verdict(content: &SubmitOutput, language: Language) -> String {
+    let SubmitOutput { record, node, leaf, verdict, .. } = content;
+    let leaf_in_words = match leaf {
+        Some(leaf) => format!("{} {leaf}", language.say_as("submit", "entry")),
+        None => language.say("no entry number").to_owned(),
+    };
+    let name = language.say_as("prove", "record");
+    let by = language.say("according to node");
+    let verdict = verdict.describe(language);
+    format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
+}
+
+/// Formats the record's publication status.
+fn format_publication(content: &SubmitOutput, language: Language) -> String {
+    let text = match (content.leaf, content.published) {
+        (_, Some(size)) => say!(language, "published: the checkpoint of size {size} covers it", size),
+        (Some(_), None) => language.say("not published yet").to_owned(),
+        (None, None) => language.say("not recorded").to_owned(),
+    };
+    format!("  {text}")
+}
+
+/// Asks for confirmation before submitting an irreversible record. The older aliases of `tamga record` only ask about
+/// stage seals, so as not to break existing scripts that submit other kinds of record.
+pub(super) fn confirm_if_irreversible(
+    family: CommandFamily,
+    submission: &Submission,
+    yes: bool,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let record = submission.signed.parse().map_err(library_error)?;
+    match irreversible_effect(&record, language) {
+        Some(what) if family == CommandFamily::Record || record.kind == Kind::Seal as u16 => confirm(yes, what, output),
+        _ => Ok(()),
+    }
+}

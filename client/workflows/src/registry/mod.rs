@@ -1,0 +1,7 @@
+//! The voter roll and its tag keys (docs/guides/registry.md).
+
+pub mod args;
+pub mod roll;
+pub mod tag_key;
+
+const NAME: &str = "registry";

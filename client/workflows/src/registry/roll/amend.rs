@@ -1,0 +1,181 @@
+//! `tamga roll amend` updates the rolls in the ledger to match a corrected table. It shows how many voters would be
+//! struck off before doing so.
+
+use super::read_roll_for_ledger;
+use super::same_keys::require_same_tag_keys;
+use super::unread_columns::confirm_unread_columns;
+use crate::registry::args::{AmendmentBasisName, RollAmendArgs};
+use crate::support::error::{CliResult, draft_error, library_error, usage_error};
+use crate::support::files::hash_file;
+use crate::support::output::Question;
+use crate::support::output::{Output, advance};
+use crate::support::source::open_source;
+use crate::support::submit_all::{report_unsent, submit_all};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tamga_author::author::{RecordBuilder, RollChange};
+use tamga_author::drafting::{check_voters_on_one_roll, diff_rolls};
+use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::AmendmentBasis;
+use tamga_ledger::verdict::Refusal;
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::{VerifiedSource, rolls_and_seal};
+use tamga_words::{Language, say};
+
+/// At most one in this many of a station's voters (0.5%) may be removed without the user's confirmation.
+const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
+
+type RollChanges = BTreeMap<u32, RollChange>;
+
+pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
+    if arguments.add_only {
+        confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**disk)?;
+    }
+    let bar = output.progress("reading");
+    let (recorded, sealed) = rolls_and_seal(&opened, |done, all| advance(&bar, done, all))?;
+    bar.finish_and_clear();
+    if let Some(other) = roll.stations().keys().find(|station| !recorded.contains_key(station)) {
+        return Err(usage_error!(
+            "cli.no_roll_for_station",
+            "the ledger has no roll of station {other}: see tamga roll submit",
+            other
+        ));
+    }
+    require_same_tag_keys((&arguments.roll, &roll), arguments.submitted.as_deref(), &recorded, &**disk)?;
+    let changes = diff_rolls(&roll, &recorded, arguments.add_only);
+    let preview = AmendmentPreview::new(&changes);
+    if arguments.dry_run {
+        check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
+        output.print("roll", "shown", &preview, || preview.text(output.language()));
+        return Ok(());
+    }
+    let document = arguments.document.as_deref().map(|path| hash_file(disk, path)).transpose()?;
+    let basis = amendment_basis(arguments.basis);
+    let draft =
+        |builder: &RecordBuilder, registry: PublicKey| builder.amendment_drafts(registry, &changes, basis, document);
+    if sealed && !changes.is_empty() {
+        check_after_roll_seal(&opened, &preview, basis, output)?;
+    }
+    check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
+    output.print_notice(&preview.text(output.language()));
+    confirm_removals(&preview, arguments.strikes, output)?;
+    submit_all("roll", &opened, &arguments.submit, draft, disk, output)
+}
+
+const fn amendment_basis(name: AmendmentBasisName) -> AmendmentBasis {
+    match name {
+        AmendmentBasisName::Moved => AmendmentBasis::Moved,
+        AmendmentBasisName::LeftOut => AmendmentBasis::LeftOut,
+        AmendmentBasisName::Struck => AmendmentBasis::Struck,
+        AmendmentBasisName::Court => AmendmentBasis::Court,
+        AmendmentBasisName::Corrected => AmendmentBasis::Corrected,
+    }
+}
+
+/// A summary of how the amendments change each station's roll.
+#[derive(Serialize)]
+struct AmendmentPreview {
+    struck: usize,
+    added: usize,
+    stations: BTreeMap<u32, StationPreview>,
+}
+
+#[derive(Serialize)]
+struct StationPreview {
+    before: usize,
+    struck: usize,
+    added: usize,
+}
+
+impl StationPreview {
+    /// Returns whether more than 0.5% of the roll, and more than one voter, would be struck off.
+    fn needs_confirmation(&self) -> bool {
+        self.struck > (self.before / UNCONFIRMED_REMOVAL_RATIO).max(1)
+    }
+}
+
+impl AmendmentPreview {
+    fn new(changes: &RollChanges) -> Self {
+        let station = |change: &RollChange| StationPreview {
+            before: change.before,
+            struck: change.removed.len(),
+            added: change.added.len(),
+        };
+        let stations: BTreeMap<u32, StationPreview> =
+            changes.iter().map(|(number, one)| (*number, station(one))).collect();
+        let sum = |of: fn(&StationPreview) -> usize| stations.values().map(of).sum();
+        Self { struck: sum(|one| one.struck), added: sum(|one| one.added), stations }
+    }
+
+    fn text(&self, language: Language) -> String {
+        let line = |(number, one): (&u32, &StationPreview)| {
+            let StationPreview { before, struck, added } = one;
+            let mark = if one.needs_confirmation() { "! " } else { "  " };
+            say!(
+                language,
+                "{mark}station {number}, {before} on the roll: {struck} removed, {added} added",
+                mark,
+                number,
+                before,
+                struck,
+                added
+            )
+        };
+        let mut lines: Vec<String> = self.stations.iter().map(line).collect();
+        let Self { struck, added, .. } = self;
+        lines.push(say!(language, "Total: {struck} removed, {added} added", struck, added));
+        lines.join("\n")
+    }
+}
+
+/// Requires confirmation if the amendment would remove many voters from a roll. The user confirms by giving the number
+/// of removals, either with `--strikes` or at a prompt.
+fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, output: &Output) -> CliResult {
+    if !preview.stations.values().any(StationPreview::needs_confirmation) || repeated == Some(preview.struck) {
+        return Ok(());
+    }
+    let struck = preview.struck;
+    if repeated.is_none() && output.ask(&Question::Removals).map_err(library_error)?.trim() == struck.to_string() {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "cli.too_many_removals",
+        "nothing was sent, because voters would be removed (total: {struck}). The table must be complete: any voter \
+         missing from it is removed. If you intend this, pass --strikes {struck}; if the table lists only new voters, \
+         pass --add-only",
+        struck
+    ))
+}
+
+/// Checks an amendment made after the Roll seal, when voters can no longer be removed or moved. Rules version 2 still
+/// allows adding voters who were omitted from the roll or are named in a court order.
+fn check_after_roll_seal(
+    opened: &VerifiedSource<'_>,
+    preview: &AmendmentPreview,
+    basis: AmendmentBasis,
+    output: &Output,
+) -> CliResult {
+    let additions = opened.trust.election().rules_version >= 2;
+    if additions && preview.struck == 0 && matches!(basis, AmendmentBasis::LeftOut | AmendmentBasis::Court) {
+        return Ok(());
+    }
+    let language = output.language();
+    let why = if additions {
+        language.say(
+            "The rolls are sealed: voters can now only be added (--add-only, --basis left-out or court). A voter who \
+             has moved votes at the old station or remotely. A voter who should be removed stays on the roll; record \
+             the decision with tamga record draft act.",
+        )
+    } else {
+        language.say(
+            "The rolls are sealed: voters cannot be added or removed. Record a decision with tamga record draft act, \
+             or a complaint with tamga record draft case.",
+        )
+    };
+    output.print_notice(why);
+    Err(report_unsent("roll", preview.stations.len(), Refusal::StageClosed, output))
+}

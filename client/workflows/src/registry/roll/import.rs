@@ -1,0 +1,202 @@
+//! `tamga roll import` turns a table of voters into a roll without personal numbers.
+
+use super::unread_columns::{collect_unread_columns, write_unread_columns};
+use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
+use crate::registry::args::RollImportArgs;
+use crate::registry::tag_key::{check_fingerprint, load_tag_keys, write_fingerprint};
+use crate::support::definition::MAIN_FILE;
+use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use crate::support::output::{Output, advance};
+use serde::Serialize;
+use std::io::{self, BufWriter};
+use std::path::Path;
+use tamga_author::election::import::{OmittedView, format_skipped_totals};
+use tamga_author::election::{DefinitionFolder, ElectionFile, ElectionPlan, shipped_election};
+use tamga_author::registry::{ImportedRoll, RollFault, RollFile, RollFileError, RollRead};
+use tamga_author::streams::{FileReader, StagedFile};
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_verify::verify::FailureKind;
+use tamga_words::{Language, say};
+use zeroize::Zeroizing;
+
+fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
+    let read = match definition.to_str().and_then(shipped_election) {
+        Some(shipped) => ElectionPlan::from_shipped(shipped.code),
+        None => {
+            let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
+            let (folder, name) = DefinitionFolder::from_main_file(disk, &main);
+            ElectionPlan::read(&folder, &name)
+        }
+    };
+    read.map_err(|problems| {
+        usage_error!("cli.invalid_definition", "the definition cannot be used\n{problems}", problems)
+    })
+}
+
+/// The output of a roll import. It shows which columns and rows were read, so that the user can spot a wrong column
+/// before submitting the roll.
+#[derive(Serialize)]
+struct RollImportOutput {
+    #[serde(flatten)]
+    roll: RollSummary,
+    table: TableSummary,
+}
+
+#[derive(Serialize)]
+struct TableSummary {
+    /// The column that holds the voters' personal numbers, given as its column number and heading.
+    pin_column: String,
+    station_column: String,
+    /// The line number of the first voter in the table.
+    first_line: u64,
+    last_line: u64,
+    /// The line numbers of the totals rows that the import skipped. Only the first few are listed.
+    sums: Vec<u64>,
+    #[serde(flatten)]
+    omitted: OmittedView,
+}
+
+impl TableSummary {
+    fn new(read: RollRead, omitted: OmittedView) -> Self {
+        let name = |(number, name): (usize, String)| {
+            if name.is_empty() { number.to_string() } else { format!("{number} ({name})") }
+        };
+        Self {
+            pin_column: name(read.pin),
+            station_column: name(read.station),
+            first_line: read.first_line,
+            last_line: read.last_line,
+            sums: read.sums,
+            omitted,
+        }
+    }
+}
+
+impl RollImportOutput {
+    fn text(&self, language: Language) -> String {
+        let TableSummary {
+            pin_column: pin,
+            station_column: station,
+            first_line: first,
+            last_line: last,
+            sums,
+            omitted,
+        } = &self.table;
+        let table = say!(
+            language,
+            "read: personal numbers from column {pin}, stations from column {station}, voters from line {first} to \
+             line {last}",
+            pin,
+            station,
+            first,
+            last
+        );
+        let stations = self.roll.counts.first_key_value().zip(self.roll.counts.last_key_value());
+        let stations = stations.map_or_else(String::new, |((first, _), (last, _))| {
+            say!(language, "the first station is {first}, the last one {last}", first, last) + "\n"
+        });
+        format!(
+            "{table}\n{stations}{}{}{}",
+            format_skipped_totals(sums, language),
+            omitted.text(language),
+            self.roll.text(false, language)
+        )
+    }
+}
+
+#[derive(Serialize)]
+struct RollErrors {
+    /// The total number of errors found in the roll.
+    total: u64,
+    /// The errors found, sorted by line number. If there are many, only the first ones are listed.
+    faults: Vec<RollErrorView>,
+}
+
+#[derive(Serialize)]
+struct RollErrorView {
+    line: u64,
+    /// A description in English.
+    what: String,
+}
+
+/// Generates each of the two tag keys if it does not exist yet. This is only allowed for a rehearsal.
+fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
+    if !election.is_some_and(|election| election.rehearsal) {
+        return Err(usage_error!(
+            "cli.not_a_rehearsal",
+            "these files are not for a rehearsal: the registry and the commission must each create their own key"
+        ));
+    }
+    for path in [&arguments.keys.registry_key, &arguments.keys.commission_key] {
+        if !path.exists() {
+            let key = Zeroizing::new(random_bytes::<32>(&OsEntropy));
+            let text = Zeroizing::new(hex::encode(*key));
+            disk.replace(path, text.as_bytes()).map_err(|error| write_error(path, error))?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &Output) -> CliResult {
+    let election = arguments.definition.as_deref().map(|definition| read_definition(disk, definition)).transpose()?;
+    if arguments.new_keys {
+        create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
+    }
+    let keys = load_tag_keys(disk, &arguments.keys, output)?;
+    let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
+    let earlier = match &arguments.earlier {
+        Some(path) => {
+            let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?;
+            check_fingerprint(disk, path, &keys)?;
+            Some(earlier)
+        }
+        None => None,
+    };
+    let unread = |error: io::Error| read_error(&arguments.table, error);
+    let table = FileReader::open(disk, &arguments.table).map_err(unread)?;
+    let bytes = table.len_bytes().map_err(unread)?;
+    let bar = output.progress("importing voters");
+    let file = RollFile::with_columns(table, arguments.input.format(), arguments.input.columns());
+    let file = file.ignoring_columns(arguments.input.ignore_column.clone());
+    let progress = |_, done| advance(&bar, done, bytes);
+    let imported = ImportedRoll::import_file(file, &keys, known.as_ref(), earlier, progress);
+    bar.finish_and_clear();
+    let (roll, read, omitted) = match imported {
+        Ok(imported) => imported,
+        Err(RollFileError::Faults { faults, total }) => return Err(report_roll_errors(&faults, total, output)),
+        Err(other) => return Err(library_error(other)),
+    };
+    let unread = collect_unread_columns(&omitted, arguments, disk)?;
+    let unwritten = |error: io::Error| write_error(&arguments.out, error);
+    let file = StagedFile::create(disk, &arguments.out).map_err(unwritten)?;
+    let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
+    let digest = roll.write(&mut writer).map_err(unwritten)?;
+    let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
+    write_unread_columns(&arguments.out, &unread, disk)?;
+    // A crash before this point leaves the earlier roll, or no file, at the output path.
+    file.finish(disk).map_err(unwritten)?;
+    write_fingerprint(disk, &arguments.out, &keys)?;
+    let content =
+        RollImportOutput { roll: RollSummary::new(&roll, digest), table: TableSummary::new(read, omitted.into()) };
+    output.print(NAME, "imported", &content, || content.text(output.language()));
+    Ok(())
+}
+
+fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
+    let view = |error: &RollFault| RollErrorView {
+        line: error.line,
+        what: tamga_words::source_english(|english| error.what.in_words(english)),
+    };
+    let content = RollErrors { total, faults: faults.iter().map(view).collect() };
+    let language = output.language();
+    output.print(NAME, "faults", &content, || {
+        let listed = faults.iter().map(|error| error.in_words(language)).collect::<Vec<_>>().join("\n");
+        let more = match total.saturating_sub(faults.len() as u64) {
+            0 => String::new(),
+            more => format!("\n{} {more}", language.say("and more:")),
+        };
+        say!(language, "{listed}{more}\nErrors: {total}; nothing was imported", listed, more, total)
+    });
+    Failure::Reported(FailureKind::Refuted)
+}

@@ -1,0 +1,150 @@
+//! Arguments that the commands of several roles share.
+
+use clap::Args;
+use std::path::PathBuf;
+use tamga_ledger::ids::ElectionId;
+use tamga_tables::read::Format;
+
+/// The scope of a record or key. Without any option, it is the whole election.
+#[derive(Debug, Args)]
+pub struct ScopeArgs {
+    /// The number of the constituency that the record or key applies to.
+    #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
+    pub constituency: Option<u32>,
+    /// The number of the station that the record or key applies to, including all its units.
+    #[arg(long, value_name = "N|CODE")]
+    pub station: Option<String>,
+    /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
+    #[arg(long, value_name = "N", requires = "station")]
+    pub unit: Option<u32>,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct GenesisArgs {
+    /// The election's genesis digest from a source that you trust, such as a newspaper or gazette: 64 hexadecimal
+    /// digits, optionally in groups of four. A pinned name (tamga trust add) also works. Default: the election named in
+    /// place of an address, then TAMGA_GENESIS, then the only pinned election.
+    #[arg(long, value_name = "DIGEST")]
+    pub genesis: ElectionId,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct SourceArgs {
+    /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name;
+    /// audit also accepts a court bundle. https://host:port#KEY accepts only a server whose public key has this
+    /// SHA-256.
+    #[arg(value_name = "URL|DIR")]
+    pub source: String,
+    #[command(flatten)]
+    pub pinned: GenesisArgs,
+}
+
+/// Options that choose the audit cache from which a query resumes.
+#[derive(Debug, Default, Args)]
+pub struct AuditCacheArgs {
+    /// Read and verify everything again. By default, queries about a pinned election (tamga trust) resume from its last
+    /// audit.
+    #[arg(long)]
+    pub afresh: bool,
+    /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
+    #[arg(long, value_name = "DIR")]
+    pub memory: Option<PathBuf>,
+}
+
+/// The option to write a command's output as a spreadsheet too.
+#[derive(Debug, Args)]
+pub struct SpreadsheetArgs {
+    /// Also write the output as a spreadsheet: .xlsx, or .csv for Kyrgyz and Russian regional settings.
+    #[arg(long, value_name = "FILE")]
+    pub out: Option<PathBuf>,
+}
+
+/// The option that selects a sheet of an input workbook.
+#[derive(Debug, Args)]
+pub struct InputSheetArgs {
+    /// The sheet to read, if several contain data.
+    #[arg(long, value_name = "NAME")]
+    pub sheet: Option<String>,
+}
+
+impl InputSheetArgs {
+    /// Returns the input format. Everything except the sheet is detected from the file.
+    pub fn format(&self) -> Format {
+        Format { sheet: self.sheet.clone(), ..Format::default() }
+    }
+}
+
+/// The option that confirms the unread columns of an input table.
+#[derive(Debug, Args)]
+pub struct IgnoredColumnArgs {
+    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
+    #[arg(long, value_name = "COLUMN")]
+    pub ignore_column: Vec<String>,
+}
+
+/// The source of a key file's passphrase, or of a hardware key's PIN. Without either option it is read from
+/// `TAMGA_PASSPHRASE` or the terminal.
+#[derive(Debug, Clone, Args)]
+pub struct PassphraseArgs {
+    /// A file whose first line is the passphrase. It must not be readable by other users.
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+    /// An open file descriptor whose first line is the passphrase.
+    #[arg(long, value_name = "NUMBER", conflicts_with = "passphrase_file")]
+    passphrase_fd: Option<u32>,
+}
+
+/// Options of a command that serves pages to a browser on this machine.
+#[derive(Debug, Args)]
+pub struct BrowserArgs {
+    /// The port of the pages on this machine. Default: any free port.
+    #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
+    pub port: u16,
+    /// Only print the address, without opening a browser.
+    #[arg(long)]
+    pub no_browser: bool,
+}
+
+impl PassphraseArgs {
+    /// Returns whether a passphrase is available without asking at the terminal.
+    pub fn is_given(&self) -> bool {
+        let has_variable = std::env::var_os(tamga_keys::PASSPHRASE_VARIABLE).is_some();
+        self.passphrase_file.is_some() || self.passphrase_fd.is_some() || has_variable
+    }
+
+    pub fn source(&self) -> tamga_keys::Passphrases {
+        tamga_keys::Passphrases::choose(self.passphrase_file.as_deref(), self.passphrase_fd)
+    }
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct NodeArgs {
+    /// A node to submit to, with its public address. May be repeated. Default: the node that the ledger is read from.
+    #[arg(long = "node", value_name = "ID=HOST:PORT", value_parser = parse_node_address)]
+    pub nodes: Vec<(u32, String)>,
+}
+
+/// Options for signing a list of records with one key and submitting them.
+#[derive(Debug, Args)]
+pub struct SubmitAllArgs {
+    #[command(flatten)]
+    pub nodes: NodeArgs,
+    /// The record.key to sign with.
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+    /// A file that stores the signed records, so that an interrupted command submits the same ones when run again.
+    /// Created if missing.
+    #[arg(long, value_name = "FILE")]
+    pub records: PathBuf,
+    /// The key's record number, for use without a node. By default, a node assigns a free one.
+    #[arg(long, value_name = "N")]
+    pub sequence: Option<u64>,
+}
+
+fn parse_node_address(text: &str) -> Result<(u32, String), String> {
+    let (node, address) = text.split_once('=').ok_or("expected ID=HOST:PORT")?;
+    let node = node.parse().map_err(|_| format!("{node:?} is not a node id"))?;
+    Ok((node, address.to_owned()))
+}

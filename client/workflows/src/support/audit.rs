@@ -1,0 +1,129 @@
+//! Audits a ledger before a command relies on it, and reports the findings if the audit fails.
+
+use super::args::AuditCacheArgs;
+use super::audit_cache::resume_audit;
+use super::checkpoint_view::CheckpointView;
+use super::error::Failure;
+use super::output::{Output, headline};
+use serde::Serialize;
+use tamga_ledger::audit::{Check, Finding, Report};
+use tamga_ledger::state::State;
+use tamga_verify::report::audit::{class_name, sentence};
+use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_words::{Language, frozen_text};
+
+/// Returns the report's machine-readable outcome, and the severity that determines the exit code.
+pub fn audit_outcome(report: &Report) -> (&'static str, Option<FailureKind>) {
+    match (report.ok, report.refutes()) {
+        (true, _) => ("verified", None),
+        (false, true) => ("refuted", Some(FailureKind::Refuted)),
+        (false, false) => ("unchecked", Some(FailureKind::Unchecked)),
+    }
+}
+
+/// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
+/// refuted.
+pub fn audit_headline(report: &Report, language: Language) -> &'static str {
+    if report.ok || report.refutes() {
+        return headline(report.ok, language);
+    }
+    language.say("NOT EVERYTHING COULD BE CHECKED")
+}
+
+/// Formats the message that a command prints instead of its output when the ledger fails its audit.
+fn format_failed_audit(report: &Report, language: Language) -> String {
+    const LISTED: usize = 10;
+    let what = language.say("nothing is shown: the audit found");
+    let mut lines = vec![format!("{}  {what}", audit_headline(report, language))];
+    lines.extend(finding_lines(report, LISTED, language));
+    lines.join("\n  ")
+}
+
+/// Formats an audit's findings, starting with the index of the first invalid entry. Each finding takes two lines: a
+/// plain-language summary and the technical detail.
+pub fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<String> {
+    let mut lines = Vec::new();
+    // A finding about a checkpoint or a hash file does not point to a bad entry.
+    let of_entry = |finding: &&Finding| {
+        (finding.number < 200 && !finding.check.is_of_outcome()) || finding.check == Check::LeafDiffers
+    };
+    if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
+        lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
+    }
+    for finding in report.findings.iter().take(listed) {
+        let class = class_name(finding.class, language);
+        lines.push(format!("({}, {class}) {}", finding.number, sentence(finding, language)));
+        lines.push(format!("  {}", finding.text));
+    }
+    let more = report.findings_total.saturating_sub(report.findings.len().min(listed) as u64);
+    if more > 0 {
+        lines.push(format!("… {} {more}", language.say("further findings:")));
+    }
+    lines
+}
+
+#[derive(Serialize)]
+struct FailedAuditOutput {
+    checkpoint: CheckpointView,
+    audit: Report,
+}
+
+/// Audits the ledger and returns its state, or fails with the audit's findings.
+pub fn require_audit(
+    command: &str,
+    opened: &VerifiedSource<'_>,
+    language: Language,
+    output: &Output,
+) -> Result<(CheckpointView, State), Failure> {
+    require_audit_with(&AuditCacheArgs::default(), command, opened, language, output)
+}
+
+/// Like [`require_audit`], but with the user's audit cache options.
+pub fn require_audit_with(
+    cache: &AuditCacheArgs,
+    command: &str,
+    opened: &VerifiedSource<'_>,
+    language: Language,
+    output: &Output,
+) -> Result<(CheckpointView, State), Failure> {
+    let (audited, checkpoint) = resume_audit(opened, cache, output)?;
+    if audited.report.is_ledger_sound() {
+        warn_of_stated_outcomes(&audited.report, output);
+        return Ok((checkpoint, audited.state));
+    }
+    Err(report_failed_audit(command, checkpoint, audited.report, language, output))
+}
+
+/// Prints the findings about stated outcomes, for a command that continues despite them.
+pub fn warn_of_stated_outcomes(report: &Report, output: &Output) {
+    for finding in report.findings.iter().filter(|finding| finding.check.is_of_outcome()) {
+        output.print_notice(&format!("tamga: {}", sentence(finding, output.language())));
+    }
+}
+
+/// Reports that the ledger failed its audit. This is printed instead of the command's normal output.
+pub fn report_failed_audit(
+    command: &str,
+    checkpoint: CheckpointView,
+    report: Report,
+    language: Language,
+    output: &Output,
+) -> Failure {
+    let (outcome, weight) = audit_outcome(&report);
+    let text = format_failed_audit(&report, language);
+    let content = FailedAuditOutput { checkpoint, audit: with_frozen_findings(report) };
+    output.print(command, outcome, &content, || text);
+    Failure::Reported(weight.unwrap_or(FailureKind::Unchecked))
+}
+
+/// Converts an audit report to JSON, where the text of each finding keeps its original wording.
+pub fn report_to_value(report: &Report) -> serde_json::Value {
+    serde_json::to_value(with_frozen_findings(report.clone())).unwrap_or_default()
+}
+
+fn with_frozen_findings(mut report: Report) -> Report {
+    for finding in &mut report.findings {
+        finding.text = frozen_text(&finding.text);
+    }
+    report
+}

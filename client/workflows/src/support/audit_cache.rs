@@ -1,0 +1,141 @@
+//! The audit cache, which lets `results`, `unit`, `anomalies` and `export` resume from the last audit.
+//!
+//! Each pinned election (`tamga trust`) has a folder in the system's cache directory, unless `--memory` names another.
+//! The cache is authenticated with a key stored next to the pinned digests and readable only by this user. Anyone who
+//! can change that folder could change the pinned digest too. If the key is missing or different, or the cache was
+//! modified, the whole ledger is read again.
+
+use super::args::AuditCacheArgs;
+use super::checkpoint_view::{CheckpointView, EarlierAudit};
+use super::output::{Output, advance};
+use super::pins::Pins;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::tree::TreeSize;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::{Disk, LockGuard, OsDisk};
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::paths::{cache_folder, config_folder};
+use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_verify::verify::{
+    AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
+};
+
+const CACHE_KEY_FILE: &str = "memory.key";
+/// The subfolder that caches one earlier state of the ledger: the one that the user most recently asked for.
+const EARLIER_FOLDER: &str = "earlier";
+
+/// An election's audit cache, locked for one process.
+struct LockedCache {
+    memory: AuditCache,
+    /// A second cache, for the ledger's state at a point before the latest checkpoint.
+    earlier: AuditCache,
+    _lock: Option<LockGuard>,
+}
+
+/// Opens the audit cache. Returns `None` if the election is not pinned, or if the cache is in use or cannot be written.
+/// The source must then still continue the checkpoint that the cache has saved.
+fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<LockedCache>, VerifyError> {
+    let disk: Arc<dyn Disk> = Arc::new(OsDisk);
+    let election = opened.trust.election_id();
+    let own_folder = || Some(cache_folder()?.join("audits").join(election.to_string()));
+    let Some(folder) = cache.memory.clone().or_else(own_folder) else { return Ok(None) };
+    let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms());
+    let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
+    if cache.memory.is_some() {
+        return Ok(Some(LockedCache { memory, earlier, _lock: None }));
+    }
+    if Pins::read(&*disk).is_ok_and(|pins| pins.has(election))
+        && let Some(key) = load_cache_key(&*disk).map_err(VerifyError::Stored)?
+        && let Ok(lock) = lock_folder(&*disk, &folder)
+    {
+        return Ok(Some(LockedCache { memory: memory.sealed(key), earlier: earlier.sealed(key), _lock: lock }));
+    }
+    // A service's user may have no access to any home folder, and then has no cache.
+    if folder.exists() {
+        memory.require_continuation(opened)?;
+    }
+    Ok(None)
+}
+
+fn lock_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Option<LockGuard>> {
+    disk.create_dir_all(folder)?;
+    match disk.lock(&folder.join("lock")) {
+        Err(error) if error.kind() == io::ErrorKind::Unsupported => Ok(None),
+        lock => lock.map(Some),
+    }
+}
+
+/// Returns this user's secret key for the audit cache, creating it on first use, or `None` if it cannot be created.
+fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> {
+    let Some(folder) = config_folder() else { return Ok(None) };
+    let file = StoredFile::new(disk, folder.join(CACHE_KEY_FILE));
+    let create = || Some(random_bytes::<32>(&OsEntropy)).filter(|key| file.write(key).is_ok());
+    Ok(file.read_with(|bytes| <[u8; 32]>::try_from(bytes).ok())?.or_else(create))
+}
+
+/// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
+pub(super) fn resume_audit(
+    opened: &VerifiedSource<'_>,
+    cache: &AuditCacheArgs,
+    output: &Output,
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+    resume_audit_with_earlier(opened, cache, None, output)
+}
+
+/// Like [`resume_audit`], but also returns the judging state at the ledger size `earlier`, if one is given.
+pub fn resume_audit_with_earlier(
+    opened: &VerifiedSource<'_>,
+    cache: &AuditCacheArgs,
+    earlier: Option<TreeSize>,
+    output: &Output,
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+    let (audited, checkpoint) = run_audit(opened, cache, earlier, output)?;
+    if let Some(why) = &audited.memory_unused {
+        output.print_notice(&output.language().translate_error(why));
+    }
+    Ok((audited, checkpoint))
+}
+
+/// Audits the ledger, resuming from the audit cache if possible. Also returns a checkpoint summary for display. If the
+/// audit resumed, the summary includes the time of the cached audit.
+pub fn audit_quietly(
+    opened: &VerifiedSource<'_>,
+    cache: &AuditCacheArgs,
+    output: &Output,
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+    run_audit(opened, cache, None, output)
+}
+
+fn run_audit(
+    opened: &VerifiedSource<'_>,
+    cache: &AuditCacheArgs,
+    earlier: Option<TreeSize>,
+    output: &Output,
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+    let locked = open_cache(cache, opened)?;
+    let bar = output.progress("auditing entries");
+    let progress = |done, all| advance(&bar, done, all);
+    let (audited, time_ms) = match locked {
+        Some(LockedCache { memory, earlier: mut kept, _lock }) => {
+            let mut memory = if cache.afresh { memory.afresh() } else { memory };
+            let time_ms = memory.time_ms();
+            let audited = match earlier {
+                None => audit_with_cache(opened, &mut memory, progress),
+                Some(size) if cache.afresh => {
+                    memory.require_continuation(opened).and_then(|()| audit_keeping(opened, Some(size), progress))
+                }
+                Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, progress),
+            };
+            (audited, time_ms)
+        }
+        None => (audit_keeping(opened, earlier, progress), None),
+    };
+    bar.finish_and_clear();
+    let audited = audited?;
+    let mut checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
+    let entries = audited.report.entries_before;
+    checkpoint.from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms });
+    Ok((audited, checkpoint))
+}

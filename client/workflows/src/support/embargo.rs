@@ -1,0 +1,76 @@
+//! Finds out when a record with counts may leave this machine.
+
+use super::concurrent::lock;
+use super::error::{Failure, draft_error};
+use super::ledger::{has_rules_4, read_recorded_acts, require_definition};
+use super::output::Output;
+use std::sync::Mutex;
+use tamga_author::author;
+use tamga_author::drafting::discloses_counts;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{ElectionId, RecordId};
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_verify::verify::VerifiedSource;
+use tamga_words::say;
+
+/// An election's definition and legal acts.
+type Schedule = (Definition, Vec<RecordedAct>);
+
+/// The schedule that was read last, with its election and the ledger's size. One command may check thousands of
+/// records, and one office serves two elections.
+static SCHEDULE: Mutex<Option<((ElectionId, u64), Schedule)>> = Mutex::new(None);
+
+/// Returns the current time, allowing for a local clock that is behind. The result is never earlier than the oldest
+/// timestamp among the checkpoint's cosignatures, because that timestamp is assumed to be in the past.
+fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
+    let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
+    SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))
+}
+
+/// Returns when the embargo on the counts for `scope` ends, in milliseconds since the Unix epoch.
+pub fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
+    if !has_rules_4(opened) {
+        return Ok(opened.trust.election().embargo_ms);
+    }
+    let key = (*opened.trust.election_id(), opened.size().get());
+    let mut cached = lock(&SCHEDULE);
+    let schedule = match cached.take() {
+        Some((known, schedule)) if known == key => schedule,
+        _ => (require_definition(opened)?, read_recorded_acts(opened, &Output::silent())?),
+    };
+    let (_, (definition, acts)) = &*cached.insert((key, schedule));
+    Ok(author::embargo_end_ms(opened.trust.election(), definition, acts, scope, now_ms(opened)))
+}
+
+/// Whether the vote counts for `scope` are still under embargo.
+fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failure> {
+    Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
+}
+
+/// Whether a record reveals vote counts while the embargo is still in force. Such a record must not be sent to a node:
+/// the ledger would reject it, and the node's operator could read the counts.
+pub fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
+    if has_rules_4(opened) {
+        return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
+    }
+    Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record).map_err(draft_error)?)
+}
+
+/// Tells the user how to announce an embargoed protocol that has no protocol notice. The notice is missing if a legal
+/// act extended voting after the protocol was drafted.
+pub fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, output: &Output) {
+    let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
+    if has_rules_4(opened) && record.kind == Kind::Protocol as u16 {
+        let id = RecordId::from_record_bytes(&record.to_bytes());
+        let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
+        output.print_notice(&say!(
+            output.language(),
+            "This protocol has no notice, so its QR code stays unknown until the embargo ends. To announce it, the \
+             members sign: {command}",
+            command
+        ));
+    }
+}

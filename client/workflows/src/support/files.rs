@@ -1,0 +1,56 @@
+//! Reads and writes files with errors that name the path.
+
+use super::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_ledger::ids::Digest;
+use tamga_platform::disk::Disk;
+
+/// The maximum size of a key request, a signature or a similar small file.
+pub const SMALL_FILE_BYTES_MAX: u64 = 64 * 1024;
+/// The maximum size of a document to hash.
+const HASHED_FILE_BYTES_MAX: u64 = 256 << 20;
+
+pub fn read_file(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> Result<Vec<u8>, Failure> {
+    disk.read(path, max).map_err(|error| read_error(path, error))
+}
+
+pub fn write_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> CliResult {
+    disk.replace(path, bytes).map_err(|error| write_error(path, error))
+}
+
+/// Writes pretty-printed JSON.
+pub fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Serialize) -> CliResult {
+    write_file(
+        disk,
+        path,
+        (serde_json::to_string_pretty(content).map_err(|error| library_error(error.to_string()))? + "\n").as_bytes(),
+    )
+}
+
+/// Reads a text file that an editor may have saved as UTF-16, with a byte order mark or with CR LF line endings.
+pub fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
+    let bytes = disk.read(path, max).map_err(|error| read_error(path, error))?;
+    let text = tamga_keys::decode_text(&bytes).ok_or_else(|| {
+        usage_error!("cli.not_text", "{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display())
+    })?;
+    Ok(text.as_str().to_owned())
+}
+
+/// Reads a document, scan or photograph.
+pub fn read_document_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Vec<u8>, Failure> {
+    read_file(disk, path, HASHED_FILE_BYTES_MAX)
+}
+
+/// Returns the BLAKE3 digest of a document that is not sent to the nodes.
+pub fn hash_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Failure> {
+    Ok(Digest(*blake3::hash(&read_document_file(disk, path)?).as_bytes()))
+}
+
+/// Returns the path of a companion file, such as the `FILE.entry` that `tamga prove` writes next to a proof.
+pub fn companion_path(path: &Path, what: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(format!(".{what}"));
+    name.into()
+}

@@ -1,0 +1,210 @@
+//! Small queries about a ledger: its rules version, its definition and its records.
+
+use super::args::ScopeArgs;
+use super::error::{CliResult, Failure, draft_error, usage_error};
+use super::labels::abbreviate_list;
+use super::output::{Output, advance};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tamga_author::author::RecordBuilder;
+use tamga_author::drafting::DraftError;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Form, Kind, LegalAct};
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::TILE_WIDTH;
+use tamga_platform::entropy::OsEntropy;
+use tamga_verify::verify::{VerifiedSource, definition, find_record, over_entries, prove};
+
+/// Returns the scope that `--constituency`, `--station` and `--unit` select.
+///
+/// Without a ledger in which to look up a code, `--station` must be a number.
+pub fn scope_from_args(about: &ScopeArgs, opened: Option<&VerifiedSource<'_>>) -> Result<Scope, Failure> {
+    let Some(typed) = &about.station else {
+        return Ok(about.constituency.map_or(Scope::Election, Scope::Constituency));
+    };
+    let station = find_station(&opened.map(read_labels).transpose()?.unwrap_or_default(), typed)?;
+    Ok(about.unit.map_or(Scope::Station(station), |unit| Scope::Unit(UnitId { station, unit })))
+}
+
+/// Reads the definition for its station codes and ballot numbers. Earlier rules have none, which saves the download.
+pub fn read_labels(opened: &VerifiedSource<'_>) -> Result<Definition, Failure> {
+    if opened.trust.election().rules_version < 6 { Ok(Definition::default()) } else { require_definition(opened) }
+}
+
+/// Returns the station that a user means. Where stations have codes, digits are a code too, and never a number.
+pub fn find_station(definition: &Definition, typed: &str) -> Result<u32, Failure> {
+    let found = match tamga_labels::places::has_codes(definition) {
+        true => definition.find_stations(typed),
+        false => typed.parse().into_iter().filter(|number| *number > 0).collect(),
+    };
+    match found[..] {
+        [station] => Ok(station),
+        [] => Err(usage_error!("cli.unknown_station_code", "no station has the number or code {typed}", typed)),
+        _ => {
+            let codes: Vec<String> = found.iter().map(|station| definition.station_code(*station)).collect();
+            let codes = abbreviate_list(&codes);
+            Err(usage_error!(
+                "cli.ambiguous_station",
+                "several stations have the code {typed}: write one of {codes}",
+                typed,
+                codes
+            ))
+        }
+    }
+}
+
+/// Reads the election's definition, and fails if the ledger does not have all of it.
+pub fn require_definition(opened: &VerifiedSource<'_>) -> Result<Definition, Failure> {
+    definition(opened)?.ok_or_else(|| draft_error(DraftError::DefinitionMissing))
+}
+
+/// Creates a record builder whose drafts are numbered later by `number_draft`.
+pub fn record_builder(opened: &VerifiedSource<'_>) -> RecordBuilder {
+    RecordBuilder::new(*opened.trust.election_id(), Arc::new(OsEntropy))
+}
+
+/// A record that the ledger has accepted.
+pub struct AcceptedRecord {
+    pub leaf: u64,
+    time_ms: u64,
+    pub id: RecordId,
+    pub record: Record,
+}
+
+/// Reads the accepted, published records of one kind. A node can list where they are, but a copy or a mirror must be
+/// scanned in full.
+///
+/// The records are not verified. They are only used to warn the user about mistakes.
+pub fn read_accepted_records(
+    opened: &VerifiedSource<'_>,
+    kind: Kind,
+    output: &Output,
+) -> Result<Vec<AcceptedRecord>, Failure> {
+    let size = opened.size().get();
+    let mut bundles = BTreeSet::new();
+    let mut listed = 0;
+    while listed < size
+        && let Some(page) = opened.files.source().leaves_of_kind(kind, listed)?.filter(|page| page.end > listed)
+    {
+        bundles.extend(page.leaves.into_iter().filter(|leaf| *leaf < size).map(|leaf| leaf / TILE_WIDTH));
+        listed = page.end;
+    }
+    if listed < size {
+        bundles.extend(listed / TILE_WIDTH..size.div_ceil(TILE_WIDTH));
+    }
+    let accepted = |(leaf, bytes): (u64, Vec<u8>)| {
+        let entry = Entry::from_bytes(&bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
+        let record = record_of(&entry).filter(|record| record.kind == kind as u16)?;
+        Some(AcceptedRecord {
+            leaf,
+            time_ms: entry.time_ms,
+            id: RecordId::from_record_bytes(&record.to_bytes()),
+            record,
+        })
+    };
+    let bar = output.progress("reading");
+    let mut records = Vec::new();
+    for (done, index) in (1..).zip(&bundles) {
+        let bundle = opened.files.entries(*index, opened.size())?;
+        if let Some(error) = bundle.fault {
+            return Err(error.into());
+        }
+        records.extend((index * TILE_WIDTH..).zip(bundle.entries).filter_map(accepted));
+        advance(&bar, done, bundles.len() as u64);
+    }
+    bar.finish_and_clear();
+    Ok(records)
+}
+
+/// Reads the published acts, in the order of recording.
+pub fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
+    let act = |AcceptedRecord { leaf, time_ms, id, record }| {
+        let act = LegalAct::from_record(&record).ok()?;
+        Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
+    };
+    Ok(read_accepted_records(opened, Kind::LegalAct, output)?.into_iter().filter_map(act).collect())
+}
+
+/// Fetches a published record and verifies its receipt.
+pub fn read_published_record(opened: &VerifiedSource<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
+    let leaf = find_record(opened, id, |_, _| {})?;
+    Ok(record_of(prove(opened, leaf)?.1.entry()))
+}
+
+/// Like [`read_published_record`], but returns `None` for a rejected record.
+pub fn read_published_record_if_accepted(
+    opened: &VerifiedSource<'_>,
+    id: &RecordId,
+) -> Result<Option<Record>, Failure> {
+    let (_, receipt) = prove(opened, find_record(opened, id, |_, _| {})?)?;
+    Ok(record_of(receipt.entry()).filter(|_| receipt.record_id() == *id && receipt.entry().verdict.is_accepted()))
+}
+
+/// Returns the newest version of the named form, or of the election's only form.
+pub fn select_form<'a>(definition: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
+    let matching = || definition.forms().values().filter(|form| code.is_none_or(|code| form.code == code));
+    let newest = matching().max_by_key(|form| form.version);
+    newest.filter(|newest| matching().all(|form| form.code == newest.code)).ok_or_else(|| {
+        let all = definition.forms().values().map(|form| form.code.as_str()).collect::<Vec<_>>().join(", ");
+        usage_error!("cli.form_ambiguous", "choose one of the election's forms with --form: {all}", all)
+    })
+}
+
+/// Runs `read` over all entries and their leaf indexes, with a progress bar.
+pub fn scan_entries<T>(
+    opened: &VerifiedSource<'_>,
+    output: &Output,
+    read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
+) -> Result<T, Failure> {
+    let bar = output.progress("reading entries");
+    let result = over_entries(opened, |done, all| advance(&bar, done, all), read);
+    bar.finish_and_clear();
+    Ok(result?)
+}
+
+/// Whether the election has rules version 4 or later.
+pub fn has_rules_4(opened: &VerifiedSource<'_>) -> bool {
+    opened.trust.election().rules_version >= 4
+}
+
+/// Fails unless the election has rules version 4 or later.
+pub fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
+    if has_rules_4(opened) {
+        return Ok(());
+    }
+    let version = opened.trust.election().rules_version;
+    Err(usage_error!(
+        "cli.needs_rules_4",
+        "this needs rules version 4, but the election uses version {version}",
+        version
+    ))
+}
+
+/// Fails for an election under rules versions 1 to 3, whose holders exchange files instead of receiving shares.
+pub fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
+    if has_rules_4(opened) {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "cli.holder_needs_rules_4",
+        "this election has rules version {version}, whose holders exchange files: start with tamga holders card",
+        version = opened.trust.election().rules_version
+    ))
+}
+
+/// Fails if the election uses rules version 4, with a message that names the right command. Under those rules, holders
+/// receive encrypted shares instead of exchanging part files.
+pub fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
+    if !has_rules_4(opened) {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "cli.no_parts_in_rules_4",
+        "this election has rules version 4, so there are no parts to hand over or add up. Encrypted shares travel with \
+         each protocol, and the holders open the totals with tamga holders release"
+    ))
+}

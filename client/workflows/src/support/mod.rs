@@ -1,0 +1,30 @@
+//! Files, keys, sources, reports and errors that the workflows share. Nothing here imports a workflow.
+
+pub mod args;
+pub mod audit;
+pub mod audit_cache;
+pub mod checkpoint_view;
+pub mod child;
+pub mod concurrent;
+pub mod confirm;
+pub mod dates;
+pub mod definition;
+pub mod documents;
+pub mod embargo;
+pub mod error;
+pub mod files;
+pub mod import_report;
+pub mod keys;
+pub mod labels;
+pub mod ledger;
+pub mod nodes;
+pub mod outcome;
+pub mod output;
+pub mod pins;
+pub mod preview;
+pub mod programs;
+pub mod sender;
+pub mod signers;
+pub mod source;
+pub mod submit_all;
+pub mod verdict;

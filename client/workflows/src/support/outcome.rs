@@ -1,0 +1,88 @@
+//! Runs a workflow for a page, and returns everything that a terminal would have shown or asked.
+
+use super::concurrent::lock;
+use super::error::{Failure, library_error};
+use super::output::{Frontend, Output, ProgressBar, Question};
+use super::source::report_unknown_certificates;
+use std::io;
+use std::mem::take;
+use std::sync::{Arc, Mutex};
+use tamga_words::Language;
+use zeroize::Zeroizing;
+
+/// A workflow's result, with what its user must see.
+#[must_use = "the user must see the notices and the question"]
+pub struct Outcome<T> {
+    pub result: Result<T, Failure>,
+    /// The result in words.
+    pub report: String,
+    pub notices: Vec<String>,
+    /// The question at which the workflow stopped. Run it again once the user has confirmed the effect.
+    pub question: Option<Question>,
+}
+
+impl<T> Outcome<T> {
+    /// Runs `workflow`. `confirmed` is the effect to which the user has agreed, in the words of an earlier question.
+    pub fn collect(
+        language: Language,
+        confirmed: Option<&str>,
+        workflow: impl FnOnce(&Output) -> Result<T, Failure>,
+    ) -> Self {
+        let collector = Arc::new(Collector { confirmed: confirmed.map(str::to_owned), ..Collector::default() });
+        let output = Output::new(false, language, Arc::<Collector>::clone(&collector));
+        let result = workflow(&output);
+        report_unknown_certificates(&output);
+        let report = lock(&collector.report).join("\n");
+        let notices = take(&mut *lock(&collector.notices));
+        let question = lock(&collector.question).take();
+        Self { result, report, notices, question }
+    }
+}
+
+impl Failure {
+    /// Gives a failure that has only been described in `report` that text as its message.
+    pub fn with_report(self, report: &str) -> Self {
+        if matches!(self, Self::Reported(_)) { library_error(report.to_owned()) } else { self }
+    }
+}
+
+impl Output {
+    /// Returns an output that shows nothing, for reading that has nothing to report but its progress.
+    pub(crate) fn silent() -> Self {
+        Self::new(true, Language::En, Arc::new(Collector::default()))
+    }
+}
+
+#[derive(Default)]
+struct Collector {
+    confirmed: Option<String>,
+    report: Mutex<Vec<String>>,
+    notices: Mutex<Vec<String>>,
+    question: Mutex<Option<Question>>,
+}
+
+impl Frontend for Collector {
+    fn show_report(&self, text: &str) {
+        lock(&self.report).push(text.to_owned());
+    }
+
+    fn show_notice(&self, text: &str) {
+        lock(&self.notices).push(text.strip_prefix("tamga: ").unwrap_or(text).to_owned());
+    }
+
+    fn show_progress(&self, _: &'static str) -> ProgressBar {
+        ProgressBar::hidden()
+    }
+
+    fn is_interactive(&self) -> bool {
+        true
+    }
+
+    fn ask(&self, question: &Question, _: Language) -> io::Result<Zeroizing<String>> {
+        if matches!(question, Question::Confirm { effect } if self.confirmed.as_ref() == Some(effect)) {
+            return Ok(Zeroizing::new("yes".to_owned()));
+        }
+        *lock(&self.question) = Some(question.clone());
+        Ok(Zeroizing::default())
+    }
+}

@@ -1,0 +1,140 @@
+//! A blocking client that submits records to nodes and waits for their publication.
+
+use super::args::NodeArgs;
+use super::error::{Failure, library_error};
+use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned_nodes};
+use super::output::Output;
+use super::verdict::ReportedVerdict;
+use std::time::{Duration, Instant};
+use tamga_device::documents::{UploadError, UploadOutcome};
+use tamga_device::{DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare};
+use tamga_ledger::documents::{AccessToken, Document, Secrecy};
+use tamga_ledger::ids::{Digest, RecordId};
+use tamga_ledger::promise::Promise;
+use tamga_ledger::sign::Signer;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::trust::Trust;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::OsDisk;
+use tamga_verify::source::Source;
+use tamga_words::{Language, say};
+
+/// How long to wait for a published checkpoint that covers the record.
+const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
+/// How long to wait before reporting which organisations have not cosigned the pending checkpoint. The report is
+/// printed again whenever the set of missing organisations changes.
+const REPORT_MISSING_AFTER: Duration = Duration::from_secs(4);
+
+/// A blocking client for the selected nodes.
+pub struct NodeClient {
+    client: DeviceClient,
+    runtime: tokio::runtime::Runtime,
+}
+
+/// The outcome of submitting one record.
+pub struct NodeVerdict {
+    pub node: u32,
+    pub leaf: Option<LeafIndex>,
+    pub verdict: ReportedVerdict,
+    pub accepted: bool,
+}
+
+impl NodeClient {
+    /// Creates a client for the given nodes. If none are given, they are derived from `source`.
+    pub fn new(trust: Trust, nodes: &NodeArgs, source: &dyn Source) -> Result<Self, Failure> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
+        let nodes = find_nodes(&trust, &nodes.nodes, source)?;
+        let client = runtime.block_on(async { connect(trust, &nodes, DeviceOptions::default()) })?;
+        Ok(Self { client, runtime })
+    }
+
+    /// Asks a node about one voter and verifies the answer.
+    pub fn inquire(&self, question: &Question, key: &dyn Signer) -> Result<VerifiedAnswer, Failure> {
+        let now_ms = SystemClock.now_ms();
+        self.runtime.block_on(self.client.inquire(question, key, now_ms)).map_err(library_error)
+    }
+
+    /// Fetches a holder's encrypted shares, each from the first node that has it.
+    pub fn fetch_shares(&self, wanted: &[WantedShare], key: &dyn Signer, progress: impl FnMut(usize)) -> FetchedShares {
+        self.runtime.block_on(self.client.fetch_shares(wanted, key, SystemClock.now_ms(), progress))
+    }
+
+    /// Sends the pages that `secrecy` allows, and waits until a majority of the nodes has them.
+    pub fn upload_document(
+        &self,
+        record: RecordId,
+        document: &Document,
+        secrecy: Secrecy,
+    ) -> Result<UploadOutcome, UploadError> {
+        self.runtime.block_on(self.client.upload_document(record, document, secrecy))
+    }
+
+    /// Fetches an encrypted file for one of its parties.
+    pub fn fetch_file(&self, digest: Digest, access: &AccessToken) -> Result<Vec<u8>, Failure> {
+        self.runtime.block_on(self.client.fetch_file(digest, Some(access))).map_err(library_error)
+    }
+
+    /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
+    pub fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeVerdict, Failure> {
+        let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(library_error)?;
+        let (leaf, verdict) = match &answered.outcome {
+            SubmitOutcome::Promised { promise: Promise { judged, .. }, .. } => (
+                judged.as_ref().map(|judged| judged.leaf),
+                judged.as_ref().map_or(ReportedVerdict::Pending, |judged| ReportedVerdict::from(&judged.verdict)),
+            ),
+            SubmitOutcome::Refused { refusal, .. } => {
+                (None, ReportedVerdict::NotTaken { code: refusal.code.clone(), text: refusal.text.clone() })
+            }
+        };
+        Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
+    }
+
+    /// Waits until a published checkpoint covers the record. Before that, only one node vouches for the verdict. While
+    /// waiting, prints which organisations have not cosigned yet.
+    pub fn wait_for_publication(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
+        let Some(leaf) = leaf else { return Publication::default() };
+        let began = Instant::now();
+        let mut waits_for = Vec::new();
+        while began.elapsed() < PUBLISHED_WITHIN {
+            let round = self.client.receipt_at(record, leaf, REPORT_MISSING_AFTER);
+            if let Ok(receipt) = self.runtime.block_on(round) {
+                let size = receipt.receipt.checkpoint().checkpoint().size.get();
+                return Publication { size: Some(size), waits_for: Vec::new() };
+            }
+            let missing = self.runtime.block_on(self.client.missing_cosigners());
+            if !missing.is_empty() && missing != waits_for {
+                output.print_notice(&format_waiting(&missing, output.language()));
+                waits_for = missing;
+            }
+        }
+        Publication { size: None, waits_for }
+    }
+}
+
+/// Returns the nodes given with `--node`. Without that option, it returns the nodes of the pinned election that lists
+/// `source` among its addresses. If there are no such nodes, it returns `source` itself.
+pub fn find_nodes(trust: &Trust, named: &[NodeAddress], source: &dyn Source) -> Result<Vec<NodeAddress>, Failure> {
+    let mut nodes = named.to_vec();
+    if nodes.is_empty() {
+        nodes = pinned_nodes(trust, source.name(), &OsDisk);
+    }
+    if nodes.is_empty() {
+        nodes.push(source.node()?.zip(host_and_port(source.name())).ok_or_else(not_a_node_error)?);
+    }
+    Ok(nodes)
+}
+
+/// The result of waiting for a published checkpoint that covers a submitted record.
+#[derive(Default)]
+pub struct Publication {
+    /// The size of the checkpoint that covers the record, in entries.
+    pub size: Option<u64>,
+    /// The organisations that had not cosigned the checkpoint when it was last checked.
+    pub waits_for: Vec<String>,
+}
+
+fn format_waiting(organisations: &[String], language: Language) -> String {
+    let names = organisations.join(", ");
+    say!(language, "waiting for the signature of: {names}", names)
+}

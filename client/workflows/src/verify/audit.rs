@@ -1,0 +1,224 @@
+//! `tamga audit`: verifies a whole ledger and prints the findings.
+
+use super::args::AuditArgs;
+use super::bundle::{load_documents, verify_bundle};
+use crate::support::args::AuditCacheArgs;
+use crate::support::audit::{audit_headline, audit_outcome, finding_lines, report_to_value};
+use crate::support::audit_cache::audit_quietly;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, describe_failure};
+use crate::support::files::write_file;
+use crate::support::output::Output;
+use crate::support::source::{open_source, scratch_space};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::audit::{NotProven, Report};
+use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
+use tamga_ledger::state::RecordedRelease;
+use tamga_ledger::tally::CertainResult;
+use tamga_ledger::time::StepBack;
+use tamga_paper_audit::AuditStatus;
+use tamga_platform::disk::Disk;
+use tamga_verify::documents::{DocumentReport, check_documents};
+use tamga_verify::report::audit::{
+    AuditPage, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
+};
+use tamga_verify::report::notes::LedgerNotes;
+use tamga_verify::report::{Program, programs, summary_lines};
+use tamga_verify::verify::{CertainView, VerifiedSource, VerifyError};
+use tamga_words::{Language, source_english};
+
+#[derive(Serialize)]
+struct AuditOutput {
+    checkpoint: CheckpointView,
+    confidential: bool,
+    /// A sentence that explains why the audit cache was not used or not saved.
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
+    memory_unused: Option<String>,
+    /// The software that each node claims to run (from rules version 2).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    programs: Vec<Program>,
+    /// The software releases that the organisations have approved, oldest first. Empty unless the audit passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    releases: Vec<ApprovedRelease>,
+    /// The entries whose timestamp is earlier than that of the preceding entry.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    steps_back: Vec<StepBack>,
+    /// The certain result of each constituency. Empty unless the audit passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    certain: Vec<CertainResult>,
+    /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    paper_audit: Option<AuditStatus>,
+    /// The notes about figures and keys that break no rule. Absent unless the audit passed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notes: Option<LedgerNotes>,
+    /// The missing and altered files. Absent unless the audit passed and the files could be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    documents: Option<DocumentReport>,
+    audit: Value,
+}
+
+/// An approved software release. `packaging/rebuild.py` compares rebuilt programs with its digests.
+#[derive(Serialize)]
+struct ApprovedRelease {
+    leaf: u64,
+    version: String,
+    digests: Vec<String>,
+}
+
+impl From<&RecordedRelease> for ApprovedRelease {
+    fn from(release: &RecordedRelease) -> Self {
+        let digests = release.digests.iter().map(ToString::to_string).collect();
+        Self { leaf: release.leaf, version: release.version.clone(), digests }
+    }
+}
+
+pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let place = &arguments.place;
+    if let Ok(bytes) = disk.read(Path::new(&place.source), COURT_BYTES_MAX as u64)
+        && CourtBundle::is_one(&bytes)
+    {
+        // Auditing a court bundle is the same as verifying it, which re-derives everything that it can.
+        let pinned = &place.pinned.genesis;
+        let page = arguments.html.as_deref();
+        let bundle = CourtBundle::from_bytes(&bytes).map_err(VerifyError::from)?;
+        let documents = load_documents(Path::new(&place.source), bytes, disk)?;
+        return verify_bundle("audit", &bundle, &documents, pinned, page, disk, output);
+    }
+    let source = open_source(&place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
+    let cache = AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
+    let (mut audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
+    if audited.state.definition().is_protocols_only() {
+        // Such a ledger has no devices, hidden counts or confidential bodies.
+        audited
+            .report
+            .not_proven
+            .retain(|what| !matches!(what, NotProven::Devices | NotProven::ClosedCells | NotProven::Withheld));
+    }
+    let report = &audited.report;
+    let programs = programs(&audited.state);
+    let certain = CertainView::new(&audited.state);
+    let notes = report.ok.then(|| LedgerNotes::new(&audited.state, &opened));
+    let documents = (report.ok && !arguments.no_documents).then(|| check_documents(&audited.state, &*source));
+    let warn = |error| output.print_notice(&describe_failure(&Failure::from(error), output.language()));
+    let documents = documents.and_then(|checked| checked.map_err(warn).ok());
+    if let Some(path) = &arguments.html {
+        let election = checkpoint.election.to_string();
+        let about = AuditPage {
+            title: &tamga_labels::parallel::words::title(opened.trust.election()),
+            election: &election,
+            rehearsal: checkpoint.rehearsal,
+            source: source.name(),
+            organisations: &checkpoint.organisations,
+            organisations_of: checkpoint.organisations_of,
+            policy_epoch: checkpoint.policy_epoch,
+            version: env!("CARGO_PKG_VERSION"),
+            report,
+        };
+        let page = page_with_notes(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref());
+        write_file(disk, path, page.as_bytes())?;
+    }
+    let definition = audited.state.definition();
+    let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
+    let paper_audit = tamga_paper_audit::status(&audited.state).filter(|_| report.ok);
+    let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, output.language()));
+    let sections = [
+        (output.language().say("Result"), result),
+        (output.language().say("Paper audit"), paper.unwrap_or_default()),
+        (
+            output.language().say("Documents"),
+            documents.as_ref().map(|report| report.lines(arguments.findings, output.language())).unwrap_or_default(),
+        ),
+        (
+            output.language().say("Worth checking"),
+            notes.as_ref().map(|notes| notes.lines(output.language())).unwrap_or_default(),
+        ),
+    ];
+    let content = AuditOutput {
+        checkpoint,
+        confidential: audited.confidential,
+        memory_unused: audited.memory_unused,
+        programs,
+        releases: if report.ok { audited.state.releases().iter().map(Into::into).collect() } else { Vec::new() },
+        steps_back: audited.state.steps_back().to_vec(),
+        certain: if report.ok { certain.constituencies } else { Vec::new() },
+        paper_audit,
+        notes,
+        documents,
+        audit: report_to_json(report),
+    };
+    let text = || format_audit(&content, report, &sections, arguments.findings, output.language());
+    let (outcome, weight) = audit_outcome(report);
+    output.print("audit", outcome, &content, text);
+    weight.map_or(Ok(()), |weight| Err(Failure::Reported(weight)))
+}
+
+/// Converts the report to JSON, adding human-readable sentences in all three languages.
+fn report_to_json(report: &Report) -> Value {
+    let sentences = |say: &dyn Fn(Language) -> String| json!({ "ky": say(Language::Ky), "ru": say(Language::Ru), "en": say(Language::En) });
+    let mut value = report_to_value(report);
+    if let Some(findings) = value.get_mut("findings").and_then(Value::as_array_mut) {
+        for (shown, finding) in findings.iter_mut().zip(&report.findings) {
+            shown["sentence"] = sentences(&|language| sentence(finding, language));
+        }
+    }
+    let limits = report.not_proven.iter();
+    let limit = |what: &NotProven| {
+        let sentence = source_english(|_| sentences(&|language| language.localize(what.text()).to_owned()));
+        json!({ "what": what, "sentence": sentence })
+    };
+    value["not_proven"] = limits.map(limit).collect();
+    value
+}
+
+fn format_audit(
+    content: &AuditOutput,
+    report: &Report,
+    sections: &[(&str, Vec<String>)],
+    listed: usize,
+    language: Language,
+) -> String {
+    let mut lines = vec![
+        format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries),
+        content.checkpoint.describe(language),
+    ];
+    let fit = language.say("published checkpoints that match");
+    let looked_at = language.say("checked in the archive");
+    lines.push(match report.checkpoints_archived {
+        0 => format!("{fit}: {}", report.checkpoints_confirmed),
+        all => format!("{fit}: {}; {looked_at}: {all}", report.checkpoints_confirmed),
+    });
+    lines.extend(content.memory_unused.as_ref().map(|why| language.translate_error(why)));
+    lines.extend(finding_lines(report, listed, language));
+    lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
+    if report.verdicts_not_rederived > 0 {
+        let what = language
+            .say("verdicts on identifications taken on trust, because their confidential bodies are not public (yet)");
+        lines.push(format!("{what}: {}", report.verdicts_not_rederived));
+    }
+    if report.stubs > 0 {
+        let what = language.say("rejected records whose content must not be shown");
+        lines.push(format!("{what}: {}", report.stubs));
+    }
+    if !content.programs.is_empty() {
+        let what = language.say("software that the nodes run (as they report it)");
+        lines.push(format!("{what}:"));
+        lines.extend(content.programs.iter().map(|program| {
+            let description = program_word(program, language);
+            let digest = program.sha256.as_deref().unwrap_or_default();
+            format!("  - {} {}: {description} {digest}", program.node, program.organisation).trim_end().to_owned()
+        }));
+    }
+    for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
+        lines.push(format!("{title}:"));
+        lines.extend(section.iter().map(|line| format!("  {line}")));
+    }
+    lines.push(format!("{}:", language.say("this audit does not prove")));
+    lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.localize(what.text()))));
+    lines.join("\n  ")
+}

@@ -1,0 +1,322 @@
+//! `tamga bundle` creates a court bundle. `tamga verify` and `tamga audit` also use this module to check one.
+
+use super::args::{BundleArgs, VerifyArgs};
+use super::document::{ProvenRecords, compare_with_proof};
+use crate::support::audit::require_audit;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use crate::support::files::{companion_path, write_file};
+use crate::support::ledger::{find_station, read_labels};
+use crate::support::output::{Output, advance, headline};
+use crate::support::source::{open_source, scratch_space};
+use serde::Serialize;
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
+use tamga_ledger::documents::{attach_files, read_attachments};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, RecordKind};
+use tamga_platform::disk::Disk;
+use tamga_verify::court::{
+    BundleRequest, CourtDocument, GatheredFiles, LedgerFindings, MakeError, court_report_with_documents, court_summary,
+    describe_court_bundle, gather_files, make, read_documents,
+};
+use tamga_verify::verify::{VerifiedSource, VerifyError, trust_of};
+use tamga_words::{Language, frozen_text, say};
+
+/// The suffix of the file that holds the documents of a bundle under rules versions 1 to 4.
+const DOCUMENTS_SUFFIX: &str = "documents";
+
+#[derive(Serialize)]
+struct BundleOutput<'a> {
+    checkpoint: CheckpointView,
+    subject: &'a Subject,
+    file: &'a Path,
+    bytes: usize,
+    entries: usize,
+    /// The number of entries in the court bundle that match the request. The rest are supporting entries: keys, the
+    /// definition and stage seals.
+    asked: usize,
+    /// The number of confidential bodies included.
+    bodies: usize,
+    /// The number of attached files: pages and page lists.
+    files: usize,
+}
+
+pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let order = arguments.order.clone().unwrap_or_default();
+    let read_body = |leaf: u64| {
+        let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));
+        disk.read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
+    };
+    let request = BundleRequest {
+        subject: subject_from_args(arguments, &opened)?,
+        order,
+        body: &read_body,
+        tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
+    };
+    let bar = output.progress("reading bundles");
+    let bundle = make(&opened, &request, |done, all| advance(&bar, done, all));
+    bar.finish_and_clear();
+    let bundle = bundle.map_err(|error| match error {
+        MakeError::Verify(error) => Failure::Verify(error),
+        MakeError::Court(error) => Failure::Verify(VerifyError::Court(error)),
+        error => library_error(error.to_string()),
+    })?;
+    // After the Archive seal, the cited checkpoint is older than the latest one.
+    let last = bundle.checkpoints.last().map(|link| opened.trust.verify_checkpoint(link.note.as_bytes()));
+    let cited = last.transpose().map_err(VerifyError::from)?.unwrap_or_else(|| opened.checkpoint.clone());
+    let mut bytes = bundle.to_bytes();
+    let GatheredFiles { files, is_cut_short } =
+        if arguments.no_documents { GatheredFiles::default() } else { gather_files(&bundle, bytes.len(), &*source)? };
+    if is_cut_short {
+        output.print_notice(output.language().say("Not all documents fit in the bundle. Make one for each station."));
+    }
+    // Programs that predate rules version 5 must still be able to read the bundles of their own ledgers.
+    let mut separate = Vec::new();
+    attach_files(if opened.trust.election().rules_version >= 5 { &mut bytes } else { &mut separate }, &files);
+    write_file(disk, &arguments.out, &bytes)?;
+    write_separate_documents(&arguments.out, &separate, disk, output)?;
+    let content = BundleOutput {
+        checkpoint: CheckpointView::new(&cited, &opened.trust),
+        subject: &bundle.subject,
+        file: &arguments.out,
+        bytes: bytes.len(),
+        entries: bundle.items.len(),
+        asked: bundle.items.iter().filter(|item| item.asked).count(),
+        bodies: bundle.items.iter().filter(|item| !item.body.is_empty()).count(),
+        files: files.len(),
+    };
+    output.print_verified("bundle", &content, || format_bundle(&content, output.language()));
+    Ok(())
+}
+
+/// Writes the documents next to the bundle. If there are none, removes those of the bundle that was overwritten.
+fn write_separate_documents(bundle: &Path, documents: &[u8], disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let path = companion_path(bundle, DOCUMENTS_SUFFIX);
+    if documents.is_empty() {
+        return match disk.remove(&path) {
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(write_error(&path, error)),
+            _ => Ok(()),
+        };
+    }
+    write_file(disk, &path, documents)?;
+    let file = path.display();
+    output.print_notice(&say!(output.language(), "The documents are in {file}. Keep it next to the bundle.", file));
+    Ok(())
+}
+
+/// Returns the bytes that hold a bundle's documents: the file next to it if there is one, or else `bundle` itself.
+pub(super) fn load_documents(path: &Path, bundle: Vec<u8>, disk: &Arc<dyn Disk>) -> Result<Vec<u8>, Failure> {
+    let path = companion_path(path, DOCUMENTS_SUFFIX);
+    match disk.read(&path, COURT_BYTES_MAX as u64) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(bundle),
+        read => read.map_err(|error| read_error(&path, error)),
+    }
+}
+
+fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
+    let asked = content.asked;
+    let beside = content.entries - content.asked;
+    let bodies = content.bodies;
+    let file = content.file.display();
+    let bytes = content.bytes;
+    let digest = &content.checkpoint.election;
+    let counts = say!(
+        language,
+        "requested entries: {asked}, supporting entries: {beside}, confidential bodies: {bodies}",
+        asked,
+        beside,
+        bodies
+    );
+    let files = content.files;
+    let counts = if files == 0 { counts } else { say!(language, "{counts}, attached files: {files}", counts, files) };
+    let written = say!(language, "written to {file} ({bytes} bytes); check it offline with", file, bytes);
+    format!(
+        "{}  {counts}\n  {}\n  {written}: tamga verify {file} --genesis {digest}",
+        headline(true, language),
+        content.checkpoint.describe(language),
+    )
+}
+
+fn subject_from_args(arguments: &BundleArgs, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
+    let what = &arguments.what;
+    Ok(match (&what.station, what.constituency) {
+        (Some(station), _) => Subject::Station(find_station(&read_labels(opened)?, station)?),
+        (None, Some(constituency)) => Subject::Constituency(constituency),
+        (None, None) => {
+            let ids: std::collections::BTreeSet<_> = what.record.iter().copied().collect();
+            Subject::Records(ids.into_iter().collect())
+        }
+    })
+}
+
+#[derive(Serialize)]
+struct BundleListing<'a> {
+    checkpoint: CheckpointView,
+    subject: &'a Subject,
+    order: &'a str,
+    tool: &'a str,
+    checkpoints: Vec<u64>,
+    entries: Vec<BundleEntryView>,
+    documents: &'a [CourtDocument<'a>],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ledger: Option<&'a LedgerFindings>,
+}
+
+#[derive(Serialize)]
+struct BundleEntryView {
+    leaf: u64,
+    about: bool,
+    record: String,
+    kind: Option<RecordKind>,
+    scope: Option<String>,
+    time_ms: u64,
+    verdict: String,
+    body: bool,
+    first_checkpoint: u64,
+}
+
+/// Verifies a bundle of entries and proofs prepared for a court, prints its contents, and writes an HTML page if
+/// requested. `file` comes from [`load_documents`].
+pub(super) fn verify_bundle(
+    command: &str,
+    bundle: &CourtBundle,
+    file: &[u8],
+    pinned: &ElectionId,
+    page: Option<&Path>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let verified = verify_offline(bundle, pinned)?;
+    let documents = verify_documents(command, &verified, file, output)?;
+    if let Some(path) = page {
+        let report = court_report_with_documents(bundle, &verified, None, &documents, output.language());
+        write_file(disk, path, report.as_bytes())?;
+    }
+    print_bundle(command, bundle, &verified, None, &documents, output)
+}
+
+/// Matches the attached files with the bundle's records. A file that none of them names refutes the bundle.
+fn verify_documents<'a>(
+    command: &str,
+    verified: &VerifiedCourt,
+    file: &'a [u8],
+    output: &Output,
+) -> Result<Vec<CourtDocument<'a>>, Failure> {
+    let language = output.language();
+    read_documents(verified, file).map_err(|error| {
+        let text = || format!("{}  {}", headline(false, language), language.translate_error(&error));
+        output.report_refutation(command, &serde_json::json!({ "error": frozen_text(&error) }), text)
+    })
+}
+
+/// Like [`verify_bundle`], but if `--ledger` is given, also audits that ledger and reports the additional findings.
+pub(super) fn verify_bundle_with_ledger(
+    bundle: &CourtBundle,
+    file: &[u8],
+    arguments: &VerifyArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    const NAME: &str = "verify";
+    let language = output.language();
+    let pinned = &arguments.pinned.genesis;
+    let page = arguments.html.as_deref();
+    if let Some(path) = &arguments.document {
+        let verified = verify_offline(bundle, pinned)?;
+        let proven = ProvenRecords {
+            checkpoint: last_checkpoint(&verified)?,
+            records: verify_documents(NAME, &verified, file, output)?.iter().map(|one| one.record).collect(),
+            attached: read_attachments(file).unwrap_or_default(),
+        };
+        return compare_with_proof(path, proven, arguments, disk, output);
+    }
+    let Some(place) = &arguments.ledger else {
+        return verify_bundle(NAME, bundle, file, pinned, page, disk, output);
+    };
+    if matches!(bundle.subject, Subject::Records(_)) {
+        return Err(usage_error!(
+            "cli.ledger_needs_place",
+            "--ledger needs a bundle about a station or a constituency"
+        ));
+    }
+    let verified = verify_offline(bundle, pinned)?;
+    let documents = verify_documents(NAME, &verified, file, output)?;
+    let source = open_source(place, disk)?;
+    let opened = VerifiedSource::open(&*source, pinned)?.with_scratch(scratch_space(disk));
+    // An older copy contradicts nothing, so it must not be reported as a refutation.
+    if verified.checkpoints.last().is_some_and(|last| last.checkpoint().size > opened.size()) {
+        return Err(usage_error!("cli.ledger_older_than_bundle", "this copy of the ledger is older than the bundle"));
+    }
+    let (_, state) = require_audit(NAME, &opened, language, output)?;
+    let bar = output.progress("reading bundles");
+    let findings =
+        LedgerFindings::new(&bundle.subject, &verified, &opened, &state, |done, all| advance(&bar, done, all));
+    bar.finish_and_clear();
+    let findings = findings?;
+    if let Some(path) = page {
+        let report = court_report_with_documents(bundle, &verified, Some(&findings), &documents, language);
+        write_file(disk, path, report.as_bytes())?;
+    }
+    print_bundle(NAME, bundle, &verified, Some(&findings), &documents, output)
+}
+
+fn verify_offline(bundle: &CourtBundle, pinned: &ElectionId) -> Result<VerifiedCourt, VerifyError> {
+    if let Some(first) = bundle.items.first().filter(|first| first.leaf.get() == 0) {
+        // If the bundle belongs to another election, this error names it.
+        trust_of(&first.entry, pinned)?;
+    }
+    Ok(bundle.verify(pinned)?)
+}
+
+fn last_checkpoint(verified: &VerifiedCourt) -> Result<CheckpointView, Failure> {
+    let last = verified.checkpoints.last().map(|last| CheckpointView::new(last, &verified.trust));
+    last.ok_or_else(|| usage_error!("cli.bundle_without_checkpoint", "the bundle has no checkpoint"))
+}
+
+fn print_bundle(
+    command: &str,
+    bundle: &CourtBundle,
+    verified: &VerifiedCourt,
+    ledger: Option<&LedgerFindings>,
+    documents: &[CourtDocument<'_>],
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let entry = |item: &tamga_ledger::court::VerifiedItem| BundleEntryView {
+        leaf: item.leaf.get(),
+        about: item.asked,
+        record: item.entry.record_id().to_string(),
+        kind: item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind)),
+        scope: item.record.as_ref().map(|record| format!("{:?}", record.scope)),
+        time_ms: item.entry.time_ms,
+        verdict: item.entry.verdict.to_string(),
+        body: item.body,
+        first_checkpoint: item.covered_by.get(),
+    };
+    let content = BundleListing {
+        checkpoint: last_checkpoint(verified)?,
+        subject: &bundle.subject,
+        order: &bundle.order,
+        tool: &bundle.tool,
+        checkpoints: verified.checkpoints.iter().map(|one| one.checkpoint().size.get()).collect(),
+        entries: verified.items.iter().map(entry).collect(),
+        documents,
+        ledger,
+    };
+    output.print_verified(command, &content, || {
+        // The summary comes last, because a terminal shows the end of a long list of entries.
+        let summary = court_summary(bundle, verified, ledger, language).map(|text| format!("\n{text}"));
+        let mut entries = describe_court_bundle(bundle, verified, language);
+        if !documents.is_empty() {
+            let lines: Vec<String> = documents.iter().map(|document| document.describe(language)).collect();
+            entries += &format!("\n{}:\n  {}\n", language.say("Documents"), lines.join("\n  "));
+        }
+        format!("{}  {entries}{}", headline(true, language), summary.unwrap_or_default())
+    });
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! `tamga verify` for a scan or another document: says whether the file is the one that a record names.
+
+use super::args::VerifyArgs;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure};
+use crate::support::files::read_document_file;
+use crate::support::output::{Output, headline};
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_platform::disk::Disk;
+use tamga_verify::court::describe_naming_record;
+use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
+use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_words::{Language, say};
+
+#[derive(Serialize)]
+struct DocumentOutput {
+    checkpoint: CheckpointView,
+    #[serde(flatten)]
+    search: FileSearch,
+}
+
+/// The records of a verified receipt or court bundle.
+pub(super) struct ProvenRecords<'a> {
+    pub(super) checkpoint: CheckpointView,
+    pub(super) records: Vec<NamingRecord>,
+    /// The files that are attached to a bundle.
+    pub(super) attached: Vec<&'a [u8]>,
+}
+
+/// Compares the file at `path` with the documents of a receipt or bundle.
+pub(super) fn compare_with_proof(
+    path: &Path,
+    proven: ProvenRecords<'_>,
+    arguments: &VerifyArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let place = arguments.ledger.as_ref().or(arguments.source.as_ref());
+    let source = place.map(|place| open_source(place, disk)).transpose()?;
+    let search = find_file(&read_document_file(disk, path)?, &proven.records, &proven.attached, source.as_deref())?;
+    // Without its page list, a genuine page looks the same as a false one.
+    let failure = if search.unread > 0 { FailureKind::Unchecked } else { FailureKind::Refuted };
+    report(&DocumentOutput { checkpoint: proven.checkpoint, search }, failure, output)
+}
+
+/// Looks for a file among all the documents of the ledger at `place`.
+pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let file = read_document_file(disk, &arguments.file)?;
+    let source = open_source(place, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
+    let search = find_file(&file, &read_naming_records(&opened)?, &[], Some(&*source))?;
+    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
+    report(&DocumentOutput { checkpoint, search }, FailureKind::Refuted, output)
+}
+
+/// Prints the outcome. `failure` applies if nothing matches.
+fn report(content: &DocumentOutput, failure: FailureKind, output: &Output) -> CliResult {
+    let language = output.language();
+    let FileSearch { matches, unread } = &content.search;
+    let (outcome, word) = match failure {
+        _ if !matches.is_empty() => ("verified", headline(true, language)),
+        FailureKind::Refuted => ("refuted", headline(false, language)),
+        FailureKind::Unchecked => ("unchecked", language.say("NOT EVERYTHING COULD BE CHECKED")),
+    };
+    output.print("verify", outcome, content, || {
+        let finding = match matches.is_empty() {
+            true => language.say("this file is not among the recorded documents that could be read"),
+            false => language.say("this file is a recorded document"),
+        };
+        let mut lines = vec![format!("{word}  {finding}")];
+        lines.extend(matches.iter().map(|one| describe_match(one, language)));
+        lines.extend((*unread > 0).then(|| {
+            say!(
+                language,
+                "documents that could not be read: {unread}. If the file is one of several pages, name a node or a \
+                 mirror that has the document with --ledger",
+                unread
+            )
+        }));
+        lines.push(content.checkpoint.describe(language));
+        lines.join("\n  ")
+    });
+    if matches.is_empty() { Err(Failure::Reported(failure)) } else { Ok(()) }
+}
+
+fn describe_match(found: &FileMatch, language: Language) -> String {
+    let record = describe_naming_record(&found.record, language);
+    let page = found.page;
+    match found.without_metadata {
+        true => say!(language, "{record}; page {page}, recorded without its location and camera data", record, page),
+        false => say!(language, "{record}; page {page}", record, page),
+    }
+}

@@ -1,0 +1,109 @@
+//! `tamga evidence` verifies evidence files.
+
+use super::args::{EvidenceCommand, EvidenceVerifyArgs};
+use crate::support::error::CliResult;
+use crate::support::files::write_file;
+use crate::support::output::{Output, headline};
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::evidence::{Claim, EVIDENCE_BYTES_MAX, Evidence, EvidenceError, VerifiedEvidence};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::note::UnverifiedCheckpoint;
+use tamga_ledger::tree::TreeSize;
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Disk;
+use tamga_verify::evidence::{SourceCopy, describe_evidence};
+use tamga_verify::report::text_page;
+use tamga_verify::source::{LedgerFiles, SourceError};
+use tamga_verify::verify::VerifyError;
+use tamga_words::{Language, frozen_text};
+
+#[derive(Serialize)]
+struct EvidenceOutput {
+    election: ElectionId,
+    confidential: bool,
+    evidence: VerifiedEvidence,
+}
+
+pub fn run(arguments: &EvidenceCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match arguments {
+        EvidenceCommand::Verify(arguments) => verify_file(arguments, disk, output),
+    }
+}
+
+fn verify_file(arguments: &EvidenceVerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let path = &arguments.file;
+    let fault =
+        |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
+    let bytes = disk.read(path, EVIDENCE_BYTES_MAX as u64).map_err(fault)?;
+    let pinned = &arguments.pinned.genesis;
+    let ledger = arguments.ledger.as_deref();
+    verify_evidence("evidence verify", &bytes, pinned, ledger, None, disk, output)
+}
+
+/// Verifies a file of evidence of misbehaviour and prints what it proves. Some claims can only be checked against all
+/// entries, which are read from the source that `ledger` names.
+pub(super) fn verify_evidence(
+    command: &str,
+    bytes: &[u8],
+    pinned: &ElectionId,
+    ledger: Option<&str>,
+    page: Option<&Path>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let file = Evidence::from_bytes(bytes)?;
+    let trust = evidence_trust(&file, pinned)?;
+    let verified = verify_claim(ledger, &file, &trust, disk)?;
+    let title = &tamga_labels::parallel::words::title(trust.election());
+    if let Some(path) = page {
+        let rehearsal = trust.election().real == 0;
+        let description =
+            |language: Language| (language.say("Evidence").to_owned(), describe_evidence(&verified, language));
+        write_file(disk, path, text_page(title, rehearsal, description).as_bytes())?;
+    }
+    let content = EvidenceOutput {
+        election: *trust.election_id(),
+        confidential: verified.is_confidential(),
+        evidence: verified.clone().reword_rejections(frozen_text),
+    };
+    output.print_verified(command, &content, || {
+        let language = output.language();
+        let name = language.select(&title.ky, &title.ru, &title.en);
+        format!("{}  {name}\n\n{}", headline(true, language), describe_evidence(&verified, language))
+    });
+    Ok(())
+}
+
+/// Derives the election's keys and trust policy from an evidence file. If the file belongs to another election, the
+/// error names that election.
+fn evidence_trust(file: &Evidence, pinned: &ElectionId) -> Result<Trust, VerifyError> {
+    let error = match file.trust(pinned) {
+        Ok(trust) => return Ok(trust),
+        Err(error) => error,
+    };
+    match file.trust(&file.election) {
+        Ok(other) if file.election != *pinned => Err(VerifyError::other_election(*pinned, &other)),
+        _ => Err(error.into()),
+    }
+}
+
+fn verify_claim(
+    ledger: Option<&str>,
+    file: &Evidence,
+    trust: &Trust,
+    disk: &Arc<dyn Disk>,
+) -> Result<VerifiedEvidence, VerifyError> {
+    let Some(place) = ledger else { return Ok(file.verify(trust)?) };
+    let source = open_source(place, disk)?;
+    // The copy may have more entries, in larger bundles. Read only those that the file's checkpoint covers.
+    let size = match &file.claim {
+        Claim::Promise { checkpoint, .. } => {
+            UnverifiedCheckpoint::from_bytes(checkpoint.as_bytes()).map_err(EvidenceError::from)?.claimed().size
+        }
+        _ => TreeSize::ZERO,
+    };
+    Ok(file.verify_with(trust, &mut SourceCopy::new(LedgerFiles::new(&*source), size))?)
+}

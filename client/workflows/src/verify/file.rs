@@ -1,0 +1,306 @@
+//! `tamga verify`: verifies a file, detecting its type from its content. It may be a receipt, a court bundle, evidence,
+//! the genesis record, a checkpoint, or a proof for other tools. A source is contacted only for data that the file
+//! lacks.
+
+use super::args::VerifyArgs;
+use super::bundle::{load_documents, verify_bundle_with_ledger};
+use super::checkpoint::restore_note;
+use super::document::{ProvenRecords, compare_with_proof, search_ledger};
+use super::evidence::verify_evidence;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::CliResult;
+use crate::support::files::{companion_path, write_file};
+use crate::support::output::{Output, headline};
+use crate::support::pins::{pinned_name, pinned_wording};
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::court::COURT_BYTES_MAX;
+use tamga_ledger::entry::ENTRY_BYTES_MAX;
+use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
+use tamga_ledger::ids::{ElectionId, RecordId};
+use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::receipt::VerifiedReceipt;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::trust::{Trust, TrustError};
+use tamga_platform::calendar::iso_utc;
+use tamga_platform::disk::Disk;
+use tamga_verify::court::{record_kind_name, verdict_in_words};
+use tamga_verify::documents::NamingRecord;
+use tamga_verify::report::{render_receipt, text_page};
+use tamga_verify::source::{LedgerFiles, Source, SourceError};
+use tamga_verify::stored::StoredFile;
+use tamga_verify::verify::{FailureKind, NoReceipt, ProofFile, TransitChange, VerifyError, read_proof, trust_of};
+use tamga_verify::words::TextOptions;
+use tamga_words::Language;
+
+#[derive(Serialize)]
+struct ReceiptOutput {
+    record: RecordId,
+    leaf: u64,
+    kind: Option<RecordKind>,
+    scope: Option<String>,
+    verdict: String,
+    time_ms: u64,
+    checkpoint: CheckpointView,
+}
+
+pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let bytes = read_input(&**disk, &arguments.file, COURT_BYTES_MAX)?;
+    let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
+    let bytes = restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
+    // PowerShell's `>` saves a proof in text form as UTF-16. `read_proof` undoes and reports the other changes.
+    let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
+    let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
+    let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
+    let pinned = &arguments.pinned.genesis;
+    let proof = read_proof(&bytes);
+    if let (Some(place), Err(NoReceipt::Everyday(_) | NoReceipt::Text)) = (&arguments.ledger, &proof) {
+        return search_ledger(place, arguments, disk, output);
+    }
+    if arguments.document.is_some() {
+        // Only receipts and bundles have records. Any other file would verify, and seem to vouch for the document.
+        proof.as_ref().map_err(|fault| VerifyError::from(fault.clone()))?;
+    } else if arguments.ledger.is_some() && !matches!(proof, Ok((ProofFile::Court(_), _))) {
+        output.print_notice(output.language().say("--ledger is ignored, because this file is not a court bundle"));
+    }
+    let (file, changes) = match proof {
+        Ok(file) => file,
+        Err(NoReceipt::Evidence) => {
+            let page = arguments.html.as_deref();
+            return verify_evidence("verify", &bytes, pinned, arguments.source.as_deref(), page, disk, output);
+        }
+        Err(NoReceipt::Entry) => return verify_genesis(&bytes, arguments, disk, output),
+        Err(NoReceipt::Checkpoint) if has_source(arguments, disk) => {
+            return verify_saved_checkpoint(&bytes, arguments, disk, output);
+        }
+        Err(fault) => return Err(VerifyError::from(fault).into()),
+    };
+    let (trust, verified) = match file {
+        ProofFile::Court(bundle) => {
+            let documents = load_documents(&arguments.file, bytes, disk)?;
+            return verify_bundle_with_ledger(&bundle, &documents, arguments, disk, output);
+        }
+        ProofFile::Bundle(bundle) => {
+            let trust = bundle.trust(pinned)?;
+            let verified = bundle.receipt.verify(&trust);
+            (trust, verified)
+        }
+        ProofFile::Receipt(receipt) => {
+            let trust = load_trust(arguments, None, disk)?;
+            let verified = receipt.verify(&trust);
+            (trust, verified)
+        }
+        ProofFile::Tlog(proof) => {
+            let entry = companion_path(&arguments.file, "entry");
+            let genesis = companion_path(&arguments.file, "genesis");
+            let entry = read_input(&**disk, &entry, ENTRY_BYTES_MAX)?;
+            let trust = load_trust(arguments, Some(&genesis), disk)?;
+            let verified = proof.verify(&entry, &trust);
+            (trust, verified)
+        }
+        _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
+    };
+    let verified = verified.map_err(|error| downgrade_if_altered(error.into(), &changes))?;
+    if let Some(path) = &arguments.document {
+        let checkpoint = CheckpointView::new(verified.checkpoint(), &trust);
+        let records = Vec::from_iter(NamingRecord::from_entry(verified.leaf().get(), verified.entry()));
+        let proven = ProvenRecords { checkpoint, records, attached: Vec::new() };
+        return compare_with_proof(path, proven, arguments, disk, output);
+    }
+    let wording = pinned_wording(trust.election_id(), &**disk, output.language());
+    if let Some(path) = &arguments.html {
+        write_file(disk, path, render_receipt(&verified, &trust, wording.is_single_office).as_bytes())?;
+    }
+    let content = build_output(&verified, &trust);
+    output.print_verified("verify", &content, || {
+        let mut text = format_receipt(&content, &verified, &trust, wording);
+        if !changes.is_empty() {
+            text += &format!("\n  {}", describe_repairs(&changes, output.language()));
+        }
+        text
+    });
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct GenesisEntryOutput {
+    /// The genesis digest, which is printed in the official gazette.
+    election: ElectionId,
+    rehearsal: bool,
+    title: String,
+    organisations: Vec<String>,
+    nodes: usize,
+}
+
+/// Verifies that a ledger's first entry is the genesis record with the pinned digest.
+fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let trust = match trust_of(bytes, &arguments.pinned.genesis) {
+        Ok(trust) => trust,
+        // The file is a ledger entry, but not a genesis record.
+        Err(VerifyError::Trust(error)) if !matches!(error, TrustError::OtherElection { .. }) => {
+            return Err(VerifyError::NoReceipt(NoReceipt::Entry).into());
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let election = trust.election();
+    let title = tamga_labels::parallel::words::title(election);
+    let content = GenesisEntryOutput {
+        election: *trust.election_id(),
+        rehearsal: election.real == 0,
+        title: output.language().select(&title.ky, &title.ru, &title.en).to_owned(),
+        organisations: trust.registry().organisations().map(|(name, _)| name.to_owned()).collect(),
+        nodes: trust.nodes().len(),
+    };
+    let text = |language: Language| {
+        let what = language.say("this is the genesis record whose digest was printed in the gazette");
+        let founded = language.say("founded by");
+        format!("{what}: {}\n  {founded}: {}", content.election, content.organisations.join(", "))
+    };
+    if let Some(path) = &arguments.html {
+        let description = |language: Language| (language.say("Genesis record").to_owned(), text(language));
+        write_file(disk, path, text_page(&title, content.rehearsal, description).as_bytes())?;
+    }
+    output.print_verified("verify", &content, || {
+        let language = output.language();
+        let rehearsal = match content.rehearsal {
+            true => format!("\n  {}", language.say("REHEARSAL, not a real election")),
+            false => String::new(),
+        };
+        format!("{}  {}{rehearsal}\n  {}", headline(true, language), content.title, text(language))
+    });
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct SavedCheckpointOutput {
+    checkpoint: CheckpointView,
+}
+
+/// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends the checkpoint, use
+/// `tamga checkpoint --since-file`.
+fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let trust = load_trust(arguments, None, disk)?;
+    let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
+    let content = SavedCheckpointOutput { checkpoint: CheckpointView::new(&verified, &trust) };
+    let language = output.language();
+    let title = &trust.election().title;
+    if let Some(path) = &arguments.html {
+        let description =
+            |language: Language| (language.say("Checkpoint").to_owned(), content.checkpoint.describe(language));
+        write_file(disk, path, text_page(title, content.checkpoint.rehearsal, description).as_bytes())?;
+    }
+    output.print_verified("verify", &content, || {
+        let name = language.select(&title.ky, &title.ru, &title.en);
+        format!("{}  {name}\n  {}", headline(true, language), content.checkpoint.describe(language))
+    });
+    Ok(())
+}
+
+/// Downgrades a "refuted" error to an "unreadable file" error if the file's line endings had to be repaired. Such a
+/// file was altered in transit, so a failed verification proves nothing about the ledger.
+fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
+    if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
+        return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
+    }
+    error
+}
+
+/// Loads the election's keys and trust policy from the files or the source named on the command line. Falls back to the
+/// files stored next to the proof file.
+fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
+    // Avoid the network if files were given or are next to the proof.
+    let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
+    let place = arguments.source.clone().or_else(pinned);
+    let mut source: Option<Box<dyn Source>> = None;
+    let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
+        (Some(path), ..) => (read_input(&**disk, path, ENTRY_BYTES_MAX)?, None),
+        (None, Some(place), _) => {
+            let files = LedgerFiles::new(&**source.insert(open_source(place, disk)?));
+            (files.genesis(None)?, files.history()?)
+        }
+        (None, None, Some(path)) => {
+            let history = StoredFile::new(&**disk, companion_path(&arguments.file, "history"))
+                .with_limit(HISTORY_BYTES_MAX as u64);
+            (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.read().map_err(VerifyError::Stored)?)
+        }
+        (None, None, None) => {
+            let what =
+                "entry 0: this is a bare receipt; give --genesis-file or --source (it is checked against --genesis)";
+            return Err(SourceError::Missing(what.to_owned()).into());
+        }
+    };
+    if let Some(path) = &arguments.history {
+        history = Some(read_input(&**disk, path, HISTORY_BYTES_MAX)?);
+    }
+    let history = history.map(|bytes| History::from_bytes(&bytes)).transpose()?.unwrap_or_default();
+    let trust = trust_of(&entry, &arguments.pinned.genesis)?.follow(&history)?;
+    if let Some(source) = source {
+        source.recognise(trust.registry());
+    }
+    Ok(trust)
+}
+
+/// Whether the keys needed to verify a checkpoint can be loaded from a source, a genesis file or a pinned election.
+fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
+    arguments.source.is_some()
+        || arguments.genesis_file.is_some()
+        || pinned_name(&arguments.pinned.genesis, &**disk).is_some()
+}
+
+fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, SourceError> {
+    let fault =
+        |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
+    disk.read(path, max as u64).map_err(fault)
+}
+
+fn build_output(verified: &VerifiedReceipt, trust: &Trust) -> ReceiptOutput {
+    let entry = verified.entry();
+    let record = record_of(entry);
+    ReceiptOutput {
+        record: verified.record_id(),
+        leaf: verified.leaf().get(),
+        kind: record.as_ref().and_then(|record| RecordKind::from_number(record.kind)),
+        scope: record.as_ref().map(|record| format!("{:?}", record.scope)),
+        verdict: entry.verdict.to_string(),
+        time_ms: entry.time_ms,
+        checkpoint: CheckpointView::new(verified.checkpoint(), trust),
+    }
+}
+
+fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> String {
+    let language = wording.language;
+    let entry = verified.entry();
+    let title = &trust.election().title;
+    let mut lines = vec![
+        format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
+        format!("{} {} ({})", language.say("record"), content.record, record_kind_name(content.kind, language)),
+    ];
+    if let Some(record) = record_of(entry) {
+        lines.push(wording.describe_place(record.scope));
+    }
+    let place = language.say("is entry");
+    lines.push(format!(
+        "{place} {}, {}, {}",
+        content.leaf,
+        verdict_in_words(&entry.verdict, language),
+        iso_utc(entry.time_ms)
+    ));
+    lines.push(content.checkpoint.describe(language));
+    lines.push(content.checkpoint.origin.clone());
+    lines.join("\n  ")
+}
+
+/// Describes the changes made in transit that had to be undone before a file could be read.
+fn describe_repairs(changes: &[TransitChange], language: Language) -> String {
+    let what = |change: &TransitChange| match change {
+        TransitChange::Mark => language.say("a byte order mark"),
+        TransitChange::LineEnds => language.say("line endings"),
+        TransitChange::Base64 => language.say("base64 text"),
+        _ => language.say("another change"),
+    };
+    let list: Vec<&str> = changes.iter().map(what).collect();
+    let prefix = language.say("the file was altered in transit and has been restored");
+    format!("{prefix}: {}", list.join(", "))
+}

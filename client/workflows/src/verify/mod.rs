@@ -1,0 +1,12 @@
+//! Commands for anyone who verifies a ledger, or a file that was taken from one.
+
+pub mod args;
+pub mod audit;
+pub mod bundle;
+pub mod checkpoint;
+mod document;
+pub mod download;
+pub mod evidence;
+pub mod file;
+pub mod prove;
+pub mod trust;

@@ -1,0 +1,99 @@
+//! `tamga prove` writes a proof that a record is in the published ledger.
+
+use super::args::ProveArgs;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure};
+use crate::support::files::companion_path;
+use crate::support::output::{Output, advance, headline};
+use crate::support::source::open_source;
+use serde::Serialize;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::tree::LeafIndex;
+use tamga_platform::disk::Disk;
+use tamga_verify::court::verdict_in_words;
+use tamga_verify::source::{DownloadError, SourceError};
+use tamga_verify::verify::{ProofBundle, VerifiedSource, find_record, prove};
+use tamga_words::{Language, say};
+
+#[derive(Serialize)]
+struct ProveOutput<'a> {
+    record: RecordId,
+    leaf: u64,
+    verdict: String,
+    /// The record's verdict as text, in the user's language.
+    #[serde(skip)]
+    verdict_text: String,
+    time_ms: u64,
+    file: &'a Path,
+    bytes: usize,
+    checkpoint: CheckpointView,
+}
+
+pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    let leaf = find_leaf(arguments, &opened, output)?;
+    let (receipt, verified) = prove(&opened, leaf)?;
+    if let Some(path) = &arguments.tlog_proof {
+        write_proof_file(&**disk, path, receipt.to_tlog_proof().as_bytes())?;
+        write_proof_file(&**disk, &companion_path(path, "entry"), &receipt.entry)?;
+        // These files let `tamga verify` check such a proof offline too.
+        write_proof_file(&**disk, &companion_path(path, "genesis"), &opened.genesis)?;
+        if !opened.history.is_empty() {
+            write_proof_file(&**disk, &companion_path(path, "history"), &opened.history.to_bytes())?;
+        }
+    }
+    let bytes = ProofBundle { genesis: opened.genesis.clone(), receipt, history: opened.history.clone() }.to_bytes();
+    let path = &arguments.out;
+    write_proof_file(&**disk, path, &bytes)?;
+    let content = ProveOutput {
+        record: verified.record_id(),
+        leaf: leaf.get(),
+        verdict: verified.entry().verdict.to_string(),
+        verdict_text: verdict_in_words(&verified.entry().verdict, output.language()),
+        time_ms: verified.entry().time_ms,
+        file: path,
+        bytes: bytes.len(),
+        checkpoint: CheckpointView::new(&opened.checkpoint, &opened.trust),
+    };
+    output.print_verified("prove", &content, || format_receipt(&content, output.language()));
+    Ok(())
+}
+
+fn format_receipt(content: &ProveOutput<'_>, language: Language) -> String {
+    let file = content.file.display();
+    let bytes = content.bytes;
+    let digest = &content.checkpoint.election;
+    let written = say!(language, "written to {file} ({bytes} bytes); check it offline with", file, bytes);
+    format!(
+        "{}  {} {}\n  {} {}, {}\n  {}\n  {written}: tamga verify {file} --genesis {digest}",
+        headline(true, language),
+        language.say_as("prove", "record"),
+        content.record,
+        language.say("is entry"),
+        content.leaf,
+        content.verdict_text,
+        content.checkpoint.describe(language),
+    )
+}
+
+fn write_proof_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), DownloadError> {
+    disk.replace(path, bytes).map_err(|error| DownloadError::Disk { path: path.to_owned(), error })
+}
+
+fn find_leaf(arguments: &ProveArgs, opened: &VerifiedSource<'_>, output: &Output) -> Result<LeafIndex, Failure> {
+    match (arguments.what.record, arguments.what.leaf) {
+        (Some(record), _) => {
+            let bar = output.progress("searching bundles");
+            let found = find_record(opened, &record, |done, all| advance(&bar, done, all));
+            bar.finish_and_clear();
+            Ok(found?)
+        }
+        (None, leaf) => {
+            let leaf = leaf.and_then(|leaf| LeafIndex::new(leaf).ok());
+            Ok(leaf.ok_or_else(|| SourceError::Missing("a leaf with this index".to_owned()))?)
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Warnings for the signers of a record that the ledger would accept. The console and the `tamga` program
+//! share these warnings, which are not part of the API.
+
+use crate::support::labels::abbreviate_list as abbreviate;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_author::author::{Draft, Lack, lacking, time_in_words};
+use tamga_author::drafting::describe_prerequisite;
+use tamga_ledger::ids::KeyId;
+use tamga_ledger::irregularities::has_changed_since_results_seal;
+use tamga_ledger::kinds::{HolderClass, KeyGrant, Stage};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::State;
+use tamga_ledger::tally::{Cause, certain_results_under, tally_at};
+use tamga_ledger::verdict::Refusal;
+use tamga_paper_audit::{Decision, words};
+use tamga_words::{Language, say};
+
+/// Lists the reasons to postpone the Results or the Archive seal, apart from the missing records that [`lacking`]
+/// lists. The list is empty for the other stages.
+#[must_use]
+pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
+    if stage < Stage::Results {
+        return Vec::new();
+    }
+    let mut warnings = Vec::new();
+    if let Some(status) = describe_unconfirmed_audit(state, language) {
+        warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
+    }
+    let results = certain_results_under(state, &state.legal_at(now_ms));
+    for doubt in results.iter().flat_map(|result| &result.doubts) {
+        warnings.push(describe_doubt(doubt, language));
+    }
+    let units = tally_at(state, now_ms).awaiting_recount;
+    if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
+        warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));
+    }
+    for pending in state.pending_acts(now_ms) {
+        let number = &pending.act.number;
+        let time = time_in_words(pending.act.effective_ms);
+        warnings.push(say!(language, "Act {number} only takes effect at {time}.", number, time));
+    }
+    if has_changed_since_results_seal(state) {
+        warnings.push(language.say("The result has changed since the Results seal.").to_owned());
+    }
+    if stage == Stage::Results && state.rules() < 5 {
+        let warning = language.say("No recount can be filed after this seal, even if a court orders one.");
+        warnings.push(warning.to_owned());
+    }
+    warnings
+}
+
+/// Says why the paper audit has not confirmed every constituency's outcome. Returns `None` if it has, and before rules
+/// version 4, which introduced it.
+pub fn describe_unconfirmed_audit(state: &State, language: Language) -> Option<String> {
+    match tamga_paper_audit::status(state) {
+        Some(status) if status.confirms_everything() => None,
+        Some(status) if status.decision == Decision::Confirmed => Some(words::coverage(language, &status)),
+        Some(status) => Some(words::summary(language, &status)),
+        None => (state.rules() >= 4).then(|| language.say("no paper audit has been planned").to_owned()),
+    }
+}
+
+/// Describes one of a result's doubts, with the units that cause it.
+pub fn describe_doubt(doubt: &Cause, language: Language) -> String {
+    let units: Vec<UnitId> = doubt.units.iter().map(|one| one.unit).collect();
+    say!(
+        language,
+        "The outcome is in doubt. {reason}: {units}",
+        reason = tamga_words::results::reason(doubt.reason.slug(), language),
+        units = abbreviate(&units)
+    )
+}
+
+/// Returns the warning for a recount order that comes after the Results seal, under rules versions 1 to 4.
+#[must_use]
+pub const fn late_recount_warning(language: Language) -> &'static str {
+    language.say(
+        "The results are sealed, so this recount can never be filed. The order would take the ballots out of the \
+         result until it is cancelled.",
+    )
+}
+
+/// Returns what the signers of an act that confirms a protocol attest.
+#[must_use]
+pub const fn confirmation_notice(language: Language) -> &'static str {
+    language.say(
+        "By signing, you attest that you have checked the ballots and the signed voter list, and that this protocol \
+         agrees with both. Comparing it with the paper protocol is not enough.",
+    )
+}
+
+/// Returns why the nodes would turn `draft` away although the rules would accept it. Its sequence number is ignored.
+#[must_use]
+pub fn admission_refusal(state: &State, draft: &Draft, now_ms: u64) -> Option<Refusal> {
+    let unused = state.next_number(&draft.record().author_key()?).unwrap_or(1);
+    state.draft_admission_refusal(now_ms, draft.clone().with_sequence(unused).ok()?.bytes())
+}
+
+/// Explains a refusal that [`admission_refusal`] returned, and what to do about it.
+#[must_use]
+pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'static str {
+    match refusal {
+        Refusal::SealPremature => language.say(
+            "The nodes turn this seal away while an act has yet to take effect. Wait for the act, cancel it, or have a \
+             quorum of organisations sign the seal.",
+        ),
+        Refusal::SmallCell => language.say(
+            "The nodes turn a scanner's counts away while they may lack a few ballots, because the hand count would \
+             then reveal those votes. File the hand protocol first. If it has only a few more ballots, the scanner's \
+             counts stay hidden.",
+        ),
+        Refusal::TooManyActs => {
+            language.say("The nodes turn this record away, because the remaining room is reserved for other signers.")
+        }
+        other => language.localize(other.text()),
+    }
+}
+
+/// Lists the units that registering `grants` would take beyond their seats or desks, or leave with too few members to
+/// sign a protocol. Keys that are already registered are ignored.
+#[must_use]
+pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Language) -> Vec<String> {
+    let Some(election) = state.election() else { return Vec::new() };
+    let mut by_unit: BTreeMap<UnitId, Vec<&KeyGrant>> = BTreeMap::new();
+    for grant in grants.iter().filter(|grant| grant.scope.station().is_some() && state.key(&grant.key.id()).is_none()) {
+        // A key for a whole station is measured against its polling room.
+        if let Some(unit) = state.units_of(grant.scope).first() {
+            by_unit.entry(*unit).or_default().push(grant);
+        }
+    }
+    let registered = RegisteredKeys::new(state);
+    let mut warnings = Vec::new();
+    for (unit, grants) in by_unit {
+        let limits = state.definition().limits_of(election, unit.station);
+        let new = |class: HolderClass| grants.iter().filter(|grant| grant.class == class as u8).count();
+        let members = new(HolderClass::Member);
+        let mut added_signers = members;
+        if state.rules() >= 5 {
+            let seats = limits.seats as usize;
+            let vacant = state.vacant_seats(unit);
+            added_signers = members.min(vacant);
+            if members > vacant {
+                warnings.push(say!(
+                    language,
+                    "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will \
+                     not count towards a majority.",
+                    unit,
+                    seats,
+                    surplus = members - vacant
+                ));
+            }
+        } else if members > 0 && !unit.is_mobile() && registered.originals(unit, HolderClass::Member) > 0 {
+            let warning = say!(language, "Unit {unit} already has member keys. The new ones will be reported.", unit);
+            warnings.push(warning);
+        }
+        let signers = registered.signers(unit) + added_signers;
+        let quorum = state.definition().protocol_quorum(election, unit.station) as usize;
+        if members > 0 && signers < quorum {
+            warnings.push(say!(
+                language,
+                "Unit {unit} will have too few members to sign a protocol: {signers} of the required {quorum}.",
+                unit,
+                signers,
+                quorum
+            ));
+        }
+        let devices = registered.originals(unit, HolderClass::Device) + new(HolderClass::Device);
+        let desks = limits.desks as usize;
+        if new(HolderClass::Device) > 0 && devices > desks {
+            warnings.push(say!(
+                language,
+                "Unit {unit} will have more device keys ({devices}) than desks ({desks}). Each can admit voters.",
+                unit,
+                devices,
+                desks
+            ));
+        }
+    }
+    warnings
+}
+
+/// Returns how many valid keys hold seats of `unit` under rules version 5.
+pub fn seated_signers(state: &State, unit: UnitId) -> usize {
+    state.seated_keys(unit).iter().filter(|id| state.key(id).is_some_and(|key| key.revoked.is_none())).count()
+}
+
+/// Counts of the registered keys by class and scope.
+struct RegisteredKeys<'a> {
+    state: &'a State,
+    /// The keys that did not replace another, including revoked ones.
+    originals: BTreeMap<(HolderClass, Scope), usize>,
+    valid_members: BTreeMap<Scope, usize>,
+}
+
+impl<'a> RegisteredKeys<'a> {
+    fn new(state: &'a State) -> Self {
+        let successors: BTreeSet<KeyId> = state.keys().filter_map(|(id, _)| state.replacement_of(id)).collect();
+        let mut counts = Self { state, originals: BTreeMap::new(), valid_members: BTreeMap::new() };
+        for (id, key) in state.keys().filter_map(|(id, _)| Some((id, state.key(id)?))) {
+            *counts.originals.entry((key.class, key.scope)).or_default() += usize::from(!successors.contains(id));
+            if key.class == HolderClass::Member && key.revoked.is_none() {
+                *counts.valid_members.entry(key.scope).or_default() += 1;
+            }
+        }
+        counts
+    }
+
+    fn originals(&self, unit: UnitId, class: HolderClass) -> usize {
+        covering_scopes(unit).iter().filter_map(|scope| self.originals.get(&(class, *scope))).sum()
+    }
+
+    /// Returns how many members can sign the unit's hand protocol now.
+    fn signers(&self, unit: UnitId) -> usize {
+        if self.state.rules() >= 5 {
+            return seated_signers(self.state, unit);
+        }
+        covering_scopes(unit).iter().filter_map(|scope| self.valid_members.get(scope)).sum()
+    }
+}
+
+const fn covering_scopes(unit: UnitId) -> [Scope; 2] {
+    [Scope::Station(unit.station), Scope::Unit(unit)]
+}
