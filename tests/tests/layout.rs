@@ -14,7 +14,8 @@ const NODE_LAYERS: [&str; 10] =
     ["proto", "view", "shared", "roster", "documents", "evidence", "publish", "leader", "apply", "intake"];
 
 /// The station's modules, from the bottom up.
-const STATION_LAYERS: [&str; 6] = ["storage", "desk", "count", "delivery", "pages", "enrolment"];
+const STATION_LAYERS: [&str; 8] =
+    ["storage", "context", "admission", "count", "delivery", "desk", "pages", "enrolment"];
 
 /// The longest chain of re-exports that is followed.
 const REEXPORTS_MAX: usize = 8;
@@ -267,7 +268,7 @@ fn breaks_node_layers(from: &str, to: &str) -> bool {
 }
 
 fn breaks_station_layers(from: &str, to: &str) -> bool {
-    breaks_layers(&STATION_LAYERS, from, to)
+    breaks_layers(&STATION_LAYERS, from, to) || (from, to) == ("count", "admission")
 }
 
 /// Lists the imports that are part of a cycle.
@@ -366,10 +367,10 @@ fn registry_and_web_files_import_each_other_without_cycles() {
 #[test]
 fn a_method_of_a_higher_layer_is_found_without_an_import() {
     let tree = SourceTree::from_sources(&[
-        ("desk/mod.rs", "impl Desk { fn open(&self) { self.send_count(); self.open(); self.clone(); } }"),
+        ("context/mod.rs", "impl Desk { fn open(&self) { self.send_count(); self.open(); self.clone(); } }"),
         ("count/mod.rs", "impl Desk { fn send_count(&self) { self.open(); } }"),
     ]);
-    assert_eq!(forbidden_calls(&tree, breaks_station_layers), ["desk calls send_count"]);
+    assert_eq!(forbidden_calls(&tree, breaks_station_layers), ["context calls send_count"]);
 }
 
 #[test]

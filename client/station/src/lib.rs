@@ -33,14 +33,16 @@
 //!
 //! # Modules
 //!
-//! Each module imports only those above it, and calls only their methods of [`Desk`].
+//! Each module imports only those above it. Admission, the count and delivery each change only their own data.
 //!
 //! | module | purpose |
 //! |---|---|
 //! | `storage` | the station journal, its annex and the other files in the desk's folder |
-//! | `desk` | [`Desk`]: identifies voters one at a time, and sends the members' reports |
+//! | `context` | the unit's key and clock, the members' reports, and what the ledger has said |
+//! | `admission` | identifies voters one at a time |
 //! | `count` | the scanner's counts, and the hand count: entered twice, reconciled, signed and sent |
 //! | `delivery` | delivers stored records, and says when the machine may be switched off |
+//! | `desk` | [`Desk`]: the public face of those four parts |
 //! | [`pages`] | the browser interface, and the API for devices on this machine |
 //! | [`enrolment`] | registers a computer's keys, and then starts its desk and its pages |
 //!
@@ -50,7 +52,9 @@
 //! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
 //! is never linked to an individual ballot, only to the constituency whose ballot they receive.
 
+mod admission;
 mod compat;
+mod context;
 mod count;
 mod delivery;
 mod desk;
@@ -60,15 +64,17 @@ mod storage;
 
 #[doc(hidden)]
 pub use crate::compat::root::*;
+pub use admission::{DeskAnswer, ListedVoter};
+#[doc(hidden)]
+pub use context::desks_max;
+pub use context::{DeskError, DeskPlan, PATIENCE, RECEIPT_WITHIN, ReportOutcome};
 #[doc(hidden)]
 pub use count::describe_relation;
 #[doc(hidden)]
 pub use count::filing;
 pub use count::{Remark, Sheet};
 pub use delivery::DELIVER_EVERY;
-#[doc(hidden)]
-pub use desk::desks_max;
-pub use desk::{Desk, DeskAnswer, DeskError, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WITHIN, ReportOutcome};
+pub use desk::Desk;
 pub use storage::{
     Conflict, Count, Day, Elsewhere, Field, Figures, MemberFigures, MemberReport, ProofStatus, Visit, VisitState,
 };

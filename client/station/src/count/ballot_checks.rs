@@ -3,9 +3,9 @@
 //! A form's control relations only cover the unit's own constituency, and the votes for other constituencies are never
 //! published. These checks are therefore the only chance to catch a mistake in them.
 
+use super::BallotCount;
 use super::Sheet;
 use super::known_lines::{LineQuantity, line_quantity};
-use crate::desk::Desk;
 use crate::storage::{Field, Figures};
 use std::collections::BTreeMap;
 use tamga_ledger::tally::ballots_counted_differently;
@@ -119,14 +119,14 @@ impl HandedOut {
     }
 }
 
-impl Desk {
+impl BallotCount {
     /// Returns the number of ballots handed out in this unit, or `None` if election day has not started on this
     /// machine.
     pub(crate) fn handed_out(&self) -> Option<HandedOut> {
-        let day = Some(self.day()).filter(|day| day.has_begun())?;
+        let day = Some(self.context.day()).filter(|day| day.has_begun())?;
         let [own, other] = day.admitted();
         let [own_here, other_here] = day.admitted_here();
-        let home = self.definition().shown_constituency(self.unit().station);
+        let home = self.context.definition().shown_constituency(self.context.unit().station);
         let mut known = BTreeMap::from([(home, own.saturating_sub(own_here))]);
         for visit in day.visits_with_ballot() {
             let ballots = known.entry(visit.constituency).or_default();
@@ -136,8 +136,8 @@ impl Desk {
     }
 
     fn compare_with_scanner(&self, constituency: u32, figures: &Figures) -> Option<BallotRemark> {
-        let machine = self.scanned_counts(constituency)?;
-        let positions = self.definition().constituency(constituency)?.positions();
+        let machine = self.context.scanned_counts(constituency)?;
+        let positions = self.context.definition().constituency(constituency)?.positions();
         let figure = |place| figures.get(&Field { constituency, place }).copied().map_or(0, u64::from);
         let hand: Vec<u64> = (0..).take(positions).map(figure).collect();
         let counted = hand.iter().sum();
@@ -176,7 +176,7 @@ impl Desk {
             }
             remarks.extend(self.compare_with_scanner(constituency, figures));
         }
-        let voters = self.day().conflicts.len();
+        let voters = self.context.day().conflicts.len();
         let own = sheet.own.filter(|_| voters > 0);
         remarks.extend(own.map(|own| BallotRemark::UncountedVoters { constituency: own.number, voters }));
         remarks

@@ -16,7 +16,6 @@
 //! | `ballot_checks` | compares the counted ballots with those handed out |
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
-//! | `scans` | stores, countersigns and uploads the scan of the signed paper |
 //! | `secrets` | the seed and, up to rules version 3, the part |
 //! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
 //! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
@@ -27,7 +26,6 @@ mod known_lines;
 mod proofs;
 mod scanner;
 mod scanner_secrecy;
-mod scans;
 mod secrets;
 mod sheet;
 mod signing;
@@ -37,9 +35,10 @@ pub(crate) use scanner::ScannerError;
 pub(crate) use scanner_secrecy::WithheldReason;
 pub use sheet::{Remark, Sheet, describe_relation};
 
-use crate::desk::{Desk, DeskError};
-use crate::storage::{Count, Day, Figures, MemberFigures};
+use crate::context::{DeskError, UnitContext};
+use crate::storage::{Count, CountStore, Day, Figures, MemberFigures, Protocols};
 use filing::{UnitRecords, VoterFigures};
+use std::sync::{Arc, Mutex};
 use tamga_ledger::kinds::Form;
 
 impl Day {
@@ -55,27 +54,37 @@ impl Day {
     }
 }
 
-impl Desk {
-    fn filing(&self) -> UnitRecords<'_> {
-        UnitRecords::new(self.builder().election(), self.election(), self.definition(), self.unit())
+/// The part of a desk that counts. Only it changes the figures, and reads the secrets of the hidden counts.
+pub(crate) struct BallotCount {
+    context: Arc<UnitContext>,
+    store: CountStore,
+    /// The reason why the nodes rejected the last signed protocol. It is kept for later display, because the protocol
+    /// may be sent after the members have gone home.
+    protocol_refusal: Mutex<Option<String>>,
+}
+
+impl BallotCount {
+    pub(crate) fn new(context: Arc<UnitContext>, store: CountStore) -> Self {
+        Self { context, store, protocol_refusal: Mutex::default() }
     }
 
-    /// Returns the newest version of each of the election's forms.
-    #[must_use]
-    pub fn forms(&self) -> Vec<&Form> {
-        let forms = self.definition().forms();
+    fn filing(&self) -> UnitRecords<'_> {
+        UnitRecords::new(
+            self.context.builder().election(),
+            self.context.election(),
+            self.context.definition(),
+            self.context.unit(),
+        )
+    }
+
+    pub(crate) fn forms(&self) -> Vec<&Form> {
+        let forms = self.context.definition().forms();
         let newer = |form: &Form| forms.keys().any(|(code, version)| *code == form.code && *version > form.version);
         forms.values().filter(|form| !newer(form)).collect()
     }
 
-    /// Returns the layout of the unit's protocol, or `None` if the election defines no form.
-    ///
-    /// If members have started entering figures, the form that they started with is used. Otherwise `form` gives the
-    /// code of the form to use. The layout covers every constituency whose ballots were handed out, plus the
-    /// constituencies in `also`.
-    #[must_use]
-    pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
-        let day = self.day();
+    pub(crate) fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
+        let day = self.context.day();
         let forms = self.forms();
         let typed = day.count.as_ref();
         let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
@@ -89,22 +98,15 @@ impl Desk {
         Some(self.filing().sheet(form, others))
     }
 
-    /// Returns the protocol figures that the desk already knows, so that members do not have to enter them.
-    #[must_use]
-    pub fn known_figures(&self, sheet: &Sheet<'_>) -> Figures {
-        let day = self.day();
-        let listed = self.listed().and_then(|listed| u32::try_from(listed).ok());
+    pub(crate) fn known_figures(&self, sheet: &Sheet<'_>, listed: Option<usize>) -> Figures {
+        let day = self.context.day();
+        let listed = listed.and_then(|listed| u32::try_from(listed).ok());
         day.voter_figures(day.admitted(), listed).known_lines(sheet.form)
     }
 
-    /// Stores one member's figures and returns whether they were accepted. Only two sets of figures are accepted, and
-    /// they must come from different members.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn type_in(&self, sheet: &Sheet<'_>, by: &str, figures: Figures) -> Result<bool, DeskError> {
+    pub(crate) fn type_in(&self, sheet: &Sheet<'_>, by: &str, figures: Figures) -> Result<bool, DeskError> {
         let mut is_accepted = false;
-        self.journal().update(|day| {
+        self.store.update(|day| {
             let count = day.count.get_or_insert_default();
             is_accepted = count.typed.len() < 2 && count.typed.iter().all(|typed| typed.by != by);
             if is_accepted {
@@ -115,88 +117,65 @@ impl Desk {
         Ok(is_accepted)
     }
 
-    /// Stores the figures that members have rechecked against the paper protocol. Has no effect once the protocol has
-    /// been drafted for signing.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn resolve_figures(&self, figures: Figures) -> Result<(), DeskError> {
-        let resolve = |day: &mut Day| {
+    pub(crate) fn resolve_figures(&self, figures: Figures) -> Result<(), DeskError> {
+        let resolve = |day: &mut Protocols| {
             if let Some(count) = day.count.as_mut().filter(|count| count.draft.is_empty()) {
                 count.settled.extend(figures);
             }
         };
-        Ok(self.journal().update(resolve)?)
+        Ok(self.store.update(resolve)?)
     }
 
-    /// Discards the entered figures. Does nothing once the protocol is fully signed, unless the ledger has rejected it.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn type_again(&self) -> Result<(), DeskError> {
-        let reset = |day: &mut Day| {
+    pub(crate) fn type_again(&self) -> Result<(), DeskError> {
+        let reset = |day: &mut Protocols| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
                 let attachments = count.accepted_proofs();
                 *count =
                     Count { corrects: count.corrects, explanation: count.explanation, attachments, ..Count::default() };
             }
         };
-        Ok(self.journal().update(reset)?)
+        Ok(self.store.update(reset)?)
     }
 
-    /// Discards the draft so that other signers can be chosen, for example when a member has gone home or the ledger
-    /// rejects a key. The figures are kept. Has no effect if the protocol is fully signed and the ledger has not
-    /// rejected it.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn choose_signers(&self) -> Result<(), DeskError> {
-        let choose = |day: &mut Day| {
+    pub(crate) fn choose_signers(&self) -> Result<(), DeskError> {
+        let choose = |day: &mut Protocols| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
                 count.discard_draft();
             }
         };
-        Ok(self.journal().update(choose)?)
+        Ok(self.store.update(choose)?)
     }
 
     /// Whether members may correct this protocol. Before rules version 5, the ledger must have it first.
     pub(crate) fn may_correct(&self, count: &Count) -> bool {
-        count.is_recorded() || (self.election().rules_version >= 5 && count.is_signed() && count.refusal == 0)
+        count.is_recorded() || (self.context.election().rules_version >= 5 && count.is_signed() && count.refusal == 0)
     }
 
-    /// Starts correcting the signed protocol. `explanation` is a reason code from 1 to 7
-    /// (docs/guides/election-day.md).
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the station's files cannot be written.
-    pub fn correct(&self, explanation: u32) -> Result<(), DeskError> {
+    pub(crate) fn correct(&self, explanation: u32) -> Result<(), DeskError> {
         self.promote_corrected_part()?;
-        let correct = |day: &mut Day| {
+        let correct = |day: &mut Protocols| {
             if let Some(count) = day.count.take_if(|count| self.may_correct(count)) {
                 let attachments = count.accepted_proofs();
                 day.count = Some(Count { corrects: count.record(), explanation, attachments, ..Count::default() });
                 day.corrected = Some(count);
             }
         };
-        Ok(self.journal().update(correct)?)
+        Ok(self.store.update(correct)?)
     }
 
-    /// Abandons a correction that is not fully signed or that the ledger rejected. The earlier protocol stays in force
-    /// and can be printed again.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the station's files cannot be written.
-    pub fn keep_protocol(&self) -> Result<(), DeskError> {
-        let mut journal = self.journal();
-        let day = journal.day();
-        if day.corrected.is_none() || !day.count.as_ref().is_some_and(Count::can_be_given_up) {
-            return Ok(());
-        }
-        // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
-        self.discard_next_part()?;
-        journal.update(|day| day.count = day.corrected.take())?;
-        self.set_protocol_refusal(None);
-        Ok(())
+    pub(crate) fn keep_protocol(&self) -> Result<(), DeskError> {
+        let mut discarded = Ok(());
+        self.store.update(|day| {
+            if day.corrected.is_some() && day.count.as_ref().is_some_and(Count::can_be_given_up) {
+                // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
+                discarded = self.discard_next_part();
+                if discarded.is_ok() {
+                    day.count = day.corrected.take();
+                    self.set_protocol_refusal(None);
+                }
+            }
+        })?;
+        Ok(discarded?)
     }
 }
 

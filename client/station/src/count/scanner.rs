@@ -7,7 +7,8 @@
 //! The batch only commits to the counts. The opening reveals those of the unit's own constituency, unless there are so
 //! few ballots that it would reveal votes. It is also withheld if it may lack a few ballots (`scanner_secrecy`).
 
-use crate::desk::{Desk, DeskError};
+use super::BallotCount;
+use crate::context::DeskError;
 use crate::storage::{ScannerCount, TrackedRecord};
 use std::io;
 use tamga_author::counting::{CountingError, CountsByConstituency, UnitSeed};
@@ -31,11 +32,12 @@ pub(crate) enum ScannerError {
     Desk(#[from] DeskError),
 }
 
-impl Desk {
+impl BallotCount {
     /// Whether the scanner's counts can be entered on this machine now.
     pub(crate) fn expects_scanner_counts(&self) -> bool {
-        let scanner_sends = self.last_known_batches().is_some_and(|batches| batches.is_complete || batches.ballots > 0);
-        self.can_report_scanner_failure() && !scanner_sends && self.day().has_begun()
+        let scanner_sends =
+            self.context.last_known_batches().is_some_and(|batches| batches.is_complete || batches.ballots > 0);
+        self.context.can_report_scanner_failure() && !scanner_sends && self.context.day().has_begun()
     }
 
     /// Stores the scanner's final counts in place of any earlier ones. Constituencies without ballots may be omitted.
@@ -47,15 +49,18 @@ impl Desk {
         if let Some((constituency, _)) = counts.iter().find(|(_, counts)| is_too_large(counts)) {
             return Err(CountingError::Papers(*constituency).into());
         }
-        let seed = random_bytes(self.entropy());
+        let seed = random_bytes(self.context.entropy());
         self.filing().scanner_records(UnitSeed::new(seed), &counts)?;
         counts.retain(|_, counts| counts.iter().any(|count| *count > 0));
-        let mut annex = self.annex();
-        if annex.content().scanner.is_signed() {
-            return Err(ScannerError::NotExpected);
-        }
-        let entered = ScannerCount { counts: Some(counts), seed, ..ScannerCount::default() };
-        Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
+        let mut outcome = Err(ScannerError::NotExpected);
+        let enter = |scanner: &mut ScannerCount| {
+            if !scanner.is_signed() {
+                *scanner = ScannerCount { counts: Some(counts), seed, ..ScannerCount::default() };
+                outcome = Ok(());
+            }
+        };
+        self.store.update_scanner(enter).map_err(DeskError::from)?;
+        outcome
     }
 
     /// Signs the ballot batch and its opening, and then sends the batch. Records that are already signed are signed
@@ -71,26 +76,23 @@ impl Desk {
         let (batch, opening) = self.filing().scanner_records(seed, counts).map_err(io::Error::other)?;
         let mut signed = shown.clone();
         if !shown.is_signed() {
-            signed.batch = Some(self.sign_tracked(members, &batch)?);
+            signed.batch = Some(self.context.sign_tracked(members, &batch)?);
         }
         if !shown.is_signed() || shown.rejection().is_some() {
-            signed.opening = opening.map(|opening| self.sign_tracked(members, &opening)).transpose()?;
+            signed.opening = opening.map(|opening| self.context.sign_tracked(members, &opening)).transpose()?;
         }
-        self.annex().update(|annex| {
-            if annex.scanner == *shown {
-                annex.scanner = signed;
+        self.store.update_scanner(|scanner| {
+            if *scanner == *shown {
+                *scanner = signed;
             }
         })?;
-        match self.scanner_count().batch.filter(TrackedRecord::is_pending) {
-            Some(batch) => self.send_tracked(&batch).await,
+        match self.context.scanner_count().batch.filter(TrackedRecord::is_pending) {
+            Some(batch) => self.context.send_tracked(&batch).await,
             None => Ok(()),
         }
     }
 
-    /// Enters the scanner's counts and signs them in one step, unless that has been done. The automatic stations of a
-    /// practice election use this.
-    #[doc(hidden)]
-    pub async fn report_scanner_counts(
+    pub(crate) async fn report_scanner_counts(
         &self,
         members: &[&dyn Signer],
         counts: CountsByConstituency,
@@ -98,13 +100,13 @@ impl Desk {
         if self.expects_scanner_counts() {
             self.enter_scanner_counts(counts).map_err(io::Error::other)?;
         }
-        self.sign_scanner_counts(members, &self.scanner_count()).await
+        self.sign_scanner_counts(members, &self.context.scanner_count()).await
     }
 
     /// Whether the record that reveals the scanner's counts may be sent yet. Like a protocol, it must wait until the
     /// embargo ends. It must also be safe to publish.
     pub(crate) fn may_open_scanner_count(&self) -> bool {
-        let is_due = self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms();
-        is_due && self.scanner_count().is_recorded() && self.scanner_withholding().is_none()
+        let is_due = self.context.day().is_closed() && self.context.node_time_ms() >= self.protocol_due_ms();
+        is_due && self.context.scanner_count().is_recorded() && self.scanner_withholding().is_none()
     }
 }

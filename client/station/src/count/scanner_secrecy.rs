@@ -4,7 +4,7 @@
 //! shows who was admitted last. Nodes refuse such counts, but a node has then seen them. So the station applies the
 //! test of `State::withholds_scanner_counts` itself, in the strict form of rules version 5, under every version.
 
-use crate::desk::Desk;
+use super::BallotCount;
 use crate::storage::{Count, Day, Figures};
 
 /// The reason why the scanner's counts are not published.
@@ -16,16 +16,16 @@ pub(crate) enum WithheldReason {
     WhileProtocolStands,
 }
 
-impl Desk {
+impl BallotCount {
     /// Returns why the scanner's counts stay on this machine, or `None` if they are safe to publish or there are none
     /// left to send.
     pub(crate) fn scanner_withholding(&self) -> Option<WithheldReason> {
-        let scanner = self.scanner_count();
+        let scanner = self.context.scanner_count();
         scanner.opening.as_ref().filter(|opening| opening.is_pending() && scanner.is_signed())?;
-        let day = self.day();
-        let home = self.definition().shown_constituency(self.unit().station);
+        let day = self.context.day();
+        let home = self.context.definition().shown_constituency(self.context.unit().station);
         let scanned_own: u64 = scanner.counts.as_ref()?.get(&home)?.iter().sum();
-        let in_force = self.hand_ballots_in_force(&day);
+        let in_force = self.context.hand_ballots_in_force(&day);
         let is_refused = scanner.refused_at == Some(in_force.map_or(0, |hand| hand.leaf));
         // A protocol or correction that is still being prepared already tells what the ledger will hold.
         let is_next = |count: &&Count| !count.is_recorded() && (in_force.is_none() || count.corrects.is_some());
@@ -33,7 +33,7 @@ impl Desk {
         let is_typed_higher = typed.map(|figures| ballots_of(&figures, home)).any(|own| own > scanned_own);
         let must_wait = match in_force {
             Some(hand) => {
-                let small = 1..u64::from(self.election().cell_papers_min);
+                let small = 1..u64::from(self.context.election().cell_papers_min);
                 if is_refused || small.contains(&hand.own.saturating_sub(scanned_own)) {
                     return Some(WithheldReason::WhileProtocolStands);
                 }

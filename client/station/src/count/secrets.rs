@@ -9,7 +9,7 @@
 //!
 //! A correction's part has the suffix `.next` until the ledger accepts the correction, because members may give it up.
 
-use crate::desk::Desk;
+use super::BallotCount;
 use std::io;
 use tamga_author::counting::{AuditCode, ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
 use tamga_platform::entropy::random_bytes;
@@ -40,11 +40,11 @@ fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, format!("{file}: {error}"))
 }
 
-impl Desk {
+impl BallotCount {
     /// Reads the list of holders from the station's folder. Returns an error if the file is damaged, because treating
     /// it as missing would make the station write its hidden cells' counts to disk unencrypted.
     pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
-        let Some(bytes) = self.storage().read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else {
+        let Some(bytes) = self.store.files().read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else {
             return Ok(None);
         };
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
@@ -54,34 +54,34 @@ impl Desk {
     /// the folder takes priority.
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
         let mut bytes = Zeroizing::new([0; 32]);
-        let key = OpeningKey::from_record_key(&self.key);
-        if let Some(text) = self.storage().read_if_present(SEED, SEED_BYTES_MAX)? {
+        let key = OpeningKey::from_record_key(self.context.device_key());
+        if let Some(text) = self.store.files().read_if_present(SEED, SEED_BYTES_MAX)? {
             hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice())
                 .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "unit.seed has not 64 hexadecimal digits"))?;
-        } else if let Some(encrypted) = self.storage().read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
+        } else if let Some(encrypted) = self.store.files().read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
             let plain = key.decrypt(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
             *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
         } else if encrypt {
-            *bytes = random_bytes(self.entropy());
+            *bytes = random_bytes(self.context.entropy());
             let encrypted =
-                encrypt_to(key.public(), &*bytes, SEED_CONTEXT, self.entropy()).map_err(io::Error::other)?;
-            self.storage().replace(ENCRYPTED_SEED, &encrypted)?;
+                encrypt_to(key.public(), &*bytes, SEED_CONTEXT, self.context.entropy()).map_err(io::Error::other)?;
+            self.store.files().replace(ENCRYPTED_SEED, &encrypted)?;
         } else {
-            *bytes = random_bytes(self.entropy());
-            self.storage().replace(SEED, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
+            *bytes = random_bytes(self.context.entropy());
+            self.store.files().replace(SEED, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
         }
         Ok(UnitSeed::new(*bytes))
     }
 
     /// Whether the signed protocol has hidden ballots, which a paper audit can only check with the unit's audit code.
     pub(crate) fn needs_audit_code(&self) -> bool {
-        let protocol = self.day().count.filter(|count| count.is_signed()).and_then(|count| count.protocol());
-        self.has_rules_4() && protocol.is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0))
+        let protocol = self.context.day().count.filter(|count| count.is_signed()).and_then(|count| count.protocol());
+        self.context.has_rules_4() && protocol.is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0))
     }
 
     /// Returns the unit's audit code, for printing. It reveals the hidden counts.
     pub(crate) fn audit_code(&self) -> io::Result<Zeroizing<String>> {
-        Ok(AuditCode::new(&self.unit_seed(true)?, self.builder().election(), self.unit()).to_text())
+        Ok(AuditCode::new(&self.unit_seed(true)?, self.context.builder().election(), self.context.unit()).to_text())
     }
 
     /// Writes the secret file with the counts and blinding factors of a new draft protocol. The file is encrypted if
@@ -95,19 +95,19 @@ impl Desk {
     ) -> io::Result<()> {
         let name = |names: PartNames| if is_correction { names.next } else { names.current };
         let Some(holders) = holders else {
-            self.storage().replace(name(CLEAR), part.to_json().as_bytes())?;
-            return self.storage().remove_if_present(name(SEALED));
+            self.store.files().replace(name(CLEAR), part.to_json().as_bytes())?;
+            return self.store.files().remove_if_present(name(SEALED));
         };
-        let sealed = SealedPart::for_holders(part, holders, self.entropy());
+        let sealed = SealedPart::for_holders(part, holders, self.context.entropy());
         let sealed = sealed.map_err(|error| invalid(ConfirmedHolders::FILE, error))?;
-        self.storage().replace(name(SEALED), &serde_json::to_vec(&sealed)?)?;
-        self.storage().remove_if_present(name(CLEAR))
+        self.store.files().replace(name(SEALED), &serde_json::to_vec(&sealed)?)?;
+        self.store.files().remove_if_present(name(CLEAR))
     }
 
     /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.
     pub(crate) fn read_part(&self) -> io::Result<Option<SecretFile>> {
         for name in [SEALED.current, CLEAR.current] {
-            if let Some(bytes) = self.storage().read_if_present(name, PART_FILE_BYTES_MAX)? {
+            if let Some(bytes) = self.store.files().read_if_present(name, PART_FILE_BYTES_MAX)? {
                 return Ok(Some((name, bytes)));
             }
         }
@@ -117,17 +117,17 @@ impl Desk {
     /// Deletes the secret file that holds the counts and blinding factors for a pending correction of the protocol.
     /// Called when the members abandon the correction.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
-        self.storage().remove_if_present(CLEAR.next)?;
-        self.storage().remove_if_present(SEALED.next)
+        self.store.files().remove_if_present(CLEAR.next)?;
+        self.store.files().remove_if_present(SEALED.next)
     }
 
     /// Replaces the current protocol's secret file of counts and blinding factors with the file for the corrected
     /// protocol. This function can safely be called again after a crash.
     pub(super) fn promote_next_part(&self) -> io::Result<()> {
         for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {
-            if self.storage().contains(names.next)? {
-                self.storage().remove_if_present(other.current)?;
-                self.storage().rename(names.next, names.current)?;
+            if self.store.files().contains(names.next)? {
+                self.store.files().remove_if_present(other.current)?;
+                self.store.files().rename(names.next, names.current)?;
             }
         }
         Ok(())

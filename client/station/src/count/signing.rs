@@ -1,7 +1,7 @@
 //! Drafts the hand protocol, collects the members' signatures, and sends it once the embargo has ended.
 
-use super::Sheet;
-use crate::desk::{Desk, DeskError, ReportOutcome};
+use super::{BallotCount, Sheet};
+use crate::context::{DeskError, ReportOutcome};
 use crate::storage::{Count, MemberSignature};
 use std::io;
 use std::sync::PoisonError;
@@ -15,15 +15,8 @@ use tamga_ledger::sign::Signer;
 /// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
 const AFTER_EMBARGO_MS: u64 = 60_000;
 
-impl Desk {
-    /// Drafts the protocol record for these members to sign. The first signer is its author.
-    ///
-    /// Under rules version 4, the proofs of its hidden counts are drafted with it. Under earlier versions, the openings
-    /// of those counts are written to disk before the draft is stored.
-    ///
-    /// # Errors
-    /// [`DeskError::Author`] if a hard relation is violated.
-    pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
+impl BallotCount {
+    pub(crate) fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
         self.draft_protocol_with_dissent(signers, seals, &[])
     }
 
@@ -35,7 +28,7 @@ impl Desk {
         seals: Vec<String>,
         dissenting: &[KeyId],
     ) -> Result<(), DeskError> {
-        let day = self.day();
+        let day = self.context.day();
         let sheet = self.sheet(None, &[]);
         let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
         if count.typed.len() < 2 || !count.unresolved_fields().is_empty() {
@@ -45,35 +38,35 @@ impl Desk {
         if count.is_signed() && count.refusal == 0 {
             return Ok(());
         }
-        let unit = self.unit();
+        let unit = self.context.unit();
         let (mut protocol, openings) = self.build_protocol(&sheet, count)?;
         protocol.seals.clone_from(&seals);
         protocol.explanation = count.explanation;
         // An ordered recount outranks a plain protocol, so its own corrections must be recounts too.
-        if self.recount_order().is_some() {
+        if self.context.recount_order().is_some() {
             protocol.basis = tamga_ledger::kinds::ProtocolBasis::Recount as u8;
         }
         protocol.dissenting = dissenting.to_vec();
         // Otherwise a member who refuses to sign would be shown as absent.
         protocol.present = dissenting.iter().copied().filter(|id| signers.iter().all(|key| key.id() != *id)).collect();
         check_protocol(sheet.form, &protocol)?;
-        if !self.has_rules_4() {
-            let part = Part::of_protocol(*self.builder().election(), unit, openings.clone());
+        if !self.context.has_rules_4() {
+            let part = Part::of_protocol(*self.context.builder().election(), unit, openings.clone());
             self.write_part(&part, self.holders()?.as_ref(), count.corrects.is_some())?;
         }
         // The higher sequence number wins if versions arrive out of order, even when their authors differ.
         if let Some((author, earlier)) = signers.first().zip(day.corrected.as_ref().and_then(Count::decode_draft)) {
-            self.builder().resume(author.id(), earlier.record().sequence);
+            self.context.builder().resume(author.id(), earlier.record().sequence);
         }
-        self.resume_author(signers, false)?;
-        let draft = self.builder().draft(Scope::Unit(unit), signers, &protocol)?;
+        self.context.resume_author(signers, false)?;
+        let draft = self.context.builder().draft(Scope::Unit(unit), signers, &protocol)?;
         let draft = match count.corrects {
             Some(earlier) => draft.superseding(earlier)?,
             None => draft,
         };
         let attachments = self.draft_attachments(count, &draft, signers, &openings)?;
         self.set_protocol_refusal(None);
-        Ok(self.journal().update(|day| {
+        Ok(self.store.update(|day| {
             if let Some(count) = &mut day.count {
                 count.discard_draft();
                 count.draft = draft.bytes().to_vec();
@@ -85,14 +78,11 @@ impl Desk {
 
     /// Builds the protocol's body from the agreed figures, and returns it with the openings of its hidden cells.
     pub(super) fn build_protocol(&self, sheet: &Sheet<'_>, count: &Count) -> io::Result<(Protocol, Vec<Opening>)> {
-        let seed = self.unit_seed(self.has_rules_4() || self.holders()?.is_some())?;
+        let seed = self.unit_seed(self.context.has_rules_4() || self.holders()?.is_some())?;
         self.filing().hand_protocol(sheet, &count.figures(), &seed).map_err(io::Error::other)
     }
 
-    /// If the nodes rejected the last signed protocol, returns the reason in English. The members must then sign the
-    /// protocol again.
-    #[must_use]
-    pub fn protocol_refusal(&self) -> Option<String> {
+    pub(crate) fn protocol_refusal(&self) -> Option<String> {
         self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -100,24 +90,17 @@ impl Desk {
         *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
     }
 
-    /// Adds one member's signature to the draft protocol, its notice and its cell proofs. `shown` is the id of the
-    /// draft that the member reviewed. Does nothing if the draft has since changed.
-    ///
-    /// Once all members have signed and the embargo has ended, the protocol is sent. Returns `None` if it was not sent.
-    ///
-    /// # Errors
-    /// [`DeskError::Author`] if the signer is not one of the record's signers.
-    pub async fn sign_protocol(
+    pub(crate) async fn sign_protocol(
         &self,
         shown: &RecordId,
         signer: &dyn Signer,
     ) -> Result<Option<ReportOutcome>, DeskError> {
-        let Some(count) = self.day().count else { return Ok(None) };
+        let Some(count) = self.context.day().count else { return Ok(None) };
         let Some(draft) = count.decode_draft().filter(|draft| draft.id() == *shown) else { return Ok(None) };
         let Share { key, signature } = draft.share_with(signer)?;
         let attached = count.sign_attachments(signer)?;
-        let now_ms = self.node_time_ms();
-        self.journal().update(|day| {
+        let now_ms = self.context.node_time_ms();
+        self.store.update(|day| {
             let count = day.count.as_mut().filter(|count| count.record() == Some(draft.id()));
             if let Some(count) = count.filter(|count| count.shares.iter().all(|share| share.key != key)) {
                 count.shares.push(MemberSignature { key, signature });
@@ -128,16 +111,14 @@ impl Desk {
         self.send_count().await
     }
 
-    /// Returns the earliest time at which a signed protocol may be sent, in milliseconds since the Unix epoch.
-    #[must_use]
-    pub fn protocol_due_ms(&self) -> u64 {
-        self.embargo_end_ms().saturating_add(AFTER_EMBARGO_MS)
+    pub(crate) fn protocol_due_ms(&self) -> u64 {
+        self.context.embargo_end_ms().saturating_add(AFTER_EMBARGO_MS)
     }
 
     /// Whether there is a signed protocol that has not been queued for delivery yet.
     pub(crate) fn has_unsent_protocol(&self) -> bool {
-        let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
-        count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
+        let count = self.context.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
+        count.and_then(|count| count.record()).is_some_and(|record| !self.context.device().waiting().contains(&record))
     }
 
     /// Sends whichever records are ready: the protocol notice during the embargo, then the protocol, then its cell
@@ -153,20 +134,25 @@ impl Desk {
     /// printed correction first, the ledger would reject the earlier version and list that against the station.
     fn withdraw_corrected(&self) -> Result<(), DeskError> {
         let Some(earlier) = self.signed_count().and_then(|count| count.corrects) else { return Ok(()) };
-        if self.waiting().iter().any(|one| one.record == earlier && one.stage == tamga_device::DeliveryStage::NotSent) {
-            self.device().withdraw(&earlier)?;
+        if self
+            .context
+            .waiting()
+            .iter()
+            .any(|one| one.record == earlier && one.stage == tamga_device::DeliveryStage::NotSent)
+        {
+            self.context.device().withdraw(&earlier)?;
         }
         Ok(())
     }
 
     async fn send_protocol(&self) -> Result<Option<ReportOutcome>, DeskError> {
-        if !self.has_unsent_protocol() || self.node_time_ms() < self.protocol_due_ms() {
+        if !self.has_unsent_protocol() || self.context.node_time_ms() < self.protocol_due_ms() {
             return Ok(None);
         }
-        let Some(submission) = self.day().count.and_then(|count| count.submission()) else { return Ok(None) };
-        let outcome = self.submit_signed(&submission).await?;
+        let Some(submission) = self.context.day().count.and_then(|count| count.submission()) else { return Ok(None) };
+        let outcome = self.context.submit_signed(&submission).await?;
         if let ReportOutcome::NotTaken(reason) = &outcome {
-            self.journal().update(|day| day.count.iter_mut().for_each(Count::discard_draft))?;
+            self.store.update(|day| day.count.iter_mut().for_each(Count::discard_draft))?;
             self.set_protocol_refusal(Some(reason.clone()));
         }
         Ok(Some(outcome))
@@ -176,10 +162,15 @@ impl Desk {
     /// the ledger has accepted the correction.
     pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
-        let journal = self.journal();
+        let journal = self.context.journal();
         if !journal.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
             return Ok(());
         }
         self.promote_next_part()
+    }
+
+    /// Returns the signed protocol that a scan would show, unless the ledger has rejected it.
+    pub(crate) fn signed_count(&self) -> Option<Count> {
+        self.context.day().count.filter(|count| count.is_signed() && count.refusal == 0)
     }
 }

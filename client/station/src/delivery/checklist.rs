@@ -1,7 +1,8 @@
 //! Works out what remains to be done before the station's machine may be switched off.
 
+use super::Delivery;
+use crate::context::DeskError;
 use crate::count::WithheldReason;
-use crate::desk::{Desk, DeskError};
 use crate::storage::{Count, Day, ProofStatus};
 use tamga_ledger::ids::RecordId;
 
@@ -26,60 +27,62 @@ pub(crate) enum EveningTask {
     DeliverRecords,
 }
 
-impl Desk {
+impl Delivery {
     /// Returns the steps that apply to this unit, in order, and whether each is done.
     pub(crate) fn checklist(&self) -> Vec<(EveningTask, bool)> {
-        let day = self.day();
+        let day = self.context.day();
         let count = day.count.clone().unwrap_or_default();
         let is_begun_here = count.has_begun() || count.corrects.is_some();
-        let is_filed_elsewhere = !is_begun_here && self.hand_ballots_in_ledger().is_some();
+        let is_filed_elsewhere = !is_begun_here && self.context.hand_ballots_in_ledger().is_some();
         let mut tasks = Vec::new();
-        if self.has_scanner() {
+        if self.context.has_scanner() {
             tasks.push((EveningTask::SendScannerCounts, self.is_scanner_done(&day)));
         }
         tasks.push((EveningTask::ClosePolls, day.is_closed()));
         tasks.push((EveningTask::SignProtocol, is_filed_elsewhere || (count.is_signed() && count.refusal == 0)));
         tasks.push((EveningTask::SendProtocol, is_filed_elsewhere || count.is_recorded()));
-        tasks.extend(self.recount_order().map(|_| (EveningTask::FileRecount, self.awaited_recount().is_none())));
+        tasks.extend(
+            self.context.recount_order().map(|_| (EveningTask::FileRecount, self.context.awaited_recount().is_none())),
+        );
         tasks.extend(self.hidden_counts_task(&count));
         let scan = self.current_scan().filter(|scan| scan.record.rejection.is_none());
         tasks.extend(scan.map(|scan| (EveningTask::SendScan, scan.is_stored)));
-        tasks.push((EveningTask::DeliverRecords, self.not_sent() == 0 && self.waiting().is_empty()));
+        tasks.push((EveningTask::DeliverRecords, self.not_sent() == 0 && self.context.waiting().is_empty()));
         tasks
     }
 
-    /// Returns whether the unit's day is over and nothing depends on this machine any more.
-    #[must_use]
-    pub fn can_switch_off(&self) -> bool {
-        if self.is_further() {
-            return self.room().is_handed_over && self.waiting().is_empty();
+    pub(crate) fn can_switch_off(&self) -> bool {
+        if self.context.is_further() {
+            return self.context.room().is_handed_over && self.context.waiting().is_empty();
         }
         self.checklist().iter().all(|(_, is_done)| *is_done)
     }
 
     fn is_scanner_done(&self, day: &Day) -> bool {
-        let scanner = self.scanner_count();
+        let scanner = self.context.scanner_count();
         if scanner.is_signed() {
-            let is_withheld = self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
+            let is_withheld = self.counting.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
             return scanner.is_recorded()
                 && (is_withheld || scanner.opening.is_none_or(|opening| !opening.is_pending()));
         }
-        day.has_scanner_failed(self.unit()) || self.last_known_batches().is_some_and(|batches| batches.is_complete)
+        day.has_scanner_failed(self.context.unit())
+            || self.context.last_known_batches().is_some_and(|batches| batches.is_complete)
     }
 
     fn hidden_counts_task(&self, count: &Count) -> Option<(EveningTask, bool)> {
-        if self.has_rules_4() {
+        if self.context.has_rules_4() {
             let status = count.proof_status();
             let is_done = status == ProofStatus::Recorded;
             return (status != ProofStatus::NotNeeded).then_some((EveningTask::ProveHiddenCounts, is_done));
         }
         // Even an empty cell has a blinding factor that the commission needs.
         let has_cells = !count.protocol()?.cells.is_empty();
-        has_cells.then(|| (EveningTask::HandOverPart, self.annex().content().part_handed_over == count.record()))
+        has_cells
+            .then(|| (EveningTask::HandOverPart, self.context.annex().content().part_handed_over == count.record()))
     }
 
     /// Records that the commission has received the secret file needed to open this protocol's hidden counts.
     pub(crate) fn mark_part_handed_over(&self, protocol: RecordId) -> Result<(), DeskError> {
-        Ok(self.annex().update(|annex| annex.part_handed_over = Some(protocol))?)
+        Ok(self.store.set_part_handed_over(protocol)?)
     }
 }

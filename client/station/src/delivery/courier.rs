@@ -3,7 +3,8 @@
 //! The file holds what the desk would send now, in the same order, and nothing that it would hold back. The desk keeps
 //! its copies, and sends them itself if it connects later: the ledger ignores duplicates.
 
-use crate::desk::{Desk, DeskError};
+use super::Delivery;
+use crate::context::DeskError;
 use crate::storage::{Attachment, Count, TrackedRecord};
 use std::collections::BTreeSet;
 use std::io;
@@ -15,28 +16,24 @@ use tamga_ledger::submission::Submission;
 /// The room that a scan must leave in the file for its header.
 const HEADER_BYTES: usize = 64 << 10;
 
-impl Desk {
+impl Delivery {
     /// Whether counts may leave this machine, as far as the time is concerned.
     pub(crate) fn is_embargo_over(&self) -> bool {
-        self.node_time_ms() >= self.protocol_due_ms()
+        self.context.node_time_ms() >= self.counting.protocol_due_ms()
     }
 
-    /// Returns the encrypted courier file.
-    ///
-    /// # Errors
-    /// [`DeskError`] if a stored record cannot be read, or the file would be too large.
-    #[doc(hidden)]
-    pub fn write_courier_file(&self) -> Result<Vec<u8>, DeskError> {
-        let scanner = self.scanner_count();
-        let may_open = self.day().is_closed() && self.is_embargo_over() && self.scanner_withholding().is_none();
+    pub(crate) fn write_courier_file(&self) -> Result<Vec<u8>, DeskError> {
+        let scanner = self.context.scanner_count();
+        let may_open =
+            self.context.day().is_closed() && self.is_embargo_over() && self.counting.scanner_withholding().is_none();
         let mut submissions = Vec::new();
-        for record in self.device().waiting() {
-            submissions.extend(self.device().submission(&record)?);
+        for record in self.context.device().waiting() {
+            submissions.extend(self.context.device().submission(&record)?);
         }
-        let annex = self.annex().content().clone();
+        let annex = self.context.annex().content().clone();
         submissions.extend(annex.records().filter(|record| record.is_pending()).map(TrackedRecord::submission));
         submissions.retain(|one| may_open || !scanner.is_opening(&one.signed.id()));
-        let count = self.signed_count().filter(|_| self.is_embargo_over());
+        let count = self.counting.signed_count().filter(|_| self.is_embargo_over());
         submissions.extend(count.iter().flat_map(list_unsent));
         let scan = count.and_then(|_| self.current_scan()).filter(|scan| scan.is_pending());
         submissions.extend(scan.iter().map(|scan| scan.record.submission()));
@@ -55,9 +52,10 @@ impl Desk {
                 content.documents.push((scan.record.id, packed.into()));
             }
         }
-        let trust = self.device().client().trust();
+        let trust = self.context.device().client().trust();
         let nodes: Vec<PublicKey> = trust.registry().members().map(|(_, node)| node.keys.promise_key).collect();
-        let file = CourierFile::encrypt(*trust.election_id(), self.unit(), &content, &nodes, self.entropy());
+        let file =
+            CourierFile::encrypt(*trust.election_id(), self.context.unit(), &content, &nodes, self.context.entropy());
         Ok(file.map_err(io::Error::other)?)
     }
 }

@@ -41,7 +41,7 @@ pub(super) async fn keep_sending(app: Arc<App>) {
     loop {
         sleep(CHECK_EVERY).await;
         let Some(pages) = app.desk() else { continue };
-        let Some(case) = pages.desk().cases().into_iter().nth(sent) else { continue };
+        let Some(case) = pages.desk().context().cases().into_iter().nth(sent) else { continue };
         // Earlier versions allowed control characters. Such a text reaches the commission only on paper.
         let Ok(text) = Document::from_file(case.document.as_bytes()) else {
             sent += 1;
@@ -57,8 +57,8 @@ pub(super) async fn keep_sending(app: Arc<App>) {
 /// Returns `None` if the nodes or the service cannot be reached.
 async fn send(app: &App, desk: &Desk, text: &Document) -> Option<()> {
     let unit = desk.unit();
-    let readers = desk.device().client().list_case_readers(unit.station).await;
-    let encrypted = encrypt(text, &readers, desk.entropy()).ok()?;
+    let readers = desk.context().device().client().list_case_readers(unit.station).await;
+    let encrypted = encrypt(text, &readers, desk.context().entropy()).ok()?;
     let encrypted = HexBytes(encrypted.file(&encrypted.digest())?.to_vec());
     let session = app.session()?;
     let settings = &session.settings;

@@ -29,12 +29,12 @@ impl App {
         let reason = if old.public.seat == new.public.seat { RotationReason::Lost } else { RotationReason::Routine };
         let sign = || -> Result<_, DeskError> {
             let keys: Vec<PublicKey> = signers.iter().map(|signer| signer.public_key()).collect();
-            desk.resume_author(&keys, false)?;
+            desk.context().resume_author(&keys, false)?;
             let pair = (old.public.key.id(), new.public.grant(desk.unit()));
-            let draft = desk.builder().replace_keys(&keys, member_scope(desk.unit()), &[pair], reason)?;
+            let draft = desk.context().builder().replace_keys(&keys, member_scope(desk.unit()), &[pair], reason)?;
             let shares = signers.iter().map(|signer| draft.share_with(*signer)).collect::<Result<Vec<_>, _>>()?;
             let submission = draft.merge(&shares)?;
-            desk.device().keep(&submission)?;
+            desk.context().device().keep(&submission)?;
             Ok(submission)
         };
         let submission = sign()?;
@@ -42,7 +42,7 @@ impl App {
         // nodes are slow to answer. So the desk must stop using that key now.
         self.set_member_key(index, new)?;
         let is_offline = desk.day().is_offline();
-        let outcome = if is_offline { ReportOutcome::Kept } else { desk.submit_signed(&submission).await? };
+        let outcome = if is_offline { ReportOutcome::Kept } else { desk.context().submit_signed(&submission).await? };
         if !matches!(outcome, ReportOutcome::Recorded(_) | ReportOutcome::Kept) {
             self.set_member_key(index, old)?;
         }

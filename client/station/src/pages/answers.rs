@@ -4,7 +4,7 @@
 //! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
 
 use super::PageState;
-use crate::desk::AnswerSubject;
+use crate::admission::AnswerSubject;
 use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};
@@ -125,13 +125,13 @@ impl PageState {
     /// Identifies the voter whose number was typed or whose document was scanned, and logs the desk's answer.
     pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin) -> LoggedAnswer {
         let serial = self.answers().next_serial();
-        let logged = match self.desk().read_number(input).map(|reading| reading.number) {
+        let logged = match self.desk().admission().read_number(input).map(|reading| reading.number) {
             Err(answer) => self.new_answer(serial, answer),
             Ok(number) => {
-                let (answer, subject) = self.desk().identify_subject(&number, method).await;
+                let (answer, subject) = self.desk().admission().identify_subject(&number, method).await;
                 let digits = zeroize::Zeroizing::new(number.to_text());
                 let last_digits = digits.chars().skip(digits.len().saturating_sub(LABEL_DIGITS)).collect();
-                let name = self.desk().listed_name(&number);
+                let name = self.desk().admission().listed_name(&number);
                 LoggedAnswer { last_digits, name, subject, ..self.new_answer(serial, answer) }
             }
         };
@@ -154,7 +154,7 @@ impl PageState {
 
     fn new_answer(&self, serial: u64, answer: DeskAnswer) -> LoggedAnswer {
         LoggedAnswer {
-            id: hex::encode(random_bytes::<8>(self.desk().entropy())),
+            id: hex::encode(random_bytes::<8>(self.desk().context().entropy())),
             serial,
             at_ms: self.desk().now_ms(),
             last_digits: String::new(),
@@ -170,12 +170,12 @@ impl PageState {
     /// longer be changed.
     pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
         // Wait for any identification in progress first: it may supersede this answer.
-        let mut last_announced = self.desk().last_announced.lock().await;
+        let mut last_announced = self.desk().admission().lock_last_announced().await;
         let mut log = self.answers();
         let Some(logged) = log.answers.iter_mut().find(|logged| logged.id == id) else { return Ok(false) };
         let state = if handed_out { BallotState::HandedOut } else { BallotState::NotHandedOut };
         if let Some(subject) = logged.subject.filter(|_| logged.controls_ballot()) {
-            let is_recorded = self.desk().record_ballot(&mut last_announced, subject.voter, handed_out)?;
+            let is_recorded = self.desk().admission().record_ballot(&mut last_announced, subject.voter, handed_out)?;
             logged.state = if is_recorded { state } else { BallotState::Superseded };
         }
         Ok(logged.state == state)

@@ -11,7 +11,7 @@ use super::identify::{DOCUMENT_SHOWN, render_waiting_notice, show_answer};
 use super::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, lock};
-use crate::desk::Confirmation;
+use crate::admission::Confirmation;
 use crate::{DeskAnswer, SurnameCheck};
 use axum::Router;
 use axum::extract::State;
@@ -74,14 +74,17 @@ fn find(site: &PageState, form: &FormData) -> Option<PendingVoter> {
 /// Redirects to the page that confirms a typed or scanned number, or to the answer if there is nothing to confirm.
 pub(super) async fn begin(site: &PageState, input: &str, is_correction: bool, language: Language) -> Response {
     let desk = site.desk();
-    let unconfirmed = desk.read_number(input).ok().filter(|reading| {
-        !reading.is_checked || !desk.equipment().trusts_documents || desk.failed_desk_for(&reading.number).is_some()
+    let unconfirmed = desk.admission().read_number(input).ok().filter(|reading| {
+        !reading.is_checked
+            || !desk.admission().equipment().trusts_documents
+            || desk.admission().failed_desk_for(&reading.number).is_some()
     });
-    let unconfirmed = unconfirmed.and_then(|reading| Some((desk.confirmation_for(&reading.number)?, reading.number)));
+    let unconfirmed =
+        unconfirmed.and_then(|reading| Some((desk.admission().confirmation_for(&reading.number)?, reading.number)));
     let Some((step, number)) = unconfirmed else {
         return show_answer(language, &site.identify(input, DOCUMENT_SHOWN, RequestOrigin::Browser).await.id);
     };
-    let id = hex::encode(random_bytes::<8>(desk.entropy()));
+    let id = hex::encode(random_bytes::<8>(desk.context().entropy()));
     let typed_ms = desk.now_ms();
     let voter = PendingVoter { id, number, typed_ms, step, is_out_of_guesses: false, mismatches: 0, is_correction };
     let response = redirect(language, &voter.path());
@@ -120,10 +123,10 @@ fn render(site: &PageState, voter: &PendingVoter, form: &FormData, language: Lan
             @if voter.is_correction {
                 (error_notice(language.say("The two numbers differ. The first one has been discarded.")))
             }
-            @if let Some(desk) = site.desk().failed_desk_for(&voter.number) {
+            @if let Some(desk) = site.desk().admission().failed_desk_for(&voter.number) {
                 (error_notice(&say!(language, "First check that the voter has not signed the paper list of desk {desk}.", desk)))
             }
-            @if site.desk().is_missing_from_list(&voter.number) {
+            @if site.desk().admission().is_missing_from_list(&voter.number) {
                 p.waits id="not-on-list" {
                     (language.say("This number is not on this station's list. If it is mistyped, type the right one."))
                 }
@@ -203,7 +206,7 @@ async fn confirm(
         Confirmation::Name(_) => admit(&site, &voter, language).await,
         Confirmation::Surname if input.contains(char::is_numeric) => replace(&site, &voter, &input, language).await,
         Confirmation::Surname => confirm_surname(&site, &voter, form, language).await,
-        Confirmation::Retype => match site.desk().read_number(&input) {
+        Confirmation::Retype => match site.desk().admission().read_number(&input) {
             Ok(again) if again.number == voter.number => admit(&site, &voter, language).await,
             Ok(_) => replace(&site, &voter, &input, language).await,
             Err(answer) => {
@@ -220,7 +223,7 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
         form.reject("letters", language.say("Type the first letters of the surname."));
         return render(site, voter, &form, language);
     };
-    let check = site.desk().check_surname(&voter.number, &start, DOCUMENT_SHOWN).await;
+    let check = site.desk().admission().check_surname(&voter.number, &start, DOCUMENT_SHOWN).await;
     match check {
         None => finish(site, voter, &site.log_failure(DeskAnswer::NoLine), language),
         Some(SurnameCheck::Match) => admit(site, voter, language).await,

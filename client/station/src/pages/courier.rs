@@ -3,7 +3,7 @@
 use super::PageState;
 use super::kit::{PageLanguage, error_notice, url};
 use super::layout::render_page;
-use crate::desk::format_date_time;
+use crate::context::format_date_time;
 use axum::Router;
 use axum::extract::State;
 use axum::http::header;
@@ -20,7 +20,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 /// Renders the checklist's link to this page, if anything is waiting for a connection.
 pub(super) fn render_link(site: &PageState, language: Language) -> Markup {
     html! {
-        @if site.desk().device().not_sent() > 0 {
+        @if site.desk().context().device().not_sent() > 0 {
             a.button.quiet #courier href=(url(language, "/finish/courier")) {
                 (language.say("No connection? Send a file by courier"))
             }
@@ -38,7 +38,7 @@ fn render(site: &PageState, error: &Markup, language: Language) -> Response {
         h1 { (language.say("Courier file")) }
         (error)
         p { (language.say("The file holds everything that has not been sent. Only the ledger's servers can read it.")) }
-        @if !desk.is_embargo_over() {
+        @if !desk.delivery().is_embargo_over() {
             p.waits {
                 (say!(
                     language,
@@ -46,9 +46,9 @@ fn render(site: &PageState, error: &Markup, language: Language) -> Response {
                     time = format_date_time(desk.protocol_due_ms())
                 ))
             }
-        } @else if desk.signed_count().is_none() {
+        } @else if desk.counting().signed_count().is_none() {
             p.waits { (language.say("The protocol is not signed yet, so the file will lack it.")) }
-        } @else if desk.needs_scan() {
+        } @else if desk.delivery().needs_scan() {
             p.waits { a href=(url(language, "/finish/scan")) { (language.say("Attach a scan of the signed protocol")) } }
         }
         ol {

@@ -9,7 +9,7 @@ use super::reports::{
 };
 use super::seats::StationSeats;
 use super::{PageState, offline};
-use crate::desk::{format_date_time, format_time_of_day};
+use crate::context::{format_date_time, format_time_of_day};
 use crate::{Conflict, Day, MemberReport, ReportOutcome};
 use axum::Router;
 use axum::extract::State;
@@ -105,9 +105,9 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
 
 fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
     let desk = site.desk();
-    let seats = StationSeats::new(desk.election(), desk.definition(), desk.unit().station);
+    let seats = StationSeats::new(desk.context().election(), desk.definition(), desk.unit().station);
     // Refused scanner counts are withheld, and nobody needs to act on that.
-    let scanner = desk.scanner_count();
+    let scanner = desk.context().scanner_count();
     let mut waiting = desk.waiting();
     waiting.retain(|one| !scanner.is_opening(&one.record));
     html! {
@@ -123,7 +123,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
             }
         }
         (render_extended_embargo(site, language))
-        @if day.is_open() && !desk.room().working_desks().is_empty() {
+        @if day.is_open() && !desk.context().room().working_desks().is_empty() {
             p { a href=(url(language, "/desks")) { (language.say("The other desks' start codes and files")) } }
         }
         @if let Some(seats) = seats { (seats.render_warning(site.members().len(), language)) }
@@ -200,7 +200,7 @@ pub(super) fn render_due_ballots(site: &PageState, day: &Day, language: Language
         @for visit in day.due() {
             @let time = format_time_of_day(visit.at_ms);
             p.waits {
-                @if let Some(name) = site.desk().name_of(visit) { (name) " · " }
+                @if let Some(name) = site.desk().admission().name_of(visit) { (name) " · " }
                 (say!(language, "Admitted at {time}. Was the ballot handed out?", time))
             }
             @if let Some(identification) = visit.records.last() {

@@ -65,7 +65,7 @@ async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Id
     let LoggedAnswer { id, answer, .. } =
         site.identify(&request.personal_number, request.method as u8, RequestOrigin::Device).await;
     request.personal_number.zeroize();
-    let text = |language: Language| answer.text_for_desk(site.desk(), language);
+    let text = |language: Language| answer.text_for_desk(site.desk().context(), language);
     let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
     let name = answer.name();
     let ballot = answer.is_ballot();
@@ -114,9 +114,9 @@ struct ScannerReport {
 /// pages would display them, and watching the totals change would reveal each voter's choice.
 async fn scanner(State(site): State<Arc<PageState>>, Json(report): Json<ScannerReport>) -> Response {
     let desk = site.desk();
-    let result = match desk.is_before_closing_time().await {
+    let result = match desk.context().is_before_closing_time().await {
         true => Err(ScannerError::NotExpected),
-        false => desk.enter_scanner_counts(report.counts),
+        false => desk.counting().enter_scanner_counts(report.counts),
     };
     let Err(error) = result else { return StatusCode::NO_CONTENT.into_response() };
     let status = match error {
@@ -143,7 +143,7 @@ struct StateResponse {
 async fn state(State(site): State<Arc<PageState>>) -> Response {
     let desk = site.desk();
     let day = site.desk().day();
-    let allowance = desk.offline_allowance();
+    let allowance = desk.admission().offline_allowance();
     Json(StateResponse {
         station: desk.unit().station,
         unit: desk.unit().unit,

@@ -6,7 +6,7 @@ use super::kit::{FormData, FormField, PageLanguage, redirect, url};
 use super::layout::{desk_title, render_page};
 use super::paper::in_paper_languages;
 use crate::DeskAnswer;
-use crate::desk::{USUAL_NUMBER_PLACE, parse_number_place};
+use crate::admission::{USUAL_NUMBER_PLACE, parse_number_place};
 use crate::storage::Equipment;
 use axum::Router;
 use axum::extract::State;
@@ -26,7 +26,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
-    let Equipment { number_place, trusts_documents, prints_slips } = site.desk().equipment();
+    let Equipment { number_place, trusts_documents, prints_slips } = site.desk().admission().equipment();
     let tick = |is_set: bool| if is_set { "yes" } else { "" };
     let main = html! {
         h1 { (language.say("Reader and receipt printer")) }
@@ -59,7 +59,7 @@ async fn save(
     let equipment = Equipment { number_place, trusts_documents: form.has("trusts"), prints_slips: form.has("slips") };
     if parse_number_place(form.text("place")).is_none() {
         form.reject("place", language.say("Name 14 characters that the card's check digits cover."));
-    } else if let Err(error) = site.desk().set_equipment(equipment) {
+    } else if let Err(error) = site.desk().admission().set_equipment(equipment) {
         form.reject("", language.translate_error(&error));
     }
     if form.has_errors() { render(&site, &form, language) } else { redirect(language, "") }
@@ -71,10 +71,10 @@ async fn save(
 /// to their entry in the public ledger.
 pub(super) fn render_slip(site: &PageState, logged: &LoggedAnswer, language: Language) -> Markup {
     let desk = site.desk();
-    let title = &desk.election().title;
+    let title = &desk.context().election().title;
     // A voter who comes back for their ballot has a slip already.
     let is_new = logged.state == BallotState::Unconfirmed && matches!(logged.answer, DeskAnswer::Ballot { .. });
-    let is_automatic = is_new && desk.equipment().prints_slips;
+    let is_automatic = is_new && desk.admission().equipment().prints_slips;
     html! {
         button.quiet id="print-slip" type="button" data-print { (language.say("Print the slip")) }
         article id="voter-slip" data-automatic[is_automatic] {

@@ -5,8 +5,8 @@ use super::layout::render_page;
 use super::paper::{in_paper_languages, render_print_button};
 use super::protocol::{render_extended_embargo, render_letterhead};
 use super::{PageState, scanner};
+use crate::context::format_date_time;
 use crate::delivery::EveningTask;
-use crate::desk::format_date_time;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -28,7 +28,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
-    let tasks = site.desk().checklist();
+    let tasks = site.desk().delivery().checklist();
     let is_finished = tasks.iter().all(|(_, is_done)| *is_done);
     let main = html! {
         (form.render_errors(language))
@@ -85,7 +85,7 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
     let count = desk.day().count.unwrap_or_default();
     let link = |path: &str, text: &str| html! { a href=(url(language, path)) { (text) } };
     let automatic = language.say("This happens automatically while the program is running and has a connection.");
-    let after_embargo = if desk.node_time_ms() < desk.protocol_due_ms() {
+    let after_embargo = if desk.context().node_time_ms() < desk.protocol_due_ms() {
         let time = format_date_time(desk.protocol_due_ms());
         say!(language, "This happens automatically once counts may be published: {time}.", time)
     } else {
@@ -93,8 +93,8 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
     };
     html! {
         @match task {
-            EveningTask::SendScannerCounts if desk.scanner_count().is_signed() => (after_embargo),
-            EveningTask::SendScannerCounts if desk.expects_scanner_counts() => {
+            EveningTask::SendScannerCounts if desk.context().scanner_count().is_signed() => (after_embargo),
+            EveningTask::SendScannerCounts if desk.counting().expects_scanner_counts() => {
                 (link("/scanner", language.say("The scanner's counts")))
             }
             EveningTask::SendScannerCounts => {
@@ -123,10 +123,10 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
 /// Renders reminders for the members to print their documents and to deal with any records that the ledger rejected.
 fn render_reminders(site: &PageState, language: Language) -> Markup {
     let desk = site.desk();
-    let cases = desk.cases();
+    let cases = desk.context().cases();
     let is_signed = desk.day().count.is_some_and(|count| count.is_signed() && count.refusal == 0);
     html! {
-        @if let Some(reason) = desk.scanner_count().rejection() {
+        @if let Some(reason) = desk.context().scanner_count().rejection() {
             (error_notice(&scanner::describe_rejection(reason, language)))
         }
         @if cases.iter().any(|case| case.record.rejection.is_some()) {
@@ -135,11 +135,11 @@ fn render_reminders(site: &PageState, language: Language) -> Markup {
         @if is_signed {
             a.button.quiet href=(url(language, "/protocol/print")) { (language.say("Print the protocol")) }
         }
-        @if desk.current_scan().is_some() {
+        @if desk.delivery().current_scan().is_some() {
             a.button.quiet href=(url(language, "/finish/scan")) { (language.say("Scan of the signed protocol")) }
         }
         (super::courier::render_link(site, language))
-        @if desk.needs_audit_code() {
+        @if desk.counting().needs_audit_code() {
             a.button.quiet id="audit-code" href=(url(language, "/finish/audit-code")) {
                 (language.say("Print the audit code, and seal it with the ballots"))
             }
@@ -152,10 +152,10 @@ fn render_reminders(site: &PageState, language: Language) -> Markup {
 
 /// Renders the secret audit code on a separate sheet. It cannot be on the protocol, which is displayed in public.
 async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
-    if !site.desk().needs_audit_code() {
+    if !site.desk().counting().needs_audit_code() {
         return StatusCode::NOT_FOUND.into_response();
     }
-    let main = match site.desk().audit_code() {
+    let main = match site.desk().counting().audit_code() {
         Err(error) => error_notice(&language.translate_error(&error)),
         Ok(code) => html! {
             (render_print_button(language))
@@ -177,7 +177,7 @@ async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(langua
 
 /// Serves the unit's part, which is the secret file that opens its hidden cells under rules versions 1 to 3.
 async fn download_part(State(site): State<Arc<PageState>>) -> Response {
-    let part = site.desk().promote_corrected_part().and_then(|()| site.desk().read_part());
+    let part = site.desk().counting().promote_corrected_part().and_then(|()| site.desk().counting().read_part());
     let Ok(Some((name, bytes))) = part else { return StatusCode::NOT_FOUND.into_response() };
     let unit = site.desk().unit();
     let disposition = format!("attachment; filename=\"{}-{}.{name}\"", unit.station, unit.unit);
@@ -190,7 +190,7 @@ async fn confirm_part(
     mut form: FormData,
 ) -> Response {
     let protocol = form.text("protocol").parse().ok();
-    if let Some(Err(error)) = protocol.map(|protocol| site.desk().mark_part_handed_over(protocol)) {
+    if let Some(Err(error)) = protocol.map(|protocol| site.desk().delivery().mark_part_handed_over(protocol)) {
         form.reject("", language.translate_error(&error));
         return render(&site, &form, language);
     }

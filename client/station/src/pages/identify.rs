@@ -8,7 +8,7 @@ use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
 use super::{PageState, confirm, desks, equipment, offline};
 use crate::DeskAnswer;
-use crate::desk::format_time_of_day;
+use crate::context::format_time_of_day;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
@@ -84,7 +84,7 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
     };
     html! {
         @if is_idle && !day.has_begun() { (remind(language.say("The polls are not open yet."))) }
-        @if let Some(digits) = Some(site.desk().own_digits()).filter(|digits| digits.len() < 10 && day.is_open()) {
+        @if let Some(digits) = Some(site.desk().admission().own_digits()).filter(|digits| digits.len() < 10 && day.is_open()) {
             p id="digits" {
                 (say!(language, "This desk serves personal numbers that end in {digits}.", digits = desks::format_list(digits)))
             }
@@ -99,7 +99,7 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
 
 fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
     let answer = &logged.answer;
-    let [headline, reason] = answer.text_for_desk(site.desk(), language);
+    let [headline, reason] = answer.text_for_desk(site.desk().context(), language);
     let names_ballot = headline != language.say("Give a ballot");
     let is_no = !answer.is_ballot() && answer.constituency().is_none();
     html! {
@@ -151,7 +151,7 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
             }
         }
         @if logged.controls_ballot() && is_current { (equipment::render_slip(site, logged, language)) }
-        @if logged.disputable_voter().is_some() && site.desk().is_further() {
+        @if logged.disputable_voter().is_some() && site.desk().context().is_further() {
             @if !matches!(answer, DeskAnswer::OtherDesk(_)) {
                 p { (language.say("A voter who says that they have not voted can file a dispute at desk 1.")) }
             }

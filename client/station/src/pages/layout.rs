@@ -38,20 +38,24 @@ pub(crate) fn place_title_of_desk(unit: UnitId, desk: Option<u32>, language: Lan
 }
 
 pub(super) fn desk_title(desk: &Desk, language: Language) -> String {
-    place_title_of_desk(desk.unit(), (desk.is_further() || desk.room().desks > 1).then(|| desk.number()), language)
+    place_title_of_desk(
+        desk.unit(),
+        (desk.context().is_further() || desk.context().room().desks > 1).then(|| desk.context().number()),
+        language,
+    )
 }
 
 /// Returns the path and title of each page in the navigation.
 fn navigation(site: &PageState, language: Language) -> Vec<(&'static str, &'static str)> {
     let mut pages = vec![("", language.say("Identify")), ("/day", language.say("Election day"))];
-    if site.desk().is_further() {
+    if site.desk().context().is_further() {
         pages.push(("/paper", language.say("Printouts")));
         return pages;
     }
-    if site.desk().desks_max() > 1 {
+    if site.desk().context().desks_max() > 1 {
         pages.push(("/desks", language.say("Desks")));
     }
-    if site.desk().has_rules_4() && site.desk().has_scanner() {
+    if site.desk().context().has_rules_4() && site.desk().has_scanner() {
         pages.push(("/scanner", language.say_as("station page", "Scanner")));
     }
     pages.extend([

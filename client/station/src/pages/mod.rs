@@ -133,7 +133,7 @@ impl PageState {
 
     /// Returns how many members must sign a hand protocol, a key replacement or the report of an unused mobile box.
     fn protocol_quorum(&self) -> usize {
-        self.desk().protocol_quorum().max(self.plan.quorum)
+        self.desk().context().protocol_quorum().max(self.plan.quorum)
     }
 
     fn notices(&self) -> MutexGuard<'_, Notices> {
@@ -272,7 +272,7 @@ impl StationPages {
             .merge(confirm::routes())
             .merge(equipment::routes())
             .merge(paper::routes())
-            .merge(if self.desk().is_further() { desks::further::routes() } else { for_members })
+            .merge(if self.desk().context().is_further() { desks::further::routes() } else { for_members })
             .with_state(Arc::clone(&self.0));
         let api = device::routes().with_state(Arc::clone(&self.0));
         server.mount_with_api(pages.merge(extra), tamga_web::require_device(api, &self.0.plan.device_token));

@@ -3,7 +3,7 @@
 
 use super::kit::{FormData, url};
 use super::{PageState, members};
-use crate::desk::Reachable;
+use crate::admission::Reachable;
 use maud::{Markup, html};
 use tamga_words::{Language, say};
 
@@ -15,7 +15,7 @@ const FORM: &str = "allowance";
 /// Renders how much of the offline allowance is left, if the desk is offline or has used some of it.
 pub(super) fn render_allowance(site: &PageState, language: Language) -> Markup {
     let day = site.desk().day();
-    let allowance = site.desk().offline_allowance();
+    let allowance = site.desk().admission().offline_allowance();
     let is_low = allowance.left <= WARN_FROM && !allowance.may_exceed;
     let left = allowance.left;
     let total = allowance.total;
@@ -36,7 +36,7 @@ pub(super) fn render_allowance(site: &PageState, language: Language) -> Markup {
 /// Renders the form with which members decide to continue beyond the allowance, once little of it is left.
 pub(super) fn render_allowance_form(site: &PageState, language: Language, sent: &FormData) -> Markup {
     let day = site.desk().day();
-    let allowance = site.desk().offline_allowance();
+    let allowance = site.desk().admission().offline_allowance();
     let blank = FormData::default();
     let sent = if sent.has(FORM) { sent } else { &blank };
     let title = language.say("Continue beyond the allowance");
@@ -63,7 +63,7 @@ pub(super) async fn sign_allowance_form(site: &PageState, form: &mut FormData, l
     let names = members::chosen_names(site, form);
     let Some(keys) = members::unlock(site, form, language) else { return };
     if let Some((_, author)) = keys.first()
-        && let Err(error) = site.desk().exceed_allowance(author.signer(), &names).await
+        && let Err(error) = site.desk().admission().exceed_allowance(author.signer(), &names).await
     {
         form.reject("", language.translate_error(&error));
     }
@@ -72,7 +72,7 @@ pub(super) async fn sign_allowance_form(site: &PageState, form: &mut FormData, l
 /// Tells the members of a desk that works offline whether they can go back online.
 pub(super) fn render_connection(site: &PageState, language: Language) -> Markup {
     html! {
-        @match site.desk().reachable() {
+        @match site.desk().admission().reachable() {
             Reachable::Nothing => {}
             Reachable::OnlyNodes => {
                 p.waits id="registry-down" {
@@ -92,7 +92,7 @@ pub(super) fn render_connection(site: &PageState, language: Language) -> Markup 
 
 /// Renders how often the registry has contradicted the station's own list.
 pub(super) fn render_disagreements(site: &PageState, language: Language) -> Markup {
-    let visits = site.desk().unconfirmed_visits();
+    let visits = site.desk().admission().unconfirmed_visits();
     let count = visits.len();
     let elsewhere = visits.iter().filter(|visit| visit.was_elsewhere()).count();
     html! {

@@ -4,7 +4,7 @@ use super::figures::sheet;
 use super::kit::{FormData, FormField, PageLanguage, language_code, url};
 use super::layout::{desk_title, render_page};
 use super::{PageState, protocol};
-use crate::desk::{format_date_time, format_time_of_day};
+use crate::context::{format_date_time, format_time_of_day};
 use axum::Router;
 use axum::extract::State;
 use axum::http::StatusCode;

@@ -10,7 +10,9 @@ const RECOUNTED: u32 = 3;
 
 pub(super) fn render_order(site: &PageState, language: Language) -> Markup {
     let desk = site.desk();
-    let Some(order) = desk.awaited_recount().filter(|_| !desk.is_further()) else { return html! {} };
+    let Some(order) = desk.context().awaited_recount().filter(|_| !desk.context().is_further()) else {
+        return html! {};
+    };
     let date = order.act.date.rsplit('-').collect::<Vec<_>>().join(".");
     html! {
         section.notice.bad.screen id="recount" {

@@ -25,7 +25,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 /// Renders the checklist's request for a scan. It does not keep the computer on, since a station may have no camera.
 pub(super) fn render_request(site: &PageState, language: Language) -> Markup {
     html! {
-        @if site.desk().needs_scan() {
+        @if site.desk().delivery().needs_scan() {
             li.todo #scan-needed {
                 strong { a href=(url(language, PATH)) { (language.say("Attach a scan of the signed protocol")) } }
                 br;
@@ -45,7 +45,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
     let main = html! {
         h1 { (language.say("Scan of the signed protocol")) }
         (form.render_errors(language))
-        @if let Some(scan) = desk.current_scan() {
+        @if let Some(scan) = desk.delivery().current_scan() {
             @match &scan.record.rejection {
                 Some(reason) => {
                     @let reason = language.translate_error(language.localize(reason));
@@ -55,12 +55,12 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                 None => (notice(language.say("The scan is saved. It will be sent automatically after the protocol."))),
             }
         }
-        @match desk.scan_secrecy(true) {
+        @match desk.delivery().scan_secrecy(true) {
             None => p { a href=(url(language, "/protocol")) { (language.say("Type in and sign the protocol")) } },
             Some(secrecy) if secrecy.hides_own_counts => p {
                 (language.say("No scan is needed. There are so few ballots here that the protocol's votes stay secret."))
             },
-            Some(secrecy) if desk.needs_scan() || form.has_errors() => (render_form(site, secrecy, form, language)),
+            Some(secrecy) if desk.delivery().needs_scan() || form.has_errors() => (render_form(site, secrecy, form, language)),
             Some(secrecy) => details {
                 summary { (language.say("Attach a better scan")) }
                 (render_form(site, secrecy, form, language))
@@ -73,7 +73,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
 }
 
 fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language: Language) -> Markup {
-    let protocol = site.desk().signed_count().and_then(|count| count.record());
+    let protocol = site.desk().counting().signed_count().and_then(|count| count.record());
     html! {
         form #scan method="post" action=(url(language, PATH)) enctype="multipart/form-data" autocomplete="off" {
             input type="hidden" name="protocol" value=[protocol];
@@ -115,9 +115,9 @@ fn read_document(form: &FormData, secrecy: UnitSecrecy, language: Language) -> R
 
 fn file(site: &PageState, form: &mut FormData, language: Language) -> Option<()> {
     let desk = site.desk();
-    let signed = desk.signed_count().and_then(|count| count.record());
+    let signed = desk.counting().signed_count().and_then(|count| count.record());
     let protocol = form.text("protocol").parse::<RecordId>().ok().filter(|shown| signed == Some(*shown));
-    let Some((protocol, secrecy)) = protocol.zip(desk.scan_secrecy(true)) else {
+    let Some((protocol, secrecy)) = protocol.zip(desk.delivery().scan_secrecy(true)) else {
         form.reject("", language.say("The protocol has changed since this page was opened. Scan the new one."));
         return None;
     };
@@ -131,7 +131,7 @@ fn file(site: &PageState, form: &mut FormData, language: Language) -> Option<()>
         return None;
     };
     let key = site.unlock_one(&member, form, "passphrase", language)?;
-    let filed = desk.file_scan(key.signer(), protocol, &document);
+    let filed = desk.delivery().file_scan(key.signer(), protocol, &document);
     filed.map_err(|error| form.reject("", language.translate_error(&error))).ok()
 }
 

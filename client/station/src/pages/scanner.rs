@@ -27,8 +27,8 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
     let desk = site.desk();
-    let count = desk.scanner_count();
-    let is_expected = desk.expects_scanner_counts();
+    let count = desk.context().scanner_count();
+    let is_expected = desk.counting().expects_scanner_counts();
     let main = html! {
         h1 { (language.say("The scanner's counts")) }
         (form.render_errors(language))
@@ -69,7 +69,7 @@ fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
 
 /// Renders the reason why the scanner's counts are not published, if they are withheld.
 pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup {
-    match site.desk().scanner_withholding() {
+    match site.desk().counting().scanner_withholding() {
         None => html! {},
         Some(WithheldReason::UntilHandProtocol) => notice(
             language
@@ -95,7 +95,7 @@ pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: La
     let figures = to_figures(count);
     let numbers: Vec<u32> = figures.keys().map(|field| field.constituency).collect();
     let groups = site.desk().sheet(None, &numbers).map(|sheet| vote_groups(site, &sheet, language));
-    let issued = site.desk().handed_out();
+    let issued = site.desk().counting().handed_out();
     html! {
         @for group in groups.unwrap_or_default() {
             (render_table(&group, &figures, language))
@@ -142,7 +142,7 @@ fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, lan
 fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
     let action = url(language, "/scanner");
     let known = to_figures(count);
-    let issued = site.desk().handed_out();
+    let issued = site.desk().counting().handed_out();
     let Some(sheet) = sheet(site, form) else { return html! {} };
     html! {
         div.columns {
@@ -207,7 +207,7 @@ async fn post_step(
         "file" => ("file", read_file(&site, &mut form, language)),
         _ => ("", read_typed(&site, &mut form, language)),
     };
-    if let Some(Err(error)) = counts.map(|counts| site.desk().enter_scanner_counts(counts)) {
+    if let Some(Err(error)) = counts.map(|counts| site.desk().counting().enter_scanner_counts(counts)) {
         form.reject(field, language.translate_error(&error));
     }
     if form.has_errors() { render(&site, &form, language) } else { redirect(language, "/scanner") }
@@ -252,7 +252,7 @@ fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Optio
 }
 
 async fn sign_after_closing(site: &PageState, form: &mut FormData, language: Language) {
-    let shown = site.desk().scanner_count();
+    let shown = site.desk().context().scanner_count();
     if form.text("version") != shown.version() {
         return form.reject("", language.say("The scanner's counts have changed. Check them again."));
     }
@@ -271,8 +271,12 @@ pub(super) async fn sign(
     shown: &ScannerCount,
     language: Language,
 ) -> Result<(), String> {
-    site.desk().sign_scanner_counts(signers, shown).await.map_err(|error| language.translate_error(&error))?;
-    let count = site.desk().scanner_count();
+    site.desk()
+        .counting()
+        .sign_scanner_counts(signers, shown)
+        .await
+        .map_err(|error| language.translate_error(&error))?;
+    let count = site.desk().context().scanner_count();
     match count.rejection() {
         _ if count.is_signed() => Ok(()),
         Some(reason) => Err(describe_rejection(reason, language)),

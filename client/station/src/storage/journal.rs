@@ -394,13 +394,8 @@ impl Day {
     /// record can no longer be replaced by an offline identification. So if the record was rejected and the voter
     /// already has a ballot, this records a conflict.
     pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judgement) {
-        self.forget_unanswered(record);
-        self.apply_verdict(record, judged);
-    }
-
-    /// Stops tracking an in-flight identification, because the ledger has answered or never will.
-    pub(crate) fn forget_unanswered(&mut self, record: &RecordId) {
         self.unanswered.iter_mut().for_each(|all| all.retain(|one| one != record));
+        self.apply_verdict(record, judged);
     }
 
     /// Returns the number of voters admitted in this unit, as `[own constituency, other constituencies]`.
@@ -432,6 +427,16 @@ impl Day {
             admitted[usize::from(visit.remote)] += 1;
         }
         admitted
+    }
+
+    /// Returns the voters who were admitted on this machine, except those who left without a ballot.
+    pub(crate) fn visits_with_ballot(&self) -> impl Iterator<Item = &Visit> {
+        let has_ballot = |visit: &&Visit| match visit.progress() {
+            VisitState::Given => true,
+            VisitState::Due => !self.has_left(visit),
+            VisitState::Asked | VisitState::Refused => false,
+        };
+        self.visits.values().filter(has_ballot)
     }
 
     /// Whether the members have reported that the voter left without a ballot.

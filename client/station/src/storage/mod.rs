@@ -10,6 +10,7 @@
 //! | `cases` | one complaint, incident, dissenting opinion or disputed admission |
 //! | `room` | how several desks share the voters, and a desk's equipment |
 //! | `scans` | a scan of the signed protocol |
+//! | `stores` | the handles through which admission, the count and delivery change their own data |
 //! | `tracked` | a record in the annex, from signing to verdict |
 
 mod annex;
@@ -20,6 +21,7 @@ mod encrypted_file;
 mod journal;
 mod room;
 mod scans;
+mod stores;
 mod tracked;
 
 pub(crate) use annex::{Annex, ScannerCount};
@@ -33,6 +35,7 @@ pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
 pub(crate) use journal::{StationJournal, listed_numbers};
 pub(crate) use room::{DeskFile, Equipment, Handover, Room};
 pub(crate) use scans::FiledScan;
+pub(crate) use stores::{AdmissionStore, Admissions, CountStore, DeliveryStore, Protocols};
 pub(crate) use tracked::TrackedRecord;
 
 use ed25519_dalek::SigningKey;
@@ -47,8 +50,7 @@ use zeroize::Zeroizing;
 
 /// A desk's folder. Every change is durable before its method returns.
 pub(crate) struct Storage {
-    disk: Arc<dyn Disk>,
-    folder: PathBuf,
+    files: Files,
     journal: Mutex<StationJournal>,
     annex: Mutex<EncryptedFile<Annex>>,
 }
@@ -64,7 +66,7 @@ impl Storage {
     ) -> io::Result<Self> {
         let journal = Mutex::new(EncryptedFile::open(&disk, entropy, folder, device, election)?);
         let annex = Mutex::new(EncryptedFile::open(&disk, entropy, folder, device, election)?);
-        Ok(Self { disk, folder: folder.to_owned(), journal, annex })
+        Ok(Self { files: Files { disk, folder: folder.to_owned() }, journal, annex })
     }
 
     pub(crate) fn journal(&self) -> MutexGuard<'_, StationJournal> {
@@ -75,6 +77,18 @@ impl Storage {
         self.annex.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(crate) const fn files(&self) -> &Files {
+        &self.files
+    }
+}
+
+/// The files beside the journal and its annex.
+pub(crate) struct Files {
+    disk: Arc<dyn Disk>,
+    folder: PathBuf,
+}
+
+impl Files {
     pub(crate) fn contains(&self, name: &str) -> io::Result<bool> {
         Ok(self.disk.list(&self.folder)?.iter().any(|file| file == name))
     }

@@ -155,7 +155,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/office/src/office/steps/definition.rs", "the election's title, in all languages at once"),
     ("client/office/src/office/steps/registry.rs", "column headings in input tables"),
     ("client/workflows/src/registry/roll/unread_columns.rs", "column headings in input tables"),
-    ("client/station/src/desk/reader.rs", "keys of the Russian keyboard layout"),
+    ("client/station/src/admission/reader.rs", "keys of the Russian keyboard layout"),
     ("client/station/src/enrolment/pages/mod.rs", "runs of letters that make a passphrase guessable"),
     ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),

@@ -118,7 +118,7 @@ fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Sessi
 /// Whether the remaining members can replace this member's key without the commission.
 fn can_sign_here(desk: &StationPages, session: &Session, index: usize) -> bool {
     let has_key = session.settings.members.get(index).is_some_and(|member| member.current.is_some());
-    has_key && desk.desk().has_rules_4() && desk.members().len() > desk.protocol_quorum()
+    has_key && desk.desk().context().has_rules_4() && desk.members().len() > desk.protocol_quorum()
 }
 
 async fn show_new_key(
@@ -185,7 +185,7 @@ async fn create_key(
     let seat = read_seat(&mut form, language);
     let passphrase = read_new_passphrase(&mut form, language);
     let old = session.settings.members.get(index).and_then(|member| member.current.as_ref());
-    if old.is_some() && desk.desk().has_unsent_protocol() {
+    if old.is_some() && desk.desk().counting().has_unsent_protocol() {
         // The ledger would reject a protocol that carries the old key's signature.
         form.reject("", language.say("The signed protocol has not been sent yet. Replace the key after it is sent."));
     }

@@ -4,7 +4,7 @@ use super::switch::render_previous_election;
 use super::{
     Shared, action, describe, finish_step, read_new_passphrase, read_seat, render_new_passphrase, render_role,
 };
-use crate::desk::{DESKS_MAX, desks_max};
+use crate::context::{DESKS_MAX, desks_max};
 use crate::enrolment::app::{App, Stage};
 use crate::enrolment::carry_over::CarryOver;
 use crate::enrolment::code::{EnrolmentCode, fingerprint};

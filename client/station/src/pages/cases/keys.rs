@@ -23,7 +23,7 @@ pub(super) const PATH: &str = "/keys";
 type KeyList = (Vec<ListedKey>, usize);
 
 async fn list_keys(site: &PageState) -> KeyList {
-    site.desk().device().client().list_station_keys(site.desk().unit().station).await
+    site.desk().context().device().client().list_station_keys(site.desk().unit().station).await
 }
 
 pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
@@ -78,7 +78,8 @@ fn describe_key(listed: &ListedKey, language: Language) -> String {
 /// Returns this computer's own keys, each with its owner's name.
 fn list_own_keys(site: &PageState, language: Language) -> Vec<(PublicKey, String)> {
     let members = site.members().into_iter().filter_map(|member| Some((site.public_key(&member).ok()?, member.name)));
-    let computer = (tamga_ledger::sign::public_key(&site.desk().key), language.say("This computer").to_owned());
+    let computer =
+        (tamga_ledger::sign::public_key(site.desk().context().device_key()), language.say("This computer").to_owned());
     members.chain([computer]).collect()
 }
 

@@ -7,7 +7,7 @@ use super::PageState;
 use super::identify::show_answer;
 use super::kit::{FormData, FormField, PageLanguage, redirect, url};
 use super::layout::render_page;
-use crate::desk::format_time_of_day;
+use crate::context::format_time_of_day;
 use crate::storage::{CaseKind, CaseStatement, FiledCase};
 use axum::Router;
 use axum::extract::State;
@@ -64,7 +64,7 @@ async fn show_cases(State(site): State<Arc<PageState>>, PageLanguage(language): 
 
 fn render_cases(site: &PageState, form: &FormData, language: Language) -> Response {
     let kinds = KINDS.map(|kind| (kind.name().to_owned(), kind_title(kind, language).to_owned()));
-    let cases = site.desk().cases();
+    let cases = site.desk().context().cases();
     let main = html! {
         h1 { (language.say("Complaints and other cases")) }
         (form.render_errors(language))
@@ -110,7 +110,7 @@ fn render_cases(site: &PageState, form: &FormData, language: Language) -> Respon
 /// Renders the form fields that a member uses to sign a case.
 fn render_filing_fields(site: &PageState, form: &FormData, language: Language) -> Markup {
     html! {
-        input type="hidden" name="salt" value=(hex::encode(random_bytes::<16>(site.desk().entropy())));
+        input type="hidden" name="salt" value=(hex::encode(random_bytes::<16>(site.desk().context().entropy())));
         (FormField::select("member", language.say("Member who files the case"), site.member_options()).state(form))
         (FormField::password("passphrase", language.say("That member's passphrase")).state(form))
         button { (language.say("File the case")) }
@@ -145,7 +145,7 @@ fn render_dispute(site: &PageState, form: &FormData, language: Language) -> Resp
     let Some((voter, logged)) = logged.and_then(|logged| Some((logged.disputable_voter()?, logged))) else {
         return show_answer(language, "0");
     };
-    if let Some(index) = site.desk().cases().iter().position(|case| case.disputes(&voter)) {
+    if let Some(index) = site.desk().context().cases().iter().position(|case| case.disputes(&voter)) {
         return redirect(language, &slip_path(index));
     }
     let main = html! {
@@ -213,6 +213,6 @@ async fn file(
     let person = clean(&person);
     let text = clean(&form.text("text").replace("\r\n", "\n"));
     let statement = CaseStatement { kind, person, text, member: member.name, voter, salt };
-    let filed = site.desk().file_case(key.signer(), statement).await;
+    let filed = site.desk().context().file_case(key.signer(), statement).await;
     filed.map_err(|error| form.reject("", language.translate_error(&error))).ok()
 }

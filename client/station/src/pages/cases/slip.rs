@@ -1,7 +1,7 @@
 //! The printed slip of a case. It proves that the case was filed, and tells the person what happens next.
 
 use super::{describe_status, kind_title, slip_path};
-use crate::desk::format_date_time;
+use crate::context::format_date_time;
 use crate::pages::PageState;
 use crate::pages::kit::{PageLanguage, error_notice, language_code, url};
 use crate::pages::layout::render_page;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use tamga_words::{Language, say};
 
 fn find(site: &PageState, number: usize) -> Option<FiledCase> {
-    site.desk().cases().into_iter().nth(number.checked_sub(1)?)
+    site.desk().context().cases().into_iter().nth(number.checked_sub(1)?)
 }
 
 pub(super) async fn show(

@@ -29,7 +29,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
-    let room = site.desk().room();
+    let room = site.desk().context().room();
     let day = site.desk().day();
     let start = html! {
         (FormField::number("code", language.say("Start code"))
@@ -92,7 +92,7 @@ fn render_switches(site: &PageState, room: &Room, form: &FormData, language: Lan
             (switch("offline", language.say("Work offline"),
                 language.say("The members must also sign “Work offline” at desk 1."), html! {}))
         }
-        @if site.desk().offline_allowance().left <= offline::WARN_FROM && !room.may_exceed {
+        @if site.desk().admission().offline_allowance().left <= offline::WARN_FROM && !room.may_exceed {
             (switch("allowance", language.say("Continue beyond the allowance"),
                 language.say("Only do this once the members have signed the same decision at desk 1."), html! {}))
         }
@@ -122,7 +122,7 @@ async fn post_step(
     let desk = site.desk();
     let step = form.text("step").to_owned();
     let changed = match step.as_str() {
-        "offline" => desk.update_room(|room| room.is_offline = true),
+        "offline" => desk.admission().update_room(|room| room.is_offline = true),
         "online" if desk.not_sent() > 0 && !form.has(ANYWAY) => {
             let text = language.say(
                 "Some records have not been sent. They wait for the connection, and for desk 1's “Work offline” report. \
@@ -131,11 +131,11 @@ async fn post_step(
             form.reject(ANYWAY, text);
             Ok(())
         }
-        "online" => desk.update_room(|room| room.is_offline = false),
-        "allowance" => desk.update_room(|room| room.may_exceed = true),
-        "stop" => desk.stop().await,
+        "online" => desk.admission().update_room(|room| room.is_offline = false),
+        "allowance" => desk.admission().update_room(|room| room.may_exceed = true),
+        "stop" => desk.admission().stop().await,
         _ => {
-            if let Err(error) = desk.start(form.text("code")) {
+            if let Err(error) = desk.admission().start(form.text("code")) {
                 form.reject("code", language.translate_error(&error));
             }
             Ok(())
@@ -146,15 +146,19 @@ async fn post_step(
     }
     match form.has_errors() {
         true => render(&site, &form, language),
-        false => redirect(language, if desk.room().is_stopped { "/day" } else { "" }),
+        false => redirect(language, if desk.context().room().is_stopped { "/day" } else { "" }),
     }
 }
 
 async fn download_file(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     let desk = site.desk();
-    match desk.write_desk_file() {
+    match desk.admission().write_desk_file() {
         Ok(Some(bytes)) => {
-            let name = format!("attachment; filename=\"station-{}-desk-{}.desk\"", desk.unit().station, desk.number());
+            let name = format!(
+                "attachment; filename=\"station-{}-desk-{}.desk\"",
+                desk.unit().station,
+                desk.context().number()
+            );
             ([(header::CONTENT_DISPOSITION, name)], bytes).into_response()
         }
         Ok(None) => redirect(language, "/day"),

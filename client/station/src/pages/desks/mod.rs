@@ -30,18 +30,22 @@ pub(super) fn format_list(numbers: impl IntoIterator<Item = u32>) -> String {
 /// Returns the field for the number of desks in use, or `None` if there is nothing to choose.
 pub(super) fn count_field<'a>(site: &PageState, language: Language) -> Option<FormField<'a>> {
     let desk = site.desk();
-    let hint = say!(language, "From 1 to {most}. It cannot be changed after the first voter.", most = desk.desks_max());
-    let chosen = Some(desk.room().desks).filter(|desks| *desks > 0).map(|desks| desks.to_string());
+    let hint = say!(
+        language,
+        "From 1 to {most}. It cannot be changed after the first voter.",
+        most = desk.context().desks_max()
+    );
+    let chosen = Some(desk.context().room().desks).filter(|desks| *desks > 0).map(|desks| desks.to_string());
     let field = FormField::number(DESKS, language.say("Desks in use today")).hint(&hint);
-    desk.can_choose_desks().then(|| field.value(chosen.unwrap_or_default()))
+    desk.admission().can_choose_desks().then(|| field.value(chosen.unwrap_or_default()))
 }
 
 /// Reads the field that [`count_field`] returns. Returns `None` if it is wrong or was not shown.
 pub(super) fn read_count(site: &PageState, form: &mut FormData, language: Language) -> Option<u32> {
-    if !site.desk().can_choose_desks() && !form.has(DESKS) {
+    if !site.desk().admission().can_choose_desks() && !form.has(DESKS) {
         return None;
     }
-    let most = site.desk().desks_max();
+    let most = site.desk().context().desks_max();
     let desks = form.number(DESKS, language).filter(|desks| (1..=most).contains(desks));
     if desks.is_none() {
         form.reject(DESKS, say!(language, "Enter a number from 1 to {most}.", most));
@@ -54,7 +58,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
-    let room = site.desk().room();
+    let room = site.desk().context().room();
     let main = html! {
         h1 { (language.say("Desks")) }
         (form.render_errors(language))
@@ -91,7 +95,7 @@ fn render_desks(site: &PageState, room: &Room, language: Language) -> Markup {
                         None => {}
                     }
                     @if desk > 1 && room.stopped.get(&desk) != Some(&Handover::WithFile) {
-                        p { (language.say("Start code")) ": " span.start-code { (grouped(&site.desk().start_code(room, desk))) } }
+                        p { (language.say("Start code")) ": " span.start-code { (grouped(&site.desk().admission().start_code(room, desk))) } }
                     }
                 }
             }
@@ -137,21 +141,22 @@ async fn post_step(
     let desk = site.desk();
     match form.text("step") {
         "file" => {
-            if let Err(error) = desk.read_desk_file(form.file("file").unwrap_or_default()).await {
+            if let Err(error) = desk.admission().read_desk_file(form.file("file").unwrap_or_default()).await {
                 form.reject("file", language.translate_error(&error));
             }
         }
         "failed" => {
-            let failed = form.number("desk", language).filter(|failed| desk.room().working_desks().contains(failed));
+            let failed =
+                form.number("desk", language).filter(|failed| desk.context().room().working_desks().contains(failed));
             if let Some(failed) = failed.filter(|_| members::unlock(&site, &mut form, language).is_some())
-                && let Err(error) = desk.take_over(failed, Handover::WithoutFile).await
+                && let Err(error) = desk.admission().take_over(failed, Handover::WithoutFile).await
             {
                 form.reject("", language.translate_error(&error));
             }
         }
         _ => {
             if let Some(desks) = read_count(&site, &mut form, language)
-                && let Err(error) = desk.choose_desks(desks).await
+                && let Err(error) = desk.admission().choose_desks(desks).await
             {
                 form.reject("", language.translate_error(&error));
             }

@@ -31,7 +31,7 @@ pub(super) fn messages(site: &PageState, sheet: &Sheet<'_>, figures: &Figures, l
         add(remark.field, &remark.text(language));
     }
     let is_complete = sheet.fields().iter().all(|field| figures.contains_key(field));
-    for remark in site.desk().ballot_remarks(sheet, figures) {
+    for remark in site.desk().counting().ballot_remarks(sheet, figures) {
         match remark {
             BallotRemark::LineDiffers { field, .. } if is_complete => add(field, &remark.text(language)),
             BallotRemark::AboveHandedOut { .. } => {
@@ -122,7 +122,7 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
     let is_empty =
         |field: &Field| form.get(&field_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty);
     let first = sheet.fields().into_iter().find(is_empty).unwrap_or(Field { constituency: 0, place: 0 });
-    let issued = site.desk().handed_out();
+    let issued = site.desk().counting().handed_out();
     let render_group = |group: &FieldGroup| {
         let handed_out = issued.as_ref().filter(|_| group.constituency > 0);
         let handed_out = handed_out.and_then(|issued| issued.exactly(group.constituency));

@@ -23,7 +23,7 @@ use super::PageState;
 use super::figures::{field_groups, render_table, sheet};
 use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
-use crate::desk::format_date_time;
+use crate::context::format_date_time;
 use crate::{DeskError, Figures, Sheet};
 use axum::Router;
 use axum::extract::State;
@@ -85,7 +85,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
 /// Renders a notice if a legal act has extended voting and thereby postponed the end of the embargo on counts.
 pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Markup {
     html! {
-        @if let Some(end_ms) = site.desk().extended_embargo_end_ms() {
+        @if let Some(end_ms) = site.desk().context().extended_embargo_end_ms() {
             p.waits id="embargo" {
                 (say!(
                     language,
@@ -155,7 +155,7 @@ async fn post_step(
     let step = form.text("step").to_owned();
     if step == "correct" {
         // The members may have heard of a recount order that this computer has not read yet.
-        desk.refresh_facts().await;
+        desk.context().refresh_facts().await;
     }
     let result: Result<(), DeskError> = match step.as_str() {
         "show" => return render(&site, &form, &html! {}, language),

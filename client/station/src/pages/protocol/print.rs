@@ -1,6 +1,6 @@
 //! The official printout of a protocol, in Kyrgyz and Russian, and the blank form that has the same layout.
 
-use crate::desk::format_date_time;
+use crate::context::format_date_time;
 use crate::pages::figures::{line_title, positions, votes_title};
 use crate::pages::kit::{PageLanguage, url};
 use crate::pages::layout::render_page;
@@ -23,7 +23,7 @@ use tamga_words::{Language, say};
 const SINGLE_COLUMN_ROWS_MAX: usize = 8;
 
 pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
-    let count = site.desk().signed_count();
+    let count = site.desk().counting().signed_count();
     let protocol = count.as_ref().and_then(Count::protocol);
     let (Some(count), Some(protocol), Some(sheet)) = (count, protocol, site.desk().sheet(None, &[])) else {
         return StatusCode::NOT_FOUND.into_response();
@@ -75,7 +75,7 @@ fn render_title(site: &PageState, language: Language) -> Markup {
 /// Renders the top of an official printout: its title, the election, its date and the station.
 pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Markup, language: Language) -> Markup {
     let desk = site.desk();
-    let election = &desk.election().title;
+    let election = &desk.context().election().title;
     html! {
         div.letterhead {
             p {

@@ -9,7 +9,7 @@ use tamga_words::{Language, say};
 
 /// Renders the status of a signed protocol's cell proofs, and the web form for creating a new proof.
 pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
-    let status = if site.desk().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
+    let status = if site.desk().context().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
     let text = match &status {
         ProofStatus::NotNeeded => return html! {},
         ProofStatus::Pending => {

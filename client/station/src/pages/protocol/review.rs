@@ -51,7 +51,7 @@ pub(super) fn render(
 /// Returns the fields with contradictory figures that prevent the protocol from being signed.
 fn contradicting_fields(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) -> Vec<Field> {
     let relations = sheet.remarks(figures).into_iter().filter(|remark| remark.hard);
-    let ballots = site.desk().ballot_remarks(sheet, figures).into_iter().filter(BallotRemark::is_blocking);
+    let ballots = site.desk().counting().ballot_remarks(sheet, figures).into_iter().filter(BallotRemark::is_blocking);
     relations.flat_map(|remark| sheet.fields_in(&remark)).chain(ballots.flat_map(|one| one.fields(sheet))).collect()
 }
 
@@ -106,7 +106,7 @@ fn render_recheck(
 /// Renders the figures that both members typed, with any warnings about them, and asks who will sign.
 fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
     let figures = count.figures();
-    let remarks = site.desk().ballot_remarks(sheet, &figures);
+    let remarks = site.desk().counting().ballot_remarks(sheet, &figures);
     let seals = count.seals.as_ref().map(|seals| seals.join(" ")).unwrap_or_default();
     let blank = FormData::default();
     let sent = if form.text("step") == "draft" { form } else { &blank };
@@ -145,14 +145,14 @@ fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
 
 /// Returns whether the ledger would flag these figures.
 fn needs_confirmation(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) -> bool {
-    let remarks = site.desk().ballot_remarks(sheet, figures);
+    let remarks = site.desk().counting().ballot_remarks(sheet, figures);
     !sheet.remarks(figures).is_empty() || remarks.iter().any(BallotRemark::needs_confirmation)
 }
 
 /// Renders a checkbox for each member who may dissent. The box is pre-ticked if the member has filed a dissenting
 /// opinion.
 fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) -> Markup {
-    let opinions = site.desk().cases().into_iter().filter(|case| case.statement.kind == CaseKind::Dissent);
+    let opinions = site.desk().context().cases().into_iter().filter(|case| case.statement.kind == CaseKind::Dissent);
     let authors: Vec<KeyId> = opinions.map(|case| case.author).collect();
     let members = site.members();
     let is_sent = (0..members.len()).any(|index| sent.has(&format!("dissents{index}")));
@@ -200,5 +200,5 @@ pub(super) fn draft(site: &PageState, form: &mut FormData, language: Language) -
     let dissenting = members.filter(|(index, _)| form.has(&format!("dissents{index}")));
     let dissenting: Vec<KeyId> =
         dissenting.filter_map(|(_, member)| Some(site.public_key(&member).ok()?.id())).collect();
-    desk.draft_protocol_with_dissent(&keys, split_numbers(form.text("seals")), &dissenting)
+    desk.counting().draft_protocol_with_dissent(&keys, split_numbers(form.text("seals")), &dissenting)
 }

@@ -10,7 +10,7 @@ use tamga_words::Language;
 
 /// Renders the rows of one ballot that differ from the scanner's counts, or nothing if there are none.
 pub(super) fn render(site: &PageState, ballot: &FieldGroup, figures: &Figures, language: Language) -> Markup {
-    let Some(machine) = site.desk().scanned_counts(ballot.constituency) else { return html! {} };
+    let Some(machine) = site.desk().context().scanned_counts(ballot.constituency) else { return html! {} };
     let rows = ballot.fields.iter().map(|(field, title)| {
         let scanned = machine.get(field.place as usize).copied().unwrap_or(0);
         (title, scanned, figures.get(field).copied().map_or(0, u64::from))

@@ -1,7 +1,7 @@
 //! The step in which members sign the protocol in turn, and the protocol's status afterwards.
 
 use super::{proofs, render_figures_beside, render_restart, render_step_button};
-use crate::desk::format_date_time;
+use crate::context::format_date_time;
 use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::{PageState, SigningMember};
 use crate::{Count, DeskError, ReportOutcome, Sheet};
@@ -47,7 +47,7 @@ pub(super) fn render(
         (render_seals_and_dissent(site, count, language))
         (render_signers(site, count, form, language))
         @if count.is_signed() && count.refusal == 0 { (render_after_signing(site, count, form, language)) }
-        @if site.desk().may_correct(count) {
+        @if site.desk().counting().may_correct(count) {
             (render_correction_form(count, language))
         } @else if !count.is_signed() || count.refusal > 0 {
             (render_step_button("signers", language.say("Keep the figures and change who signs"), language))
@@ -72,7 +72,7 @@ fn render_status(site: &PageState, count: &Count, language: Language) -> Markup 
         (None, None) if !count.is_signed() => {
             html! { p { (language.say("Each member signs with their own passphrase.")) } }
         }
-        (None, None) if site.desk().node_time_ms() < due_ms => notice(&say!(
+        (None, None) if site.desk().context().node_time_ms() < due_ms => notice(&say!(
             language,
             "Signed. It will be sent automatically once counts may be published: {time}.",
             time = format_date_time(due_ms)
@@ -125,7 +125,7 @@ fn render_after_signing(site: &PageState, count: &Count, form: &FormData, langua
         p { (language.say("Code on the paper protocol")) ": " strong.code { (code) } }
         a.button id="print" href=(url(language, "/protocol/print")) { (language.say("Print the protocol")) }
         a.button.quiet href=(url(language, "/finish")) { (language.say("End of the day")) }
-        @if !site.desk().may_correct(count) {
+        @if !site.desk().counting().may_correct(count) {
             p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
         }
         (proofs::render(site, count, form, language))

@@ -6,7 +6,7 @@ use super::forms::{ReportForm, form_id};
 use super::setup::{self, SCANNER_FAILED};
 use super::{EARLY, warn};
 use crate::Day;
-use crate::desk::format_time_of_day;
+use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, scanner};
 use crate::storage::ScannerCount;
@@ -25,8 +25,8 @@ const SCANNER_SENDS: &str = "scanner_sends";
 
 pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let ReportForm { site, language, sent, .. } = *sheet;
-    let count = site.desk().scanner_count();
-    let is_next = count.counts.is_some() || site.desk().node_time_ms() >= site.desk().closes_ms();
+    let count = site.desk().context().scanner_count();
+    let is_next = count.counts.is_some() || site.desk().context().node_time_ms() >= site.desk().closes_ms();
     sheet.render(
         language.say("Close the polls"),
         is_next,
@@ -50,15 +50,15 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
 
 /// Names the desks that may still be admitting voters, if there are any.
 fn describe_working_desks(site: &PageState, language: Language) -> Option<String> {
-    let working = Some(site.desk().room().working_desks()).filter(|working| !working.is_empty())?;
+    let working = Some(site.desk().context().room().working_desks()).filter(|working| !working.is_empty())?;
     Some(say!(language, "First stop these desks and read their files: {desks}.", desks = desks::format_list(working)))
 }
 
 /// Renders the scanner's counts beside the closing form. By signing that form, the members also confirm the counts.
 pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Markup {
-    let count = site.desk().scanner_count();
+    let count = site.desk().context().scanner_count();
     html! {
-        @if count.counts.is_some() && !day.is_closed() && site.desk().expects_scanner_counts() {
+        @if count.counts.is_some() && !day.is_closed() && site.desk().counting().expects_scanner_counts() {
             section.to-sign {
                 input type="hidden" form=(form_id(Phase::Close)) name=(SCANNER_COUNTS) value=(count.version());
                 h2 { (language.say("By signing, you also confirm that these are the scanner's counts:")) }
@@ -75,7 +75,7 @@ fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Mar
     let sends = language.say("The scanner sends its counts to the ledger itself.");
     html! {
         @if let Some(error) = sent.error(SCANNER_COUNTS) { p.error tabindex="-1" autofocus { (error) } }
-        @if site.desk().expects_scanner_counts() {
+        @if site.desk().counting().expects_scanner_counts() {
             @if count.counts.is_some() {
                 (link(language.say("Correct the scanner's counts")))
             } @else {
@@ -104,7 +104,7 @@ fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
             }
             input type="hidden" name="left" value=(identifications.join(" "));
             @for (visit, identification) in &due {
-                @let name = sheet.site.desk().name_of(visit).map(|name| format!(", {name}")).unwrap_or_default();
+                @let name = sheet.site.desk().admission().name_of(visit).map(|name| format!(", {name}")).unwrap_or_default();
                 @let label = format!("{}{name}. {printed}", format_time_of_day(visit.at_ms));
                 (sheet.field(FormField::checkbox, &format!("printed-{identification}"), &label))
             }
@@ -129,7 +129,7 @@ impl ClosingRecords {
         language: Language,
     ) -> Self {
         let desk = site.desk();
-        if !desk.unit().is_mobile() && desk.is_before_closing_time().await && !form.has(EARLY) {
+        if !desk.unit().is_mobile() && desk.context().is_before_closing_time().await && !form.has(EARLY) {
             let time = format_time_of_day(desk.closes_ms());
             form.reject(
                 EARLY,
@@ -179,7 +179,7 @@ async fn check_scanner(
     language: Language,
 ) -> Option<ScannerCount> {
     let desk = site.desk();
-    let count = desk.scanner_count();
+    let count = desk.context().scanner_count();
     let compare = |form: &mut FormData, ballots: Option<u64>| {
         if let Some(ballots) = ballots.filter(|ballots| *ballots != u64::from(counters.scanned)) {
             warn(form, SCANNED, say!(language, "Ballots according to the scanner's counts: {ballots}.", ballots));
@@ -191,7 +191,7 @@ async fn check_scanner(
     if !desk.can_report_scanner_failure() || form.has(SCANNER_FAILED) {
         return None;
     }
-    match desk.fetch_batches().await {
+    match desk.context().fetch_batches().await {
         Some(batches) if batches.is_complete => compare(form, Some(batches.ballots)),
         Some(batches) if batches.ballots > 0 => form.reject(
             SCANNER_COUNTS,

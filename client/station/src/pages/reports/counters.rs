@@ -18,7 +18,7 @@ pub(super) const SCANNED: &str = "scanned";
 /// Renders the figures that members count by hand. `scanned` is the number of ballots scanned, if it is already known.
 pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
     let language = sheet.language;
-    let [own, other] = match sheet.site.desk().serves_everybody() {
+    let [own, other] = match sheet.site.desk().context().serves_everybody() {
         true => [
             language.say("Ballots printed for this station's voters"),
             language.say("Ballots printed for voters of other stations"),
@@ -35,7 +35,7 @@ pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
         ("signatures", language.say("Signatures on the paper list")),
     ];
     html! {
-        @if sheet.site.desk().room().desks > 1 { p { (language.say("Add up the figures of all desks.")) } }
+        @if sheet.site.desk().context().room().desks > 1 { p { (language.say("Add up the figures of all desks.")) } }
         div.figures {
             @for (name, label) in fields { (sheet.number(name, label, None::<u32>)) }
             @if sheet.site.desk().has_scanner() {

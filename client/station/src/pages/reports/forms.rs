@@ -2,7 +2,7 @@
 
 use super::{EARLY, SIGN_ANYWAY, WARNED, can_follow, closing, counters, visitors_label};
 use crate::Day;
-use crate::desk::format_time_of_day;
+use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, members};
 use maud::{Markup, html};
@@ -110,7 +110,7 @@ pub(in crate::pages) fn render_report_forms(
         } @else {
             (render_balance(&sheet(Phase::Balance)))
             @if can_follow(Phase::OfflineEnd, day) {
-                @let text = match site.desk().room().working_desks().is_empty() {
+                @let text = match site.desk().context().room().working_desks().is_empty() {
                     true => language.say("Saved records are sent first."),
                     false => language.say("First press “Connection restored” at every other desk."),
                 };
@@ -211,7 +211,7 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
     // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
     // With several desks, that count includes voters whom their files will add again.
     let desk = sheet.site.desk();
-    let may_have_desks = desk.desks_max() > 1 && desk.room().desks != 1;
+    let may_have_desks = desk.context().desks_max() > 1 && desk.context().room().desks != 1;
     let read = day.elsewhere.filter(|_| day.has_begun() && !may_have_desks);
     let known = read.and(day.in_ledger()).or(entered);
     let [own, other] = [0, 1].map(|index| known.map(|known| known[index]));

@@ -60,7 +60,7 @@ pub(super) const fn phase_name(phase: Phase, language: Language) -> &'static str
 
 /// Returns the label for the number of admitted voters who are on another station's roll.
 pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static str {
-    match site.desk().serves_everybody() {
+    match site.desk().context().serves_everybody() {
         true => language.say("Voters admitted from other stations"),
         false => language.say("Voters admitted from other constituencies"),
     }

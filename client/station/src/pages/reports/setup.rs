@@ -35,7 +35,7 @@ pub(super) fn render_questions(site: &PageState, language: Language, sent: &Form
         ("used".to_owned(), language.say("Yes, it has its own protocol").to_owned()),
         (UNUSED.to_owned(), language.say("No, it was never opened").to_owned()),
     ];
-    if site.desk().election().rules_version >= 5 {
+    if site.desk().context().election().rules_version >= 5 {
         // The polls must close even if the members who are present cannot make up a majority of the seats.
         answers.push(("later".to_owned(), language.say("No, but too few members are here to sign that").to_owned()));
     }

@@ -5,7 +5,7 @@
 
 use super::closing::ClosingRecords;
 use super::{EARLY, SIGN_ANYWAY, can_follow, counters, describe_outcome, phase_name, setup, warn};
-use crate::desk::format_time_of_day;
+use crate::context::format_time_of_day;
 use crate::pages::kit::FormData;
 use crate::pages::members::{self, MemberRole};
 use crate::pages::{PageState, desks};
@@ -55,6 +55,7 @@ pub(in crate::pages) async fn sign_report(
     require_next(kind, &site.desk().day(), form, language)?;
     if let Some(desks) = desks {
         site.desk()
+            .admission()
             .choose_desks(desks)
             .await
             .map_err(|error| form.reject("", language.translate_error(&error)))
@@ -99,7 +100,7 @@ fn require_next(kind: Phase, day: &Day, form: &mut FormData, language: Language)
 
 /// Warns if going back online would leave the desk unable to identify anyone.
 async fn check_registry(site: &PageState, form: &mut FormData, language: Language) {
-    if !site.desk().is_registry_ready().await {
+    if !site.desk().admission().is_registry_ready().await {
         let text = language.say("The registry cannot be reached yet. Without it, no voter can be identified online.");
         warn(form, "", text.to_owned());
     }
@@ -108,7 +109,7 @@ async fn check_registry(site: &PageState, form: &mut FormData, language: Languag
 fn check_opening(site: &PageState, body: &StationPhase, form: &mut FormData, language: Language) {
     let desk = site.desk();
     let opens_ms = desk.station().opens_ms;
-    if !desk.unit().is_mobile() && desk.node_time_ms() < opens_ms && !form.has(EARLY) {
+    if !desk.unit().is_mobile() && desk.context().node_time_ms() < opens_ms && !form.has(EARLY) {
         let time = format_time_of_day(opens_ms);
         form.reject(EARLY, say!(language, "The polls open at {time}. An earlier opening is flagged in public.", time));
     }

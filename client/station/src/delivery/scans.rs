@@ -6,7 +6,8 @@
 //! The printout contains the protocol's own record, so that record cannot name the scan. Everything up to the
 //! countersignature works offline. No page leaves this machine before the ledger shows the counts that are on it.
 
-use crate::desk::{Desk, DeskError};
+use super::Delivery;
+use crate::context::DeskError;
 use crate::storage::{Count, FiledScan};
 use std::io;
 use tamga_author::counting::{OpeningKey, encrypt_to};
@@ -16,16 +17,11 @@ use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{Countersign, CountersignFinding};
 use tamga_ledger::sign::Signer;
 
-impl Desk {
-    /// Returns the signed protocol that a scan would show, unless the ledger has rejected it.
-    pub(crate) fn signed_count(&self) -> Option<Count> {
-        self.day().count.filter(|count| count.is_signed() && count.refusal == 0)
-    }
-
+impl Delivery {
     /// Returns what the signed protocol hides once its embargo has ended, or `None` if there is no such protocol.
     pub(crate) fn scan_secrecy(&self, shows_scanner_counts: bool) -> Option<UnitSecrecy> {
-        let home = self.definition().shown_constituency(self.unit().station);
-        match Secrecy::from_protocol(&self.signed_count()?.protocol()?, home, false, shows_scanner_counts) {
+        let home = self.context.definition().shown_constituency(self.context.unit().station);
+        match Secrecy::from_protocol(&self.counting.signed_count()?.protocol()?, home, false, shows_scanner_counts) {
             Secrecy::Unit(secrecy) => Some(secrecy),
             _ => None,
         }
@@ -33,8 +29,8 @@ impl Desk {
 
     /// Returns the newest scan of the signed protocol.
     pub(crate) fn current_scan(&self) -> Option<FiledScan> {
-        let protocol = self.signed_count()?.record()?;
-        self.annex().content().scans.iter().flatten().rfind(|scan| scan.protocol == protocol).cloned()
+        let protocol = self.counting.signed_count()?.record()?;
+        self.context.annex().content().scans.iter().flatten().rfind(|scan| scan.protocol == protocol).cloned()
     }
 
     /// Whether the protocol is signed, may be published as an image, and has no scan yet or only a rejected one.
@@ -57,36 +53,36 @@ impl Desk {
             counts: Vec::new(),
             photo: Maybe(Some(scan.digest())),
         };
-        let record = self.sign_tracked(&[member], &body)?;
+        let record = self.context.sign_tracked(&[member], &body)?;
         let filed = FiledScan { protocol, record, is_stored: false, lacks_scanner_report: false };
         let name = filed.file_name();
-        let key = OpeningKey::from_record_key(&self.key);
-        let encrypted = encrypt_to(key.public(), &scan.to_bytes(), name.as_bytes(), self.entropy());
-        self.storage().replace(&name, &encrypted.map_err(io::Error::other)?)?;
-        Ok(self.annex().update(|annex| annex.scans.get_or_insert_default().push(filed))?)
+        let key = OpeningKey::from_record_key(self.context.device_key());
+        let encrypted = encrypt_to(key.public(), &scan.to_bytes(), name.as_bytes(), self.context.entropy());
+        self.store.files().replace(&name, &encrypted.map_err(io::Error::other)?)?;
+        Ok(self.store.update_scans(|scans| scans.push(filed))?)
     }
 
     pub(crate) fn read_scan(&self, scan: &FiledScan) -> io::Result<Document> {
         let name = scan.file_name();
-        let encrypted = self.storage().read_if_present(&name, 2 * PACKED_BYTES_MAX as u64)?;
+        let encrypted = self.store.files().read_if_present(&name, 2 * PACKED_BYTES_MAX as u64)?;
         let encrypted = encrypted.ok_or(io::ErrorKind::NotFound)?;
-        let packed = OpeningKey::from_record_key(&self.key).decrypt(&encrypted, name.as_bytes());
+        let packed = OpeningKey::from_record_key(self.context.device_key()).decrypt(&encrypted, name.as_bytes());
         Document::from_bytes(&packed.map_err(io::Error::other)?).map_err(io::Error::other)
     }
 
     /// Sends the countersignature of each scan whose protocol the ledger has accepted, and then the pages.
     pub(crate) async fn deliver_scans(&self) -> Result<(), DeskError> {
-        let annex = self.annex().content().clone();
+        let annex = self.context.annex().content().clone();
         let shows_scanner_counts = annex.scanner.opening.as_ref().is_some_and(|opening| opening.leaf.is_some());
-        let day = self.day();
+        let day = self.context.day();
         let recorded = day.count.iter().chain(&day.corrected).filter(|count| count.is_recorded());
         let recorded: Vec<RecordId> = recorded.filter_map(Count::record).collect();
         for scan in annex.scans.iter().flatten().filter(|scan| scan.record.rejection.is_none()) {
             let is_report_due = scan.lacks_scanner_report && shows_scanner_counts;
             if scan.record.leaf.is_none() {
                 // The ledger rejects a countersignature for good if it does not know the protocol.
-                if recorded.contains(&scan.protocol) && !self.device().waiting().contains(&scan.record.id) {
-                    self.send_tracked(&scan.record).await?;
+                if recorded.contains(&scan.protocol) && !self.context.device().waiting().contains(&scan.record.id) {
+                    self.context.send_tracked(&scan.record).await?;
                 }
             } else if !scan.is_stored || is_report_due {
                 self.upload_scan(scan, shows_scanner_counts).await?;
@@ -101,17 +97,17 @@ impl Desk {
         let id = scan.record.id;
         let document = match self.read_scan(scan) {
             Ok(document) => document,
-            Err(error) => return self.reject_tracked(&id, error.to_string()),
+            Err(error) => return self.context.reject_tracked(&id, error.to_string()),
         };
-        match self.device().client().upload_document(id, &document, Secrecy::Unit(secrecy)).await {
+        match self.context.device().client().upload_document(id, &document, Secrecy::Unit(secrecy)).await {
             Ok(uploaded) if uploaded.withheld.iter().any(|(_, why)| *why == Withheld::Embargo) => Ok(()),
-            Ok(uploaded) => self.annex().update(|annex| {
-                for scan in annex.scans.iter_mut().flatten().filter(|scan| scan.record.id == id) {
+            Ok(uploaded) => self.store.update_scans(|scans| {
+                for scan in scans.iter_mut().filter(|scan| scan.record.id == id) {
                     scan.is_stored = true;
                     scan.lacks_scanner_report = !shows_scanner_counts && !uploaded.withheld.is_empty();
                 }
             }),
-            Err(UploadError::Refused { text }) => self.reject_tracked(&id, text),
+            Err(UploadError::Refused { text }) => self.context.reject_tracked(&id, text),
             // The next round of delivery tries again.
             Err(_) => Ok(()),
         }

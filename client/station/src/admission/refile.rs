@@ -7,42 +7,45 @@
 //! The second record cannot be written earlier: if only the response was lost, the ledger would have two admissions of
 //! one voter by this unit.
 
-use super::{Desk, DeskError, is_attested, read_secret};
+use super::{Admission, is_attested, read_secret};
+use crate::context::{DeskError, ReportBody, ReportOutcome};
 use std::sync::PoisonError;
 use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Phase, StationPhase};
 use tamga_ledger::promise::Judgement;
+use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 
 /// The last rules version without restored identifications, in which every second record is an offline one.
 const RULES_WITHOUT_RESTORING: u32 = 4;
 
-impl Desk {
+impl Admission {
     /// Resends the identifications that were in flight when the connection dropped, and acts on their verdicts.
     ///
     /// # Errors
     /// [`DeskError::Device`] if the station is offline. The identifications are then retried later.
     pub(crate) async fn resend_unanswered(&self) -> Result<(), DeskError> {
-        for record in self.day().unanswered.unwrap_or_default() {
-            if let Some(submission) = self.device.submission(&record)? {
-                let answered = self.device.submit_for_verdict(&submission).await?;
+        for record in self.context.day().unanswered.unwrap_or_default() {
+            if let Some(submission) = self.context.device().submission(&record)? {
+                let answered = self.context.device().submit_for_verdict(&submission).await?;
                 if let Some(judged) = answered.outcome.judged() {
                     self.refile_if_rejected(&record, judged)?;
                 } else {
                     // The nodes refused to take it, so it is not in the ledger.
                     self.refile(&record, Refusal::AttestationInvalid, None)?;
-                    self.device.withdraw(&record)?;
+                    self.context.device().withdraw(&record)?;
                 }
             }
-            self.journal().update(|day| day.forget_unanswered(&record))?;
+            self.store.update(|day| day.forget_unanswered(&record))?;
         }
         Ok(())
     }
 
     /// Acts on the rejections that have no receipt yet. After a recovery, receipts may take much longer than verdicts.
     pub(crate) fn refile_pending(&self) -> Result<(), DeskError> {
-        for PendingRecord { record, stage } in self.device.stages() {
+        for PendingRecord { record, stage } in self.context.device().stages() {
             if let DeliveryStage::Judged(judged) = stage {
                 self.refile_if_rejected(&record, &judged)?;
             }
@@ -61,16 +64,16 @@ impl Desk {
 
     fn refile(&self, record: &RecordId, refusal: Refusal, leaf: Option<u64>) -> Result<(), DeskError> {
         let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
-        if !self.journal().day().visits_with_ballot().any(|visit| visit.records.last() == Some(record)) {
+        if !self.context.journal().day().visits_with_ballot().any(|visit| visit.records.last() == Some(record)) {
             return Ok(());
         }
         // Desk 1 has the same record now, and two second records would count the voter twice.
-        if self.room().is_handed_over {
+        if self.context.room().is_handed_over {
             return Ok(());
         }
-        let Some(rejected) = self.device.submission(record)? else { return Ok(()) };
+        let Some(rejected) = self.context.device().submission(record)? else { return Ok(()) };
         let Some(second) = self.store_second_record(&rejected, refusal)? else { return Ok(()) };
-        Ok(self.journal().update(|day| {
+        Ok(self.store.update(|day| {
             if let Some(visit) = day.visits.values_mut().find(|visit| visit.records.last() == Some(record)) {
                 visit.records.push(second.signed.id());
                 // A leaf from before a recovery now belongs to another record.
@@ -87,19 +90,37 @@ impl Desk {
     fn store_second_record(&self, rejected: &Submission, refusal: Refusal) -> Result<Option<Submission>, DeskError> {
         let id = rejected.signed.id();
         let Some(secret) = read_secret(rejected) else { return Ok(None) };
-        for later in self.device.waiting().iter().skip_while(|record| **record != id).skip(1) {
-            let later = self.device.submission(later)?;
+        for later in self.context.device().waiting().iter().skip_while(|record| **record != id).skip(1) {
+            let later = self.context.device().submission(later)?;
             if later.as_ref().and_then(read_secret).is_some_and(|other| other.tag == secret.tag) {
                 return Ok(later);
             }
         }
-        let was_unanswered = self.journal().day().unanswered.iter().flatten().any(|record| *record == id);
-        let rules = if was_unanswered { RULES_WITHOUT_RESTORING } else { self.election().rules_version };
-        let second =
-            self.builder.refile_identification(&self.key, rejected, refusal, self.next_device_counter()?, rules)?;
+        let was_unanswered = self.context.journal().day().unanswered.iter().flatten().any(|record| *record == id);
+        let rules = if was_unanswered { RULES_WITHOUT_RESTORING } else { self.context.election().rules_version };
+        let second = self.context.builder().refile_identification(
+            self.context.device_key(),
+            rejected,
+            refusal,
+            self.next_device_counter()?,
+            rules,
+        )?;
         if let Some(second) = &second {
-            self.device.keep(second)?;
+            self.context.device().keep(second)?;
         }
         Ok(second)
+    }
+
+    pub(crate) async fn report(
+        &self,
+        members: &[&dyn Signer],
+        phase: &StationPhase,
+    ) -> Result<ReportOutcome, DeskError> {
+        if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.context.day().is_offline() {
+            // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
+            // answer, they are sent after it.
+            let _ = self.resend_unanswered().await;
+        }
+        self.context.sign(members, ReportBody::Phase(phase)).await
     }
 }

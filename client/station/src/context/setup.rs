@@ -2,8 +2,8 @@
 //!
 //! UnitSetup records are kept among the journal's reports, whether they were signed here or elsewhere.
 
-use super::ballots::ReportBody;
-use super::{Desk, DeskError, ReportOutcome};
+use super::reports::ReportBody;
+use super::{DeskError, ReportOutcome, UnitContext};
 use crate::storage::{Day, MemberReport};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Body as _, Kind, Setup, UnitSetup};
@@ -69,25 +69,19 @@ impl Day {
     }
 }
 
-impl Desk {
-    /// Whether the unit was set up with a ballot scanner. Always true before rules version 4.
-    #[must_use]
-    pub fn has_scanner(&self) -> bool {
+impl UnitContext {
+    pub(crate) fn has_scanner(&self) -> bool {
         let day = self.day();
         let declared = day.setups(self.unit()).rfind(|setup| matches!(setup, Setup::Scanner | Setup::NoScanner));
         declared.map_or_else(|| self.definition().has_scanner(self.unit()), |setup| setup == Setup::Scanner)
     }
 
-    /// Whether the members can still report that the unit's scanner has failed.
-    #[must_use]
-    pub fn can_report_scanner_failure(&self) -> bool {
+    pub(crate) fn can_report_scanner_failure(&self) -> bool {
         let has_failed = self.day().has_scanner_failed(self.unit());
         self.has_rules_4() && self.has_scanner() && !has_failed && !self.scanner_count().is_signed()
     }
 
-    /// Returns the station's mobile boxes that this desk's members can still declare unused.
-    #[must_use]
-    pub fn mobile_boxes(&self) -> Vec<UnitId> {
+    pub(crate) fn mobile_boxes(&self) -> Vec<UnitId> {
         if !self.has_rules_4() || self.unit().is_mobile() {
             return Vec::new();
         }
@@ -96,20 +90,15 @@ impl Desk {
         units.filter(|unit| unit.is_mobile() && !day.setups(*unit).any(|setup| setup == Setup::Unused)).collect()
     }
 
-    /// Signs and sends the members' statement that the scanner has failed and will produce no more ballot batches.
-    ///
-    /// # Errors
-    /// Same as [`report`](Self::report).
-    pub async fn report_scanner_failure(&self, members: &[&dyn Signer]) -> Result<ReportOutcome, DeskError> {
+    pub(crate) async fn report_scanner_failure(&self, members: &[&dyn Signer]) -> Result<ReportOutcome, DeskError> {
         self.sign(members, ReportBody::Setup(self.unit(), Setup::ScannerFailed)).await
     }
 
-    /// Signs and sends the members' statement that a mobile box was never used. Without this statement, the results
-    /// must assume that the box may hold uncounted ballots.
-    ///
-    /// # Errors
-    /// Same as [`report`](Self::report).
-    pub async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<ReportOutcome, DeskError> {
+    pub(crate) async fn report_unused_box(
+        &self,
+        members: &[&dyn Signer],
+        unit: UnitId,
+    ) -> Result<ReportOutcome, DeskError> {
         self.sign(members, ReportBody::Setup(unit, Setup::Unused)).await
     }
 }

@@ -10,7 +10,8 @@
 //! identification is retried, and an admitted voter is shown as still being due a ballot.
 
 use super::ballots::{AnnouncedBallot, AnswerSubject};
-use super::{Desk, DeskAnswer, DeskError};
+use super::{Admission, DeskAnswer};
+use crate::context::DeskError;
 use crate::storage::{Visit, VisitState};
 use std::sync::PoisonError;
 use tamga_author::author::{IdentificationFacts, Mode};
@@ -21,10 +22,8 @@ use tamga_ledger::kinds::Attestation;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-impl Desk {
-    /// Identifies a voter and returns which ballot they should get, if any. The previous voter is assumed to have
-    /// received their ballot, unless [`keep_ballot`](Self::keep_ballot) has been called since they were identified.
-    pub async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
+impl Admission {
+    pub(crate) async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
         self.identify_subject(number, method).await.0
     }
 
@@ -49,7 +48,7 @@ impl Desk {
         number: &PersonalNumber,
         method: u8,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
-        let at_ms = self.now_ms();
+        let at_ms = self.context.now_ms();
         self.hand_out_after_timeout(*last_announced)?;
         let (answer, voter) = self.answer(number, method).await?;
         let Some(voter) = voter else { return Ok((answer, None)) };
@@ -62,7 +61,7 @@ impl Desk {
     }
 
     async fn answer(&self, number: &PersonalNumber, method: u8) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
-        let day = self.day();
+        let day = self.context.day();
         if !day.is_open() {
             return Ok((if day.is_closed() { DeskAnswer::Closed } else { DeskAnswer::NotOpen }, None));
         }
@@ -82,14 +81,14 @@ impl Desk {
     }
 
     pub(super) fn visit(&self, voter: &RollLeaf) -> Option<Visit> {
-        self.journal().day().visits.get(voter).cloned()
+        self.context.journal().day().visits.get(voter).cloned()
     }
 
     /// Returns the voter's identification if the connection or the power failed before its verdict arrived.
     pub(super) fn find_unjudged(&self, voter: &RollLeaf) -> Result<Option<Submission>, DeskError> {
         let asked = self.visit(voter).filter(|visit| visit.progress() == VisitState::Asked);
         let Some(record) = asked.and_then(|visit| visit.records.last().copied()) else { return Ok(None) };
-        Ok(self.device.submission(&record)?)
+        Ok(self.context.device().submission(&record)?)
     }
 
     /// Returns the answer for a voter whom this station has seen before, or `None` if a new identification is needed.
@@ -105,7 +104,7 @@ impl Desk {
     /// Returns the counter for this device's next identification. The caller must hold `numbering`.
     pub(super) fn next_device_counter(&self) -> Result<u64, DeskError> {
         // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
-        Ok(self.device.used_numbers(&self.device_id())?.identifications + 1)
+        Ok(self.context.device().used_numbers(&self.context.device_id())?.identifications + 1)
     }
 
     /// Builds an identification, notes it in the journal and stores it. Without an attestation, it is an offline one.
@@ -118,18 +117,25 @@ impl Desk {
     ) -> Result<Submission, DeskError> {
         let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
         let is_offline = attestation.is_none();
-        let remote = home_station != self.unit.station;
+        let remote = home_station != self.context.unit().station;
         let mode = if remote { Mode::Remote } else { Mode::Local };
         let device_counter = self.next_device_counter()?;
-        let facts =
-            IdentificationFacts { unit: self.unit, tag, home_station, method, mode, device_counter, attestation };
-        let submission = self.builder.identification(&self.key, &facts)?;
-        let constituency = self.definition.shown_constituency(home_station);
+        let facts = IdentificationFacts {
+            unit: self.context.unit(),
+            tag,
+            home_station,
+            method,
+            mode,
+            device_counter,
+            attestation,
+        };
+        let submission = self.context.builder().identification(self.context.device_key(), &facts)?;
+        let constituency = self.context.definition().shown_constituency(home_station);
         let progress = VisitState::Asked as u8;
         let listed = self.voter_list().and_then(|voter_list| voter_list.lookup_hash_of(number));
-        let at_ms = self.now_ms();
+        let at_ms = self.context.now_ms();
         let first = Visit { at_ms, constituency, remote, records: Vec::new(), leaves: Vec::new(), progress, listed };
-        self.journal().update(|day| {
+        self.store.update(|day| {
             let visit = day.visits.entry(tag.roll_leaf()).or_insert(first);
             visit.records.push(submission.signed.id());
             // A faulty registry instance may have named another home station in an earlier attempt.
@@ -138,7 +144,7 @@ impl Desk {
             visit.progress = progress;
             day.identified_offline += u32::from(is_offline);
         })?;
-        self.device.keep(&submission)?;
+        self.context.device().keep(&submission)?;
         Ok(submission)
     }
 
@@ -149,7 +155,7 @@ impl Desk {
         submission: &Submission,
     ) -> Result<DeskAnswer, DeskError> {
         let record = submission.signed.id();
-        let answered = match self.device.submit_for_verdict(submission).await {
+        let answered = match self.context.device().submit_for_verdict(submission).await {
             Ok(answered) => answered,
             Err(DeliveryError::Nodes(DeviceError::Deadline { .. })) => return Ok(DeskAnswer::NoAnswer),
             Err(error) => return Err(error.into()),
@@ -158,12 +164,12 @@ impl Desk {
             SubmitOutcome::Promised { promise, .. } => promise.judged,
             SubmitOutcome::Refused { refusal, .. } => {
                 // The record is not in the ledger, so discard it and tell the voter.
-                self.device.withdraw(&record)?;
+                self.context.device().withdraw(&record)?;
                 return Ok(DeskAnswer::NotTaken(refusal.text));
             }
         };
         let Some(judged) = judged else { return Ok(DeskAnswer::NoAnswer) };
-        self.apply_verdict(&record, &judged)?;
+        self.context.apply_verdict(&record, &judged)?;
         let flags = match judged.verdict {
             Verdict::Accepted(flags) => flags,
             Verdict::Refused(Refusal::AlreadyAdmitted) => return Ok(DeskAnswer::Elsewhere),

@@ -1,14 +1,13 @@
 //! Signs and sends the members' reports.
 
-use super::ballots::ReportBody;
 use super::sequence_numbers::SequenceLane;
-use super::{Desk, DeskError, ReportOutcome};
+use super::{DeskError, ReportOutcome, UnitContext};
 use crate::storage::MemberReport;
 use std::io;
 use tamga_device::{DeliveryError, DeliveryStage, PendingRecord, SubmitOutcome};
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::kinds::{Phase, StationPhase, UnitSetup};
-use tamga_ledger::record::Scope;
+use tamga_ledger::kinds::{IdentificationVoid, Phase, Setup, StationPhase, UnitSetup};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
@@ -16,20 +15,18 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 /// The maximum number of attempts to sign a report if its sequence number turns out to be taken already.
 const SIGNING_ATTEMPTS_MAX: u32 = 3;
 
-impl Desk {
-    /// Signs a report with the members' keys and sends it. The first member is its author.
-    ///
-    /// # Errors
-    /// [`DeskError`] if the report cannot be drafted, signed or saved.
-    pub async fn report(&self, members: &[&dyn Signer], phase: &StationPhase) -> Result<ReportOutcome, DeskError> {
-        if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.day().is_offline() {
-            // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
-            // answer, they are sent after it.
-            let _ = self.resend_unanswered().await;
-        }
-        self.sign(members, ReportBody::Phase(phase)).await
-    }
+/// A report that members sign during voting.
+#[derive(Clone, Copy)]
+pub(crate) enum ReportBody<'a> {
+    /// A change in the unit's phase.
+    Phase(&'a StationPhase),
+    /// An admitted voter has left without a ballot.
+    Left(&'a IdentificationVoid),
+    /// This unit's scanner has failed, or one of the station's mobile boxes was not used.
+    Setup(UnitId, Setup),
+}
 
+impl UnitContext {
     /// Signs and sends a members' report, retrying with a new sequence number if the first is already used.
     pub(crate) async fn sign(&self, members: &[&dyn Signer], body: ReportBody<'_>) -> Result<ReportOutcome, DeskError> {
         let mut attempts = 1;
@@ -38,7 +35,7 @@ impl Desk {
             let is_number_used =
                 matches!(outcome, ReportOutcome::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
             if is_number_used || matches!(outcome, ReportOutcome::NotTaken(_)) {
-                self.journal().update(|day| day.reports.retain(|report| report.record != record))?;
+                self.storage.journal().update(|day| day.reports.retain(|report| report.record != record))?;
             }
             if !is_number_used || attempts == SIGNING_ATTEMPTS_MAX {
                 return Ok(outcome);
@@ -71,13 +68,13 @@ impl Desk {
             }
         };
         let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
-        self.journal().update(|day| day.note_sequence(draft.record()))?;
+        self.storage.journal().update(|day| day.note_sequence(draft.record()))?;
         let submission = draft.merge(&shares)?;
         let record = submission.signed.id();
         let at_ms = self.clock.now_ms();
         self.device.keep(&submission)?;
         let report = MemberReport { record, phase, at_ms, leaf: None, refusal: 0, elsewhere: None, about, named: None };
-        self.journal().update(|day| match body {
+        self.storage.journal().update(|day| match body {
             ReportBody::Phase(phase) => day.add_report(report, phase),
             ReportBody::Left(_) => day.reports.push(report),
             ReportBody::Setup(unit, setup) => day.reports.push(report.with_setup(unit, setup)),
@@ -151,9 +148,9 @@ impl Desk {
 
     /// Updates the station journal with the verdicts on records that still await receipts, such as those stored while
     /// offline.
-    pub(super) fn apply_pending_verdicts(&self) -> io::Result<()> {
+    pub(crate) fn apply_pending_verdicts(&self) -> io::Result<()> {
         let stages = self.device.stages();
-        self.journal().update(|day| {
+        self.storage.journal().update(|day| {
             for PendingRecord { record, stage } in &stages {
                 if let DeliveryStage::Judged(judged) = stage {
                     day.apply_verdict(record, judged);

@@ -1,7 +1,8 @@
 //! Finds out whether a desk that works offline could go back online. That takes the nodes and the registry.
 
+use super::Admission;
 use super::online::REGISTRY_WITHIN;
-use super::{Desk, PATIENCE};
+use crate::context::PATIENCE;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_device::DeliveryStage;
 use tamga_ledger::ids::{KeyId, RecordId};
@@ -29,7 +30,7 @@ pub(super) struct ConnectionState {
     rejected_keys: Vec<KeyId>,
 }
 
-impl Desk {
+impl Admission {
     fn connection(&self) -> MutexGuard<'_, ConnectionState> {
         self.connection.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -44,14 +45,14 @@ impl Desk {
 
     /// Returns the report with which the members declared this desk offline, or `None` if it is online.
     fn offline_report(&self) -> Option<RecordId> {
-        let day = self.day();
+        let day = self.context.day();
         let report = day.reports.iter().rfind(|report| report.phase == Phase::OfflineStart as u8);
         report.filter(|_| day.is_offline()).map(|report| report.record)
     }
 
     /// Whether no stored record is waiting for a verdict. A node without a quorum still answers, but judges nothing.
     fn has_all_verdicts(&self) -> bool {
-        let stages = self.device.stages();
+        let stages = self.context.device().stages();
         !stages.iter().any(|waiting| matches!(waiting.stage, DeliveryStage::NotSent | DeliveryStage::Promised))
     }
 
@@ -78,7 +79,7 @@ impl Desk {
     async fn do_nodes_answer(&self) -> bool {
         // Every node has the genesis record's receipt, even while nothing new is published.
         let Ok(genesis) = LeafIndex::new(0) else { return false };
-        self.device.client().receipt_of_leaf(genesis, PATIENCE.deadline).await.is_ok()
+        self.context.device().client().receipt_of_leaf(genesis, PATIENCE.deadline).await.is_ok()
     }
 
     /// Asks whether any instance of the registry could attest a voter now.

@@ -4,7 +4,7 @@
 //! Every record is verified with its receipt, so a node cannot invent one. The holders are saved in the station's
 //! folder, so that members can sign their proofs offline after a restart.
 
-use super::{Desk, DeskError, PATIENCE, RECEIPT_WITHIN};
+use super::{DeskError, PATIENCE, RECEIPT_WITHIN, UnitContext};
 use serde::Deserialize;
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
@@ -72,7 +72,7 @@ struct ListedRecord {
     leaf: u64,
 }
 
-impl Desk {
+impl UnitContext {
     pub(super) fn ledger_facts(&self) -> MutexGuard<'_, LedgerFacts> {
         self.facts.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -134,13 +134,13 @@ impl Desk {
         }
         let content = [&leaf.to_be_bytes()[..], &signed.record].concat();
         let tag = self.holders_tag(&content);
-        self.storage.replace(HOLDERS_FILE, &[&tag.as_bytes()[..], &content].concat())
+        self.storage.files().replace(HOLDERS_FILE, &[&tag.as_bytes()[..], &content].concat())
     }
 
     /// Loads the saved list of holders and the leaf index of the Holders record. Returns `None` if the file is missing
     /// or has been altered. In that case, the station rewrites the file the next time it starts while online.
     fn saved_holders(&self) -> Option<(u64, ShareRecipients)> {
-        let bytes = self.storage.read_if_present(HOLDERS_FILE, 2 * RECORD_BYTES_MAX as u64).ok()??;
+        let bytes = self.storage.files().read_if_present(HOLDERS_FILE, 2 * RECORD_BYTES_MAX as u64).ok()??;
         let (tag, content) = bytes.split_first_chunk::<32>()?;
         let (leaf, record) = content.split_first_chunk::<8>().filter(|_| self.holders_tag(content) == *tag)?;
         Some((u64::from_be_bytes(*leaf), ShareRecipients::from_record(record)?))

@@ -7,7 +7,8 @@
 //! | a passport's two lines (size TD3) | the personal number field |
 //! | several fields, such as a name and a number | the only field of 14 digits |
 
-use super::{Desk, DeskAnswer, DeskError};
+use super::{Admission, DeskAnswer};
+use crate::context::DeskError;
 use crate::storage::Equipment;
 use std::ops::Range;
 use tamga_author::registry::PersonalNumber;
@@ -37,13 +38,13 @@ pub(crate) struct EnteredNumber {
     pub(crate) is_checked: bool,
 }
 
-impl Desk {
+impl Admission {
     pub(crate) fn equipment(&self) -> Equipment {
-        self.annex().content().equipment.clone().unwrap_or_default()
+        self.context.annex().content().equipment.clone().unwrap_or_default()
     }
 
     pub(crate) fn set_equipment(&self, equipment: Equipment) -> Result<(), DeskError> {
-        Ok(self.annex().update(|annex| annex.equipment = Some(equipment))?)
+        Ok(self.store.set_equipment(equipment)?)
     }
 
     /// Returns the personal number in `input`, or the answer that says why there is none.

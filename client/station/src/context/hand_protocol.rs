@@ -1,13 +1,13 @@
 //! Finds the unit's hand protocol in force, which decides whether the scanner's counts are safe to publish.
 
-use super::Desk;
+use super::UnitContext;
 use super::ledger_facts::HandBallots;
 use crate::storage::Day;
 use std::io;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Protocol;
 
-impl Desk {
+impl UnitContext {
     /// Holds the scanner's counts back until there is a new hand protocol, because they were refused as too revealing.
     /// Returns `false` and changes nothing if `record` is not the record that reveals them.
     pub(crate) fn withhold_refused_opening(&self, record: &RecordId) -> io::Result<bool> {
@@ -15,7 +15,7 @@ impl Desk {
             return Ok(false);
         }
         let leaf = self.hand_ballots_in_force(&self.day()).map_or(0, |hand| hand.leaf);
-        self.annex().update(|annex| annex.scanner.refused_at = Some(leaf))?;
+        self.storage.annex().update(|annex| annex.scanner.refused_at = Some(leaf))?;
         Ok(true)
     }
 

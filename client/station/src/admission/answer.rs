@@ -1,6 +1,6 @@
 //! The answer that the desk shows for a voter: a large headline saying what to do, with the reason below it.
 
-use super::{Desk, format_time_of_day};
+use crate::context::{UnitContext, format_time_of_day};
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
@@ -155,14 +155,14 @@ impl DeskAnswer {
 
     /// Returns the answer's headline and explanation, adapted to the desk's election. The constituency number is
     /// omitted if the election has only one constituency.
-    pub(crate) fn text_for_desk(&self, desk: &Desk, language: Language) -> [String; 2] {
-        let has_one_ballot = desk.has_rules_4() && desk.definition().constituencies().len() == 1;
+    pub(crate) fn text_for_desk(&self, context: &UnitContext, language: Language) -> [String; 2] {
+        let has_one_ballot = context.has_rules_4() && context.definition().constituencies().len() == 1;
         let headline = match self.is_ballot() && has_one_ballot {
             true => language.say("Give a ballot").to_owned(),
             false => self.headline(language),
         };
         let reason = match self {
-            Self::Ballot { remote: true, .. } if desk.serves_everybody() || has_one_ballot => {
+            Self::Ballot { remote: true, .. } if context.serves_everybody() || has_one_ballot => {
                 language.say("Admitted. On another station's roll.").to_owned()
             }
             _ => self.reason(language),

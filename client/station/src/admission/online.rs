@@ -10,10 +10,17 @@
 //! attested last is asked first for the next voter.
 
 use super::identify::answer_from_visit;
-use super::{Desk, DeskAnswer, DeskError};
+use super::{Admission, DeskAnswer};
+use crate::context::{DeskError, PATIENCE};
+use crate::storage::Visit;
 use std::time::Duration;
-use tamga_author::registry::{PersonalNumber, RegistryError};
+use tamga_author::registry::{PersonalNumber, RegistryError, RollEntry};
+use tamga_device::Question;
+use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::{RollLeaf, Tag};
+use tamga_ledger::inquiry::VoterPresence;
+use tamga_ledger::record::Scope;
+use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Refusal;
 use tamga_registry::{AttestationRequest, AttestationResponse};
 use tokio::time::timeout;
@@ -54,7 +61,7 @@ impl Opinions {
     }
 }
 
-impl Desk {
+impl Admission {
     pub(super) async fn answer_online(
         &self,
         number: &PersonalNumber,
@@ -95,7 +102,7 @@ impl Desk {
         method: u8,
         opinions: &mut Opinions,
     ) -> Option<AttestationResponse> {
-        let request = AttestationRequest { unit: self.unit, device: self.device_id(), method };
+        let request = AttestationRequest { unit: self.context.unit(), device: self.context.device_id(), method };
         let within = if opinions.denies_voter() { SECOND_OPINION_WITHIN } else { REGISTRY_WITHIN };
         let asking = self.attestor.as_ref()?.attest_except(number, request, &opinions.tried);
         let reply = timeout(within, asking).await.ok()?;
@@ -166,19 +173,60 @@ impl Desk {
         method: u8,
     ) -> Result<DeskAnswer, DeskError> {
         let home = voter.home_station;
-        let is_served = match self.has_rules_4() {
-            true => self.definition.admits(self.unit.station, home),
-            false => home == self.unit.station || self.definition.shown_constituency(home) != self.station.constituency,
+        let is_served = match self.context.has_rules_4() {
+            true => self.context.definition().admits(self.context.unit().station, home),
+            false => {
+                home == self.context.unit().station
+                    || self.context.definition().shown_constituency(home) != self.context.station().constituency
+            }
         };
         if !is_served {
-            let title = self.definition.station(home).map(|station| station.title.clone()).unwrap_or_default();
+            let title =
+                self.context.definition().station(home).map(|station| station.title.clone()).unwrap_or_default();
             return Ok(DeskAnswer::OtherStation { station: home, title });
         }
         // The voter is missing from this desk's list, but may be on their own desk's.
-        if let Some(desk) = self.other_desk_for(number).filter(|_| home == self.unit.station) {
+        if let Some(desk) = self.other_desk_for(number).filter(|_| home == self.context.unit().station) {
             return Ok(DeskAnswer::OtherDesk(desk));
         }
         let submission = self.store_identification(number, voter, Some(attestation), method)?;
         self.submit_identification(&voter.tag.roll_leaf(), &submission).await
+    }
+
+    /// Asks a node whether this voter was admitted on the failed machine that this machine replaced. If they were,
+    /// there is no local record of whether they got a ballot. Returns `false` if no node answers.
+    async fn was_on_failed_machine(&self, attested: AttestationResponse, method: u8) -> Result<bool, DeskError> {
+        if self.context.day().before.is_none() {
+            return Ok(false);
+        }
+        let AttestationResponse { voter: RollEntry { tag, home_station }, attestation } = attested;
+        let unit = self.context.unit();
+        let client = self.context.device().client();
+        let question = Question { home_station, tag, standing: Some(VoterPresence { unit, method, attestation }) };
+        let Ok(answer) = client.inquire(&question, self.context.device_key(), self.context.node_time_ms()).await else {
+            return Ok(false);
+        };
+        let Some(leaf) = answer.answer.admitted else { return Ok(false) };
+        self.note_if_on_failed_machine(&tag.roll_leaf(), leaf.get()).await
+    }
+
+    /// Checks whether a voter's earlier admission at `leaf` was made in this unit, and if so notes that in the journal.
+    pub(super) async fn note_if_on_failed_machine(&self, voter: &RollLeaf, leaf: u64) -> Result<bool, DeskError> {
+        let Some(leaf) = LeafIndex::new(leaf).ok().filter(|_| self.context.day().before.is_some()) else {
+            return Ok(false);
+        };
+        let Ok(receipt) = self.context.device().client().receipt_of_leaf(leaf, PATIENCE.deadline).await else {
+            return Ok(false);
+        };
+        let Payload::Full(admission) = &receipt.receipt.entry().payload else { return Ok(false) };
+        let here = admission.parse().is_ok_and(|admission| admission.scope == Scope::Unit(self.context.unit()));
+        if here {
+            self.store.update(|day| {
+                if let Some(visit) = day.visits.get_mut(voter).filter(|visit| visit.was_elsewhere()) {
+                    visit.progress = Visit::ON_FAILED_MACHINE;
+                }
+            })?;
+        }
+        Ok(here)
     }
 }

@@ -4,24 +4,13 @@
 //! it until the unit closes. At closing, the members sign that the ballot was not collected, which is also
 //! irreversible.
 
-use super::{Desk, DeskError, ReportOutcome};
-use crate::storage::{Day, Visit, VisitState};
+use super::Admission;
+use crate::context::{DeskError, ReportBody, ReportOutcome};
+use crate::storage::VisitState;
 use tamga_ledger::ids::{RecordId, RollLeaf};
-use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
-use tamga_ledger::record::UnitId;
+use tamga_ledger::kinds::{IdentificationVoid, VoidedBallot};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
-
-/// A report that members sign during voting.
-#[derive(Clone, Copy)]
-pub(crate) enum ReportBody<'a> {
-    /// A change in the unit's phase.
-    Phase(&'a StationPhase),
-    /// An admitted voter has left without a ballot.
-    Left(&'a IdentificationVoid),
-    /// This unit's scanner has failed, or one of the station's mobile boxes was not used.
-    Setup(UnitId, Setup),
-}
 
 /// The ballot that the desk most recently told the clerk to hand out. Once the next voter arrives, the desk assumes
 /// that the ballot was handed out. Until then, the clerk can report that it was not.
@@ -44,43 +33,19 @@ pub(crate) struct AnswerSubject {
 /// press of Enter. Once it has passed, the voter's ballot is assumed to have been handed out.
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
-impl Day {
-    /// Returns the voters who were admitted on this machine, except those who left without a ballot.
-    pub(crate) fn visits_with_ballot(&self) -> impl Iterator<Item = &Visit> {
-        let has_ballot = |visit: &&Visit| match visit.progress() {
-            VisitState::Given => true,
-            VisitState::Due => !self.has_left(visit),
-            VisitState::Asked | VisitState::Refused => false,
-        };
-        self.visits.values().filter(has_ballot)
-    }
-}
-
-impl Desk {
-    /// Records that the most recently admitted voter has received their ballot.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub async fn ballot_given(&self) -> Result<(), DeskError> {
+impl Admission {
+    pub(crate) async fn ballot_given(&self) -> Result<(), DeskError> {
         self.update_last_visit(*self.last_announced.lock().await, VisitState::Due, VisitState::Given)
     }
 
-    /// Records that the most recently admitted voter has not received their ballot and is still due one, even if the
-    /// desk had assumed otherwise.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub async fn keep_ballot(&self) -> Result<(), DeskError> {
+    pub(crate) async fn keep_ballot(&self) -> Result<(), DeskError> {
         let mut last_announced = self.last_announced.lock().await;
         self.update_last_visit(*last_announced, VisitState::Given, VisitState::Due)?;
         *last_announced = None;
         Ok(())
     }
 
-    /// Returns whether [`keep_ballot`](Self::keep_ballot) can be called now. This requires that the desk has told the
-    /// clerk to hand out a ballot, and that no other voter has arrived since then.
-    #[must_use]
-    pub fn can_keep_ballot(&self) -> bool {
+    pub(crate) fn can_keep_ballot(&self) -> bool {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
     }
 
@@ -92,7 +57,7 @@ impl Desk {
         voter: RollLeaf,
         handed_out: bool,
     ) -> Result<bool, DeskError> {
-        let day = self.day();
+        let day = self.context.day();
         if day.is_closed() || day.visits.get(&voter).is_none_or(|visit| day.has_left(visit)) {
             return Ok(false);
         }
@@ -109,7 +74,7 @@ impl Desk {
     /// Marks the most recently admitted voter's ballot as handed out once `RETRY_WINDOW_MS` has passed, even if no
     /// other voter has arrived since.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
-        let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
+        let late = last.filter(|last| self.context.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
         self.update_last_visit(late, VisitState::Due, VisitState::Given)
     }
 
@@ -125,20 +90,15 @@ impl Desk {
     }
 
     fn update_visit(&self, voter: RollLeaf, from: VisitState, to: VisitState) -> Result<(), DeskError> {
-        Ok(self.journal().update(|day| {
+        Ok(self.store.update(|day| {
             if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| visit.progress() == from) {
                 visit.progress = to as u8;
             }
         })?)
     }
 
-    /// Records the members' statement that a ballot was in fact handed out, although the desk still lists it as waiting
-    /// to be issued. After a power cut, only the members know whether the voter received the ballot.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn mark_ballot_given(&self, identification: &RecordId) -> Result<(), DeskError> {
-        Ok(self.journal().update(|day| {
+    pub(crate) fn mark_ballot_given(&self, identification: &RecordId) -> Result<(), DeskError> {
+        Ok(self.store.update(|day| {
             let mut due = day.visits.values_mut().filter(|visit| visit.progress() == VisitState::Due);
             if let Some(visit) = due.find(|visit| visit.records.contains(identification)) {
                 visit.progress = VisitState::Given as u8;
@@ -146,21 +106,13 @@ impl Desk {
         })?)
     }
 
-    /// Signs and sends the members' statement that an admitted voter left without a ballot.
-    ///
-    /// Without this statement, the unit's figures do not add up and its protocol cannot be signed. Members should sign
-    /// the statement just before closing, because the figures would also fail to add up if the voter came back for the
-    /// ballot afterwards.
-    ///
-    /// # Errors
-    /// Same as [`report`](Self::report).
-    pub async fn left_without_ballot(
+    pub(crate) async fn left_without_ballot(
         &self,
         members: &[&dyn Signer],
         identification: &RecordId,
         ballot: VoidedBallot,
     ) -> Result<ReportOutcome, DeskError> {
-        let day = self.day();
+        let day = self.context.day();
         // Otherwise the ballot would count as handed out when the next voter comes.
         self.last_announced
             .lock()
@@ -172,11 +124,24 @@ impl Desk {
         // Try the newest record first. If the connection failed midway, an earlier one may have admitted the voter.
         while let Some(target) = records.pop() {
             let left = IdentificationVoid { target, ballot: ballot as u8 };
-            outcome = self.sign(members, ReportBody::Left(&left)).await?;
+            outcome = self.context.sign(members, ReportBody::Left(&left)).await?;
             if outcome != ReportOutcome::Refused(Refusal::VoidTargetInvalid) {
                 break;
             }
         }
         Ok(outcome)
+    }
+
+    /// Waits for the current identification, and keeps others from starting while the result is held.
+    pub(crate) async fn lock_last_announced(&self) -> tokio::sync::MutexGuard<'_, Option<AnnouncedBallot>> {
+        self.last_announced.lock().await
+    }
+
+    /// Settles the ballot of the day's last voter, who has no successor to confirm it.
+    pub(crate) fn hand_out_if_idle(&self) {
+        if let Ok(last_announced) = self.last_announced.try_lock() {
+            // A disk error shows up at the next identification.
+            let _ = self.hand_out_after_timeout(*last_announced);
+        }
     }
 }

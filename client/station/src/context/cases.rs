@@ -3,14 +3,14 @@
 //! The ledger holds no free text. A case's record contains the digest of a document, which stays encrypted on this
 //! machine and is printed for the commission. The document has a random salt, so nobody can confirm a guessed name.
 
-use super::{Desk, DeskError};
+use super::{DeskError, UnitContext};
 use crate::storage::{CaseStatement, FiledCase};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Case, CaseState};
 use tamga_ledger::sign::Signer;
 use tamga_platform::calendar::iso_utc;
 
-impl Desk {
+impl UnitContext {
     /// Returns the cases filed on this machine, oldest first.
     pub(crate) fn cases(&self) -> Vec<FiledCase> {
         self.annex().content().cases.clone()
@@ -35,7 +35,7 @@ impl Desk {
         let record = self.sign_tracked(&[member], &body)?;
         let case = FiledCase { statement, at_ms, author: member.public_key().id(), document, record: record.clone() };
         let index = {
-            let mut annex = self.annex();
+            let mut annex = self.storage.annex();
             let cases = &annex.content().cases;
             if let Some(earlier) = cases.iter().position(|earlier| earlier.covers(&case.statement)) {
                 return Ok(earlier);

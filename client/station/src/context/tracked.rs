@@ -3,7 +3,7 @@
 //! A record is saved in the annex before it is queued for delivery, and queued again until it has a verdict. A power
 //! cut therefore loses none, and the ledger ignores duplicates.
 
-use super::{Desk, DeskError, ReportOutcome};
+use super::{DeskError, ReportOutcome, UnitContext};
 use crate::storage::TrackedRecord;
 use std::io;
 use tamga_ledger::ids::{PublicKey, RecordId};
@@ -14,7 +14,7 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_words::frozen_text;
 
-impl Desk {
+impl UnitContext {
     /// Signs a record about this unit. The caller must save it in the annex, the part of the station journal that holds
     /// scanner counts and cases.
     pub(crate) fn sign_tracked(&self, members: &[&dyn Signer], body: &impl Body) -> Result<TrackedRecord, DeskError> {
@@ -22,7 +22,7 @@ impl Desk {
         self.resume_author(&keys, false)?;
         let draft = self.builder().draft(Scope::Unit(self.unit()), &keys, body)?;
         let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
-        self.journal().update(|day| day.note_sequence(draft.record()))?;
+        self.storage.journal().update(|day| day.note_sequence(draft.record()))?;
         Ok(TrackedRecord::new(draft.merge(&shares)?.signed))
     }
 
@@ -58,7 +58,7 @@ impl Desk {
     }
 
     fn update_tracked(&self, id: &RecordId, change: impl FnOnce(&mut TrackedRecord)) -> io::Result<()> {
-        self.annex().update(|annex| {
+        self.storage.annex().update(|annex| {
             if let Some(record) = annex.record_mut(id) {
                 change(record);
             }

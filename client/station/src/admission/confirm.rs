@@ -1,7 +1,7 @@
 //! Decides how a typed number is confirmed. An admission cannot be undone, so one wrong digit would otherwise cost a
 //! stranger their vote.
 
-use super::Desk;
+use super::Admission;
 use super::online::REGISTRY_WITHIN;
 use tamga_author::registry::PersonalNumber;
 use tamga_registry::{AttestationRequest, SurnameCheck, SurnameStart};
@@ -18,10 +18,10 @@ pub(crate) enum Confirmation {
     Retype,
 }
 
-impl Desk {
+impl Admission {
     /// Returns how the clerk must confirm a personal number, or `None` if the desk cannot admit that voter now.
     pub(crate) fn confirmation_for(&self, number: &PersonalNumber) -> Option<Confirmation> {
-        let day = self.day();
+        let day = self.context.day();
         if !day.is_open() || self.answer_for_other_desks(number).is_some() {
             return None;
         }
@@ -52,7 +52,7 @@ impl Desk {
         start: &SurnameStart,
         method: u8,
     ) -> Option<SurnameCheck> {
-        let request = AttestationRequest { unit: self.unit, device: self.device_id(), method };
+        let request = AttestationRequest { unit: self.context.unit(), device: self.context.device_id(), method };
         let check = self.attestor.as_ref()?.check_surname(number, start.as_str(), request);
         timeout(REGISTRY_WITHIN, check).await.ok()?.ok()
     }

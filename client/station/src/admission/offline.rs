@@ -5,7 +5,8 @@
 //! sign that they want to continue, which is filed as an incident.
 
 use super::identify::answer_from_visit;
-use super::{Desk, DeskAnswer, DeskError, is_attested};
+use super::{Admission, DeskAnswer, is_attested};
+use crate::context::DeskError;
 use crate::storage::{CaseKind, CaseStatement, Visit, VisitState};
 use tamga_author::registry::{PersonalNumber, RollEntry};
 use tamga_ledger::ids::{RollLeaf, Tag};
@@ -28,16 +29,17 @@ impl OfflineAllowance {
     }
 }
 
-impl Desk {
+impl Admission {
     pub(crate) fn offline_allowance(&self) -> OfflineAllowance {
         // The ledger has one allowance for the unit, so each desk gets an equal share.
-        let room = self.room();
+        let room = self.context.room();
         let shares = 1 + room.stopped.len() as u64;
-        let total = (u64::from(self.offline_max) * shares / u64::from(room.desks.max(1))) as u32;
-        let left = total.saturating_sub(self.journal().day().identified_offline);
+        let total = (u64::from(self.context.election().offline_identifications_max) * shares
+            / u64::from(room.desks.max(1))) as u32;
+        let left = total.saturating_sub(self.context.journal().day().identified_offline);
         // The decision holds even if the ledger rejects its case: voters must not depend on that.
         let may_exceed =
-            self.annex().content().cases.iter().any(|case| case.statement.kind == CaseKind::OfflineAllowance);
+            self.context.annex().content().cases.iter().any(|case| case.statement.kind == CaseKind::OfflineAllowance);
         OfflineAllowance { total, left, may_exceed: may_exceed || room.may_exceed }
     }
 
@@ -50,15 +52,15 @@ impl Desk {
             text: String::new(),
             member: names.first().cloned().unwrap_or_default(),
             voter: None,
-            salt: random_bytes(self.entropy()),
+            salt: random_bytes(self.context.entropy()),
         };
-        self.file_case(author, statement).await.map(drop)
+        self.context.file_case(author, statement).await.map(drop)
     }
 
     /// Returns the visits of the station's own voters whom the registry denied, although the ledger has them on the
     /// roll or could not be asked.
     pub(crate) fn unconfirmed_visits(&self) -> Vec<Visit> {
-        let voters = self.annex().content().unconfirmed.clone().unwrap_or_default();
+        let voters = self.context.annex().content().unconfirmed.clone().unwrap_or_default();
         voters.iter().filter_map(|voter| self.visit(voter)).filter(|visit| !visit.is_off_the_roll()).collect()
     }
 
@@ -69,7 +71,7 @@ impl Desk {
         method: u8,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         // Verdicts may have arrived since the connection failed.
-        self.apply_pending_verdicts()?;
+        self.context.apply_pending_verdicts()?;
         let Some(voter_list) = self.voter_list() else { return Ok((DeskAnswer::NoPack, None)) };
         let Some(tag) = voter_list.find(number) else { return Ok((DeskAnswer::OnlyOwn, None)) };
         Ok((self.admit_without_verdict(number, tag, method)?, Some(tag.roll_leaf())))
@@ -103,15 +105,13 @@ impl Desk {
 
     async fn submit_unconfirmed(&self, number: &PersonalNumber, tag: Tag, method: u8) -> Result<DeskAnswer, DeskError> {
         let voter = tag.roll_leaf();
-        self.annex().update(|annex| {
-            annex.unconfirmed.get_or_insert_default().insert(voter);
-        })?;
-        let entry = RollEntry { tag, home_station: self.unit.station };
+        self.store.note_unconfirmed(voter)?;
+        let entry = RollEntry { tag, home_station: self.context.unit().station };
         let submission = self.store_identification(number, entry, None, method)?;
         let answer = self.submit_identification(&voter, &submission).await?;
         if matches!(answer, DeskAnswer::Refused(_) | DeskAnswer::NotTaken(_)) {
             // The ledger counts only accepted identifications against the allowance.
-            self.journal().update(|day| day.identified_offline = day.identified_offline.saturating_sub(1))?;
+            self.store.update(|day| day.identified_offline = day.identified_offline.saturating_sub(1))?;
         }
         Ok(answer)
     }
@@ -128,13 +128,16 @@ impl Desk {
         let submission = match stored {
             Some(stored) => stored,
             None if !allowance.admits_another() => return Ok(DeskAnswer::OfflineLimit(allowance.total)),
-            None => {
-                self.store_identification(number, RollEntry { tag, home_station: self.unit.station }, None, method)?
-            }
+            None => self.store_identification(
+                number,
+                RollEntry { tag, home_station: self.context.unit().station },
+                None,
+                method,
+            )?,
         };
-        let constituency = self.definition.shown_constituency(self.unit.station);
+        let constituency = self.context.definition().shown_constituency(self.context.unit().station);
         let mut answer = DeskAnswer::Ballot { constituency, remote: false };
-        self.journal().update(|day| {
+        self.store.update(|day| {
             let Some(visit) = day.visits.get_mut(&voter) else { return };
             // The verdict may have arrived in the background after all.
             if let Some(known) = answer_from_roll_or_visit(visit).filter(|known| !known.is_ballot()) {

@@ -5,14 +5,12 @@
 //! - A node counts the unit's voters. The journal proposes that count to the members, who confirm it by signing.
 
 use super::ledger_facts::RecordedBatches;
-use super::{Desk, DeskError, PATIENCE, RECEIPT_WITHIN};
-use crate::storage::{Day, Elsewhere, MemberReport, Visit, VisitState, listed_numbers};
+use super::{DeskError, RECEIPT_WITHIN, UnitContext};
+use crate::storage::{Day, Elsewhere, MemberReport, VisitState, listed_numbers};
 use serde::Deserialize;
-use tamga_author::registry::RollEntry;
-use tamga_device::{DeviceError, Question};
+use tamga_device::DeviceError;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{RecordId, RollLeaf};
-use tamga_ledger::inquiry::VoterPresence;
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, Protocol, ProtocolBasis, StationPhase,
     TotalOpening,
@@ -20,7 +18,6 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
-use tamga_registry::AttestationResponse;
 
 /// The name of the record kind for ballot batches. Scanners sign these, and the desk ignores them.
 const BATCH: &str = "ballot-batch";
@@ -58,13 +55,8 @@ struct UnitSummary {
     papers: Option<u64>,
 }
 
-impl Desk {
-    /// Reads this unit's records from the ledger and updates the station journal. The records are verified, but the
-    /// node's count of admitted voters is taken on trust.
-    ///
-    /// # Errors
-    /// [`DeskError::Device`] if the station is offline.
-    pub async fn catch_up(&self) -> Result<(), DeskError> {
+impl UnitContext {
+    pub(crate) async fn catch_up(&self) -> Result<(), DeskError> {
         let station = self.unit().station;
         if self.has_rules_4() {
             self.read_facts().await?;
@@ -87,7 +79,8 @@ impl Desk {
                     if let Some(protocol) = read_hand_protocol(receipt.entry(), self.unit()) {
                         self.note_hand_protocol(leaf.get(), &protocol);
                     }
-                    self.journal()
+                    self.storage
+                        .journal()
                         .update(|day| day.apply_entry(receipt.record_id(), receipt.entry(), leaf, self.unit()))?;
                 }
                 self.ledger_facts().next_unread_leaf = leaf + 1;
@@ -100,7 +93,7 @@ impl Desk {
         if self.waiting().is_empty() {
             let (checkpoint, own) = self.fetch_unit().await?;
             let counted = own.map_or([0; 2], |own| [own.identified_local, own.identified_remote]);
-            self.journal().update(|day| day.count_elsewhere(counted, &checkpoint))?;
+            self.storage.journal().update(|day| day.count_elsewhere(counted, &checkpoint))?;
         }
         self.ledger_facts().has_been_read = true;
         Ok(())
@@ -132,59 +125,15 @@ impl Desk {
         self.ledger_facts().batches
     }
 
-    /// Corrects the number of voters admitted in this unit so far. `counted` is
-    /// `[own constituency, other constituencies]`. Members use this on a replacement machine.
-    ///
-    /// # Errors
-    /// [`DeskError::Book`] if the station journal cannot be written.
-    pub fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
-        Ok(self.journal().update(|day| {
+    pub(crate) fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
+        Ok(self.storage.journal().update(|day| {
             if day.before.is_some() {
                 day.set_admitted_before(counted);
             }
         })?)
     }
 
-    /// Asks a node whether this voter was admitted on the failed machine that this machine replaced. If they were,
-    /// there is no local record of whether they got a ballot. Returns `false` if no node answers.
-    pub(crate) async fn was_on_failed_machine(
-        &self,
-        attested: AttestationResponse,
-        method: u8,
-    ) -> Result<bool, DeskError> {
-        if self.day().before.is_none() {
-            return Ok(false);
-        }
-        let AttestationResponse { voter: RollEntry { tag, home_station }, attestation } = attested;
-        let unit = self.unit();
-        let client = self.device().client();
-        let question = Question { home_station, tag, standing: Some(VoterPresence { unit, method, attestation }) };
-        let Ok(answer) = client.inquire(&question, &self.key, self.node_time_ms()).await else { return Ok(false) };
-        let Some(leaf) = answer.answer.admitted else { return Ok(false) };
-        self.note_if_on_failed_machine(&tag.roll_leaf(), leaf.get()).await
-    }
-
-    /// Checks whether a voter's earlier admission at `leaf` was made in this unit, and if so notes that in the journal.
-    pub(super) async fn note_if_on_failed_machine(&self, voter: &RollLeaf, leaf: u64) -> Result<bool, DeskError> {
-        let Some(leaf) = LeafIndex::new(leaf).ok().filter(|_| self.day().before.is_some()) else { return Ok(false) };
-        let Ok(receipt) = self.device().client().receipt_of_leaf(leaf, PATIENCE.deadline).await else {
-            return Ok(false);
-        };
-        let Payload::Full(admission) = &receipt.receipt.entry().payload else { return Ok(false) };
-        let here = admission.parse().is_ok_and(|admission| admission.scope == Scope::Unit(self.unit()));
-        if here {
-            self.journal().update(|day| {
-                if let Some(visit) = day.visits.get_mut(voter).filter(|visit| visit.was_elsewhere()) {
-                    visit.progress = Visit::ON_FAILED_MACHINE;
-                }
-            })?;
-        }
-        Ok(here)
-    }
-
-    /// Returns whether the ledger has been read since the program started.
-    #[must_use]
-    pub fn knows_the_ledger(&self) -> bool {
+    pub(crate) fn knows_the_ledger(&self) -> bool {
         self.ledger_facts().has_been_read
     }
 
@@ -300,10 +249,11 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test")]
 
     use super::*;
+    use crate::storage::Visit;
     use ed25519_dalek::SigningKey;
     use std::sync::Arc;
     use tamga_author::author::{RecordBuilder, balance_phase, open_phase, phase};
-    use tamga_ledger::ids::{Digest, ElectionId};
+    use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
     use tamga_ledger::kinds::{ClosureReason, Counters, Issuer, VoidedBallot};
     use tamga_ledger::record::SignedRecord;
     use tamga_ledger::sign::public_key;

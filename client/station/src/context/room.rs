@@ -1,0 +1,71 @@
+//! This desk's place among its room's desks. `admission::room` explains how they share the voters.
+
+use super::{DeskError, UnitContext};
+use crate::storage::{Day, MemberReport, Room};
+use std::sync::atomic::Ordering;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Election, Phase};
+use tamga_ledger::record::UnitId;
+
+/// The most desks in one room: one for each last digit.
+pub(crate) const DESKS_MAX: u32 = 10;
+
+/// Returns how many desks a unit may have. A mobile box has one.
+#[must_use]
+pub fn desks_max(election: &Election, definition: &Definition, unit: UnitId) -> u32 {
+    if unit.is_mobile() { 1 } else { definition.limits_of(election, unit.station).desks.min(DESKS_MAX) }
+}
+
+impl UnitContext {
+    pub(crate) fn set_number(&self, number: u32) -> Result<(), DeskError> {
+        if !(1..=self.desks_max()).contains(&number) {
+            return Err(DeskError::UnknownDesk(number));
+        }
+        self.number.store(number, Ordering::Relaxed);
+        Ok(())
+    }
+
+    pub(crate) fn number(&self) -> u32 {
+        self.number.load(Ordering::Relaxed)
+    }
+
+    /// Whether this is not its room's first desk. Such a desk only identifies voters.
+    pub(crate) fn is_further(&self) -> bool {
+        self.number() > 1
+    }
+
+    pub(crate) fn desks_max(&self) -> u32 {
+        desks_max(self.election(), self.definition(), self.unit)
+    }
+
+    pub(crate) fn room(&self) -> Room {
+        self.annex().content().room.clone().unwrap_or_default()
+    }
+
+    /// Adds what a further desk's clerk has switched to the unit's reports, which that desk only reads from the ledger.
+    pub(super) fn add_own_phases(&self, day: &mut Day) {
+        let room = self.room();
+        let own = |phase: Phase| MemberReport {
+            record: RecordId([0; 32]),
+            phase: phase as u8,
+            at_ms: 0,
+            leaf: None,
+            refusal: 0,
+            elsewhere: None,
+            about: None,
+            named: None,
+        };
+        if room.desks == 0 {
+            return day.reports.clear();
+        }
+        if !day.has_begun() {
+            day.reports.insert(0, own(Phase::Open));
+        }
+        if room.is_stopped {
+            day.reports.push(own(Phase::Close));
+        } else if room.is_offline && !day.is_closed() {
+            day.reports.push(own(Phase::OfflineStart));
+        }
+    }
+}
