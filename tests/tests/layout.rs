@@ -14,8 +14,8 @@ const NODE_LAYERS: [&str; 10] =
     ["proto", "view", "shared", "roster", "documents", "evidence", "publish", "leader", "apply", "intake"];
 
 /// The station's modules, from the bottom up.
-const STATION_LAYERS: [&str; 8] =
-    ["storage", "context", "admission", "count", "delivery", "desk", "pages", "enrolment"];
+const STATION_LAYERS: [&str; 9] =
+    ["storage", "context", "admission", "count", "delivery", "desk", "form", "pages", "enrolment"];
 
 /// The longest chain of re-exports that is followed.
 const REEXPORTS_MAX: usize = 8;

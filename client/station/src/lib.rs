@@ -43,6 +43,7 @@
 //! | `count` | the scanner's counts, and the hand count: entered twice, reconciled, signed and sent |
 //! | `delivery` | delivers stored records, and says when the machine may be switched off |
 //! | `desk` | [`Desk`]: the public face of those four parts |
+//! | `form` | the form for typing a protocol, which the console and the inbox use too |
 //! | [`pages`] | the browser interface, and the API for devices on this machine |
 //! | [`enrolment`] | registers a computer's keys, and then starts its desk and its pages |
 //!
@@ -59,6 +60,8 @@ mod count;
 mod delivery;
 mod desk;
 pub mod enrolment;
+#[doc(hidden)]
+pub mod form;
 pub mod pages;
 mod storage;
 

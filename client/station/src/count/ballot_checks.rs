@@ -1,4 +1,4 @@
-//! Compares the counted ballots of each constituency with what the station knows independently.
+//! Compares the counted ballots of each constituency with what the station or the ledger knows independently.
 //!
 //! A form's control relations only cover the unit's own constituency, and the votes for other constituencies are never
 //! published. These checks are therefore the only chance to catch a mistake in them.
@@ -8,6 +8,11 @@ use super::Sheet;
 use super::known_lines::{LineQuantity, line_quantity};
 use crate::storage::{Field, Figures};
 use std::collections::BTreeMap;
+use tamga_author::counting::CountsByConstituency;
+use tamga_ledger::definition::Visitors;
+use tamga_ledger::kinds::Constituency;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::State;
 use tamga_ledger::tally::ballots_counted_differently;
 use tamga_words::{Language, say};
 
@@ -23,6 +28,8 @@ pub(crate) enum BallotRemark {
     AboveHandedOut { constituency: u32, counted: u64, handed_out: u32 },
     /// Fewer ballots were counted than handed out, for example because a voter took one home.
     BelowHandedOut { constituency: u32, counted: u64, handed_out: u32 },
+    /// The piles of other constituencies have fewer ballots than the ledger has voters from there.
+    BelowVisitors { counted: u64, visitors: u64 },
     /// The scanner and the hand count disagree on the number of ballots.
     ScannerDiffers { constituency: u32, counted: u64, scanned: u64 },
     /// The scanner and the hand count have equally many ballots, but divide them differently.
@@ -32,16 +39,6 @@ pub(crate) enum BallotRemark {
 }
 
 impl BallotRemark {
-    /// Whether the protocol cannot be signed until the figures are corrected.
-    pub(crate) const fn is_blocking(&self) -> bool {
-        matches!(self, Self::LineDiffers { .. })
-    }
-
-    /// Whether members must confirm the figures before signing, because they will be listed as irregular.
-    pub(crate) const fn needs_confirmation(&self) -> bool {
-        !matches!(self, Self::LineDiffers { .. } | Self::BelowHandedOut { .. })
-    }
-
     /// Returns the protocol fields that the members should recheck because of this problem.
     pub(crate) fn fields(&self, sheet: &Sheet<'_>) -> Vec<Field> {
         let is_involved = |one: &Field| match *self {
@@ -64,6 +61,12 @@ impl BallotRemark {
             Self::AboveHandedOut { counted, handed_out, .. } | Self::BelowHandedOut { counted, handed_out, .. } => {
                 say!(language, "Ballots counted: {counted}; handed out here: {handed_out}.", counted, handed_out)
             }
+            Self::BelowVisitors { counted, visitors } => say!(
+                language,
+                "Ballots of other constituencies: {counted}; voters from there, according to the ledger: {visitors}.",
+                counted,
+                visitors
+            ),
             Self::ScannerDiffers { counted, scanned, .. } => {
                 say!(language, "Ballots counted by hand: {counted}; by the scanner: {scanned}.", counted, scanned)
             }
@@ -77,7 +80,7 @@ impl BallotRemark {
     /// Returns the constituency that this discrepancy concerns, or 0 if it concerns a line of the form.
     pub(crate) const fn constituency(&self) -> u32 {
         match *self {
-            Self::LineDiffers { .. } => 0,
+            Self::LineDiffers { .. } | Self::BelowVisitors { .. } => 0,
             Self::AboveHandedOut { constituency, .. }
             | Self::BelowHandedOut { constituency, .. }
             | Self::ScannerDiffers { constituency, .. }
@@ -135,38 +138,96 @@ impl BallotCount {
         Some(HandedOut { known, unknown: other.saturating_sub(other_here) })
     }
 
-    fn compare_with_scanner(&self, constituency: u32, figures: &Figures) -> Option<BallotRemark> {
-        let machine = self.context.scanned_counts(constituency)?;
-        let positions = self.context.definition().constituency(constituency)?.positions();
-        let figure = |place| figures.get(&Field { constituency, place }).copied().map_or(0, u64::from);
-        let hand: Vec<u64> = (0..).take(positions).map(figure).collect();
+    /// Returns what this machine knows about the ballots on `sheet` without the hand count.
+    pub(crate) fn known_ballots(&self, sheet: &Sheet<'_>) -> KnownBallots {
+        let numbers = sheet.own.iter().chain(&sheet.others).map(|one| one.number);
+        let scanner_votes: CountsByConstituency =
+            numbers.filter_map(|number| Some((number, self.context.scanned_counts(number)?))).collect();
+        KnownBallots {
+            handed_out: self.handed_out(),
+            scanned: scanner_votes.iter().map(|(number, votes)| (*number, votes.iter().sum())).collect(),
+            scanner_votes,
+            visitors: 0,
+            uncounted_voters: self.context.day().conflicts.len(),
+        }
+    }
+}
+
+/// The facts about a unit's ballots that do not come from its hand count.
+#[derive(Default)]
+pub struct KnownBallots {
+    handed_out: Option<HandedOut>,
+    /// The number of ballots that the scanner has counted, by constituency.
+    scanned: BTreeMap<u32, u64>,
+    scanner_votes: CountsByConstituency,
+    /// The least number of ballots that were handed out for other constituencies, if `handed_out` is unknown.
+    visitors: u64,
+    uncounted_voters: usize,
+}
+
+impl KnownBallots {
+    /// Collects what the ledger shows about a unit.
+    #[must_use]
+    pub fn from_ledger(state: &State, id: UnitId) -> Self {
+        let Some(unit) = state.unit(id) else { return Self::default() };
+        let definition = state.definition();
+        let cells = definition.constituencies().iter().zip(&unit.cells).filter(|_| unit.last_batch > 0);
+        let own_votes = unit.own_opening.clone().map(|votes| (definition.shown_constituency(id.station), votes));
+        // Otherwise a visitor may have received the station's own ballot.
+        let are_remote = definition.constituencies().len() > 1 && definition.choices().visitors != Visitors::Everybody;
+        let visitors = u64::from(unit.identified_remote).saturating_sub(unit.voided.len() as u64);
+        Self {
+            scanned: cells.map(|(ballot, cell)| (ballot.number, u64::from(cell.papers))).collect(),
+            scanner_votes: own_votes.into_iter().collect(),
+            visitors: if are_remote { visitors } else { 0 },
+            ..Self::default()
+        }
+    }
+
+    /// Returns whether the scanner has counted any ballot of this constituency.
+    #[must_use]
+    pub fn has_scanned(&self, constituency: u32) -> bool {
+        self.scanned.get(&constituency).is_some_and(|ballots| *ballots > 0)
+    }
+
+    /// Returns the number of ballots handed out for a constituency, if it is known exactly.
+    pub(crate) fn handed_out(&self, constituency: u32) -> Option<u32> {
+        self.handed_out.as_ref()?.exactly(constituency)
+    }
+
+    fn compare_with_scanner(&self, constituency: u32, hand: &[u64]) -> Option<BallotRemark> {
         let counted = hand.iter().sum();
-        let scanned = machine.iter().sum();
+        let scanned = *self.scanned.get(&constituency)?;
         if counted != scanned {
             return Some(BallotRemark::ScannerDiffers { constituency, counted, scanned });
         }
-        let ballots = ballots_counted_differently(&machine, &hand);
+        let ballots = ballots_counted_differently(self.scanner_votes.get(&constituency)?, hand);
         (ballots > 0).then_some(BallotRemark::VotesDiffer { constituency, ballots })
     }
 
     /// Checks a protocol's figures. A missing figure counts as 0.
-    pub(crate) fn ballot_remarks(&self, sheet: &Sheet<'_>, figures: &Figures) -> Vec<BallotRemark> {
-        let count = |constituency: u32| -> u64 {
-            let votes = figures.range(Field { constituency, place: 0 }..=Field { constituency, place: u32::MAX });
-            votes.map(|(_, votes)| u64::from(*votes)).sum()
+    pub(crate) fn compare(&self, sheet: &Sheet<'_>, figures: &Figures) -> Vec<BallotRemark> {
+        let votes = |ballot: &Constituency| -> Vec<u64> {
+            let figure =
+                |place| figures.get(&Field { constituency: ballot.number, place }).copied().map_or(0, u64::from);
+            (0..).take(ballot.positions()).map(figure).collect()
         };
         let mut remarks = Vec::new();
+        let counted: u64 = sheet.others.iter().copied().flat_map(votes).sum();
         let is_remote_line = |line| line_quantity(line) == Some(LineQuantity::CountedOther);
         if let Some((place, _)) = (0..).zip(&sheet.form.lines).find(|(_, line)| is_remote_line(*line)) {
             let field = Field { constituency: 0, place };
-            let counted: u64 = sheet.others.iter().map(|other| count(other.number)).sum();
             let stated = figures.get(&field).copied().filter(|stated| u64::from(*stated) != counted);
             remarks.extend(stated.map(|stated| BallotRemark::LineDiffers { field, stated, counted }));
         }
-        let issued = self.handed_out();
-        for constituency in sheet.own.iter().chain(&sheet.others).map(|one| one.number) {
-            let counted = count(constituency);
-            if let Some(issued) = &issued {
+        if counted < self.visitors {
+            remarks.push(BallotRemark::BelowVisitors { counted, visitors: self.visitors });
+        }
+        for ballot in sheet.own.iter().chain(&sheet.others).copied() {
+            let constituency = ballot.number;
+            let hand = votes(ballot);
+            let counted: u64 = hand.iter().sum();
+            if let Some(issued) = &self.handed_out {
                 let handed_out = issued.at_most(constituency);
                 if counted > u64::from(handed_out) {
                     remarks.push(BallotRemark::AboveHandedOut { constituency, counted, handed_out });
@@ -174,9 +235,9 @@ impl BallotCount {
                     remarks.push(BallotRemark::BelowHandedOut { constituency, counted, handed_out });
                 }
             }
-            remarks.extend(self.compare_with_scanner(constituency, figures));
+            remarks.extend(self.compare_with_scanner(constituency, &hand));
         }
-        let voters = self.context.day().conflicts.len();
+        let voters = self.uncounted_voters;
         let own = sheet.own.filter(|_| voters > 0);
         remarks.extend(own.map(|own| BallotRemark::UncountedVoters { constituency: own.number, voters }));
         remarks

@@ -30,6 +30,7 @@ mod secrets;
 mod sheet;
 mod signing;
 
+pub use ballot_checks::KnownBallots;
 pub(crate) use ballot_checks::{BallotRemark, describe_uncounted_voters};
 pub(crate) use scanner::ScannerError;
 pub(crate) use scanner_secrecy::WithheldReason;

@@ -16,6 +16,7 @@ use tamga_words::{Language, say};
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/station.css", get(|| async { stylesheet(include_str!("station.css")) }))
+        .route("/form.css", get(|| async { stylesheet(crate::form::STYLESHEET) }))
         .route("/desk.css", get(|| async { stylesheet(include_str!("desk.css")) }))
         .route("/station.js", get(|| async { script(include_str!("station.js")) }))
 }
@@ -86,6 +87,7 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
         .place(html! { strong { (place) } " · " (state) })
         .rehearsal(site.plan.rehearsal)
         .stylesheet("/station.css")
+        .stylesheet("/form.css")
         .stylesheet("/desk.css")
         .footer(html! {
             (render_delivery_status(desk.not_sent(), &desk.waiting(), language))

@@ -1,10 +1,11 @@
 //! The page for the ballot scanner's final counts, which members type from its printout or read from its file.
 
-use super::figures::{FigureRow, other_constituency_numbers, parse_figures, render_table, sheet, vote_groups};
+use super::figures::{protocol_form, sheet};
 use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::count::WithheldReason;
+use crate::form::{Prefill, other_constituency_numbers, render_table};
 use crate::storage::ScannerCount;
 use crate::{Field, Figures};
 use axum::Router;
@@ -94,7 +95,7 @@ pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
 pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: Language) -> Markup {
     let figures = to_figures(count);
     let numbers: Vec<u32> = figures.keys().map(|field| field.constituency).collect();
-    let groups = site.desk().sheet(None, &numbers).map(|sheet| vote_groups(site, &sheet, language));
+    let groups = site.desk().sheet(None, &numbers).map(|sheet| protocol_form(site, &sheet, language).vote_groups());
     let issued = site.desk().counting().handed_out();
     html! {
         @for group in groups.unwrap_or_default() {
@@ -141,31 +142,17 @@ fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, lan
 
 fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
     let action = url(language, "/scanner");
-    let known = to_figures(count);
-    let issued = site.desk().counting().handed_out();
     let Some(sheet) = sheet(site, form) else { return html! {} };
+    let protocol = protocol_form(site, &sheet, language);
+    let groups = protocol.vote_groups();
+    let focus = groups.first().map(|group| Field { constituency: group.constituency, place: 0 });
+    let prefill = Prefill { figures: to_figures(count), ..Prefill::with_focus(focus) };
     html! {
         div.columns {
             form method="post" action=(action) autocomplete="off" data-figures {
                 input type="hidden" name="step" value="type";
                 input type="hidden" name="also" value=(other_constituency_numbers(&sheet));
-                @for (index, group) in vote_groups(site, &sheet, language).iter().enumerate() {
-                    @let handed_out = issued.as_ref().and_then(|issued| issued.exactly(group.constituency));
-                    fieldset data-handed-out=[handed_out.filter(|_| group.is_remote)] {
-                        legend { (group.title) }
-                        @for (field, title) in &group.fields {
-                            @let row = FigureRow {
-                                field: *field,
-                                label: html! { (title) },
-                                known: known.get(field).copied(),
-                                is_optional: group.is_remote,
-                                is_first: index == 0 && field.place == 0,
-                                remark: None,
-                            };
-                            (row.render(form))
-                        }
-                    }
-                }
+                (protocol.render_groups(&groups, &prefill, form))
                 (FormField::number("total", language.say("Total ballots, as the scanner's report states")).state(form))
                 button { (language.say("Save the counts")) }
             }
@@ -216,7 +203,8 @@ async fn post_step(
 /// Parses the scanner's counts as typed by the members. There is no double entry, so typos are caught by checking the
 /// sum against the total that the scanner printed.
 fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
-    let figures = parse_figures(&vote_groups(site, &sheet(site, form)?, language), form, language);
+    let protocol = protocol_form(site, &sheet(site, form)?, language);
+    let figures = protocol.parse(&protocol.vote_groups(), form);
     let total = form.number("total", language)?;
     let sum: u64 = figures.values().map(|figure| u64::from(*figure)).sum();
     if sum != u64::from(total) && !form.has_errors() {

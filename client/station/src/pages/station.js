@@ -5,16 +5,12 @@
   const REFRESH_MS = 2000;
 
   /**
-   * Returns the field that Enter moves to: the next empty one. The rest of a remote constituency is skipped once all
-   * the ballots handed out for it are accounted for.
+   * Returns the field that Enter moves to: the next empty one.
    * @param {HTMLFormElement} form @param {HTMLInputElement} field
    */
   const nextField = (form, field) => {
-    const group = field.closest("fieldset");
-    const counted = [...(group?.querySelectorAll("input") ?? [])].reduce((sum, one) => sum + Number(one.value), 0);
-    const isComplete = counted > 0 && String(counted) === group?.dataset.handedOut;
     const fields = [...form.querySelectorAll("input")].filter((one) => one.type !== "hidden");
-    return fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "" && !(isComplete && group?.contains(one)));
+    return fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "");
   };
 
   document.addEventListener("keydown", (event) => {

@@ -73,6 +73,7 @@ type Routes = Router<Arc<Console>>;
 pub(super) fn router(console: Arc<Console>) -> Router {
     let assets = Router::new()
         .route("/console.css", get(async || stylesheet(include_str!("console.css"))))
+        .route("/form.css", get(async || stylesheet(tamga_station::form::STYLESHEET)))
         .route("/sheet.css", get(async || stylesheet(SHEET_CSS)))
         .route("/console.js", get(async || script(include_str!("console.js"))));
     let pages = [

@@ -176,6 +176,7 @@ impl Page {
             .place(place)
             .rehearsal(election.is_some_and(|election| election.real != 1))
             .stylesheet("/console.css")
+            .stylesheet("/form.css")
             .stylesheet("/signing.css")
             .stylesheet("/sheet.css");
         for (path, title) in self.navigation() {

@@ -16,18 +16,26 @@ use axum::extract::Query;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
-use tamga_author::author::{AuthorError, Draft, check_protocol, lines_of};
-use tamga_author::counting::{CountsByConstituency, Opening, ShareRecipients, UnitSeed, hide_cells};
+use std::collections::BTreeSet;
+use tamga_author::author::{AuthorError, Draft};
+use tamga_author::counting::{Opening, ShareRecipients, UnitSeed};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{Basis, Form, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_platform::entropy::random_bytes;
+use tamga_station::filing::UnitRecords;
+use tamga_station::form::{
+    FieldNames, Finding, KnownBallots, Prefill, ProtocolForm, read_added_constituencies, render_table,
+};
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_words::{Language, say};
+use tamga_station::{Field, Figures};
+use tamga_words::say;
 
 /// The reason that a transcription gives for replacing a protocol: a commission's decision.
 const BY_DECISION: u32 = 4;
+/// The checkbox that confirms piles which disagree with the protocol's lines or with the ledger.
+const AS_WRITTEN: &str = "as-written";
 
 pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}/paper", get(show).post(submit))
@@ -37,15 +45,8 @@ pub(super) fn routes() -> Routes {
 struct Sheet<'a> {
     page: &'a Page,
     unit: UnitId,
-    form: &'a Form,
-}
-
-/// Figures that belong together, as `(field, label)` pairs. A group that is optional may be left blank.
-struct Group {
-    title: String,
-    constituency: Option<u32>,
-    is_optional: bool,
-    fields: Vec<(String, String)>,
+    records: UnitRecords<'a>,
+    protocol: ProtocolForm<'a>,
 }
 
 fn list_units(page: &Page) -> Vec<Scope> {
@@ -71,7 +72,8 @@ async fn submit(page: Page, form: FormData) -> Response {
     };
     page.blocking(move |page| {
         let Some(sheet) = Sheet::choose(page, &mut form) else { return render_choice(page, &form) };
-        if sheet.compare_typings(&mut form) { sheet.render_signing(&form) } else { sheet.render_typing(&form) }
+        let is_agreed = !form.has("add") && sheet.compare_typings(&mut form);
+        if is_agreed { sheet.render_signing(&form) } else { sheet.render_typing(&form) }
     })
     .await
 }
@@ -124,70 +126,75 @@ impl<'a> Sheet<'a> {
             [only] => only,
             ref several => read_choice(form, "form", several.iter().map(|one| (one.code.clone(), *one)), language)?,
         };
-        Some(Self { page, unit, form: chosen })
+        let definition = page.definition();
+        let records = UnitRecords::new(&page.console.plan.election, state.election()?, definition, unit);
+        let known = KnownBallots::from_ledger(state, unit);
+        let mut piles = read_added_constituencies(form);
+        for ballot in definition.constituencies() {
+            let number = ballot.number;
+            let is_typed =
+                (0..ballot.positions()).any(|place| !form.text(&format!("votes-{number}-{place}")).is_empty());
+            if is_typed || form.has(&format!("earlier-votes-{number}-0")) || known.has_scanned(number) {
+                piles.push(number);
+            }
+        }
+        let protocol = ProtocolForm::new(definition, records.sheet(chosen, piles), FieldNames::Console, language);
+        Some(Self { page, unit, records, protocol: protocol.with_known_ballots(known) })
     }
 
-    /// Lists the form's lines, the counts of the unit's own constituency, and those of any others that it may serve.
-    fn groups(&self) -> Vec<Group> {
-        let language = self.page.language;
-        let definition = self.page.definition();
-        let home = definition.shown_constituency(self.unit.station);
-        let lines = self.form.lines.iter().enumerate();
-        let lines = lines.map(|(index, line)| {
-            (format!("line-{index}"), [&line.code, names::title(&line.title, language)].join(". "))
-        });
-        let title = language.say("Protocol form").to_owned();
-        let mut groups = vec![Group { title, constituency: None, is_optional: false, fields: lines.collect() }];
-        for known in definition.constituencies() {
-            let number = known.number;
-            let field =
-                |index| (format!("votes-{number}-{index}"), names::ballot_row(definition, number, index, language));
-            groups.push(Group {
-                title: names::title(&known.title, language).to_owned(),
-                constituency: Some(number),
-                is_optional: number != home,
-                fields: (0..known.positions()).map(field).collect(),
-            });
-        }
-        groups.sort_by_key(|group| group.is_optional);
-        groups
+    fn earlier_name(&self, field: Field) -> String {
+        format!("earlier-{}", self.protocol.field_name(field))
+    }
+
+    /// Returns the figures once both typings agree.
+    fn read_agreed(&self, form: &FormData) -> Figures {
+        let read = |field: Field| Some((field, form.text(&self.earlier_name(field)).parse::<u32>().ok()?));
+        self.protocol.sheet().fields().into_iter().filter_map(read).collect()
+    }
+
+    fn has_doubtful_piles(&self, figures: &Figures) -> bool {
+        self.protocol.check(figures).iter().any(|finding| finding.is_remote)
     }
 
     /// Compares each typed figure with its earlier typing, and returns whether all agree. A figure that has no earlier
-    /// typing, or differs from it, becomes the earlier one and must be typed again.
+    /// typing, or differs from it, becomes the earlier one and must be typed again, with the rest of its pile.
     fn compare_typings(&self, form: &mut FormData) -> bool {
         let language = self.page.language;
+        let sheet = self.protocol.sheet();
         let is_first = !form.has("repeated");
-        let mut typed = Vec::new();
-        for group in self.groups() {
-            for (name, _) in group.fields {
-                let is_blank = group.is_optional && form.text(&name).is_empty();
-                let value = if is_blank { Some(0) } else { form.number(&name, language) };
-                typed.push((name, value));
+        let typed = self.protocol.parse(&self.protocol.groups(), form);
+        // An error about the scan or the signers must not restart the typing, so count the figures instead.
+        if typed.len() < sheet.fields().len() {
+            return false;
+        }
+        if self.can_have_piles() && sheet.others.is_empty() && self.has_doubtful_piles(&typed) {
+            let text = language.say(
+                "This unit had voters from other constituencies. Add those constituencies, and type their votes from \
+                 the handwritten protocol: the computer's printout leaves them out.",
+            );
+            form.reject("also", text);
+            return false;
+        }
+        let earlier = self.read_agreed(form);
+        let differing = typed.iter().filter(|(field, figure)| is_first || earlier.get(*field) != Some(*figure));
+        let inputs: BTreeSet<String> = differing.map(|(field, _)| self.protocol.input_name(*field)).collect();
+        for (field, figure) in typed {
+            form.set(&self.earlier_name(field), figure.to_string());
+            let input = self.protocol.input_name(field);
+            if inputs.contains(&input) {
+                form.set(&input, "");
+                form.set(&self.protocol.field_name(field), "");
             }
         }
-        // Collect the values first, so that an error about the scan or the signers does not restart the typing.
-        let Some(typed) = typed.into_iter().map(|(name, value)| Some((name, value?))).collect::<Option<Vec<_>>>()
-        else {
-            return false;
-        };
-        let mut all_agree = !is_first;
-        for (name, value) in typed {
-            let earlier = format!("earlier-{name}");
-            if is_first || form.text(&earlier) != value.to_string() {
-                form.set(&earlier, value.to_string());
-                form.set(&name, "");
-                if !is_first {
-                    form.reject(
-                        &name,
-                        language.say("The two typings differ. Look at the paper, and type this figure again."),
-                    );
-                }
-                all_agree = false;
-            }
+        for input in inputs.iter().filter(|_| !is_first) {
+            form.reject(input, language.say("The two typings differ. Look at the paper, and type this figure again."));
         }
         form.set("repeated", "yes");
-        all_agree
+        inputs.is_empty()
+    }
+
+    fn can_have_piles(&self) -> bool {
+        self.page.definition().constituencies().len() > usize::from(self.protocol.sheet().own.is_some())
     }
 
     fn render(&self, form: &FormData, step: &str, content: &Markup) -> Response {
@@ -202,11 +209,11 @@ impl<'a> Sheet<'a> {
             form method="post" action=(page.url("/paper")) enctype="multipart/form-data" autocomplete="off" {
                 (form.render_errors(language))
                 input type="hidden" name="place" value=(place);
-                input type="hidden" name="form" value=(self.form.code);
+                input type="hidden" name="form" value=(self.protocol.sheet().form.code);
                 @if form.has("repeated") {
                     input type="hidden" name="repeated" value="yes";
-                    @for (name, _) in self.groups().iter().flat_map(|group| &group.fields) {
-                        @let name = format!("earlier-{name}");
+                    @for field in self.protocol.sheet().fields() {
+                        @let name = self.earlier_name(field);
                         input type="hidden" name=(name) value=(form.text(&name));
                     }
                 }
@@ -218,17 +225,21 @@ impl<'a> Sheet<'a> {
 
     fn render_typing(&self, form: &FormData) -> Response {
         let language = self.page.language;
+        let groups = self.protocol.groups();
+        let (lines, votes) = groups.split_at(1);
         let content = html! {
-            div.columns.figures { @for group in self.groups() {
-                @let inputs = html! {
-                    @for (name, label) in &group.fields { (FormField::number(name, label).state(form)) }
-                };
-                @let is_used =
-                    group.fields.iter().any(|(name, _)| form.error(name).is_some() || !form.text(name).is_empty());
-                @if group.is_optional { details open[is_used] { summary { (group.title) } (inputs) } }
-                @else { fieldset { legend { (group.title) } (inputs) } }
-            } }
+            div.columns {
+                div { (self.protocol.render_groups(lines, &Prefill::default(), form)) }
+                div { (self.protocol.render_groups(votes, &Prefill::default(), form)) }
+            }
             button id="continue" { (language.say("Continue")) }
+            @if self.can_have_piles() {
+                fieldset {
+                    legend { (language.say("The boxes contained ballots for another constituency")) }
+                    (FormField::text("also", language.say("Constituency numbers, separated by spaces")).state(form))
+                    button.quiet id="add" name="add" value="yes" { (language.say("Add these constituencies")) }
+                }
+            }
         };
         let step = if form.has("repeated") { language.say("Second typing") } else { language.say("First typing") };
         self.render(form, step, &content)
@@ -237,18 +248,21 @@ impl<'a> Sheet<'a> {
     fn render_signing(&self, form: &FormData) -> Response {
         let page = self.page;
         let language = page.language;
+        let figures = self.read_agreed(form);
         let content = html! {
             input type="hidden" name="agreed" value="yes";
-            @for (name, _) in self.groups().iter().flat_map(|group| &group.fields) {
-                input type="hidden" name=(name) value=(form.text(name));
+            @for (field, figure) in &figures {
+                input type="hidden" name=(self.protocol.field_name(*field)) value=(figure);
             }
             div.columns {
                 div {
-                    @if let Ok((protocol, _)) = self.build_protocol(form) {
-                        (render_protocol(page, self.unit, &protocol))
-                    }
+                    (render_findings(&self.protocol.check(&figures)))
+                    @for group in self.protocol.groups() { (render_table(&group, &figures, language)) }
                 }
                 div {
+                    @if self.has_doubtful_piles(&figures) {
+                        (FormField::checkbox(AS_WRITTEN, language.say("The protocol really has these figures")).state(form))
+                    }
                     (FormField::file("document", language.say("Scan of the signed protocol")).state(form))
                     @if let Some(error) = form.error("text") { p.error { (error) } }
                     (fields::render_cosigners(page, form, Cosigners::Required))
@@ -261,53 +275,24 @@ impl<'a> Sheet<'a> {
 
     /// Builds the protocol from figures that agree. Counts that would reveal votes become hidden cells.
     fn build_protocol(&self, form: &FormData) -> Result<(Protocol, Vec<Opening>), String> {
-        let page = self.page;
-        let home = page.definition().shown_constituency(self.unit.station);
-        let value = |name: &str| form.text(&format!("earlier-{name}")).parse::<u64>().unwrap_or(0);
-        let mut hidden = CountsByConstituency::new();
-        for group in self.groups() {
-            let counts: Vec<u64> = group.fields.iter().map(|(name, _)| value(name)).collect();
-            hidden.extend(
-                group.constituency.filter(|_| counts.iter().any(|count| *count > 0)).map(|number| (number, counts)),
-            );
-        }
-        let minimum = page.state().election().map_or(0, |election| u64::from(election.cell_papers_min));
-        let ballots = hidden.get(&home).map_or(0, |counts| counts.iter().copied().fold(0, u64::saturating_add));
-        let counts = (ballots >= minimum).then(|| hidden.remove(&home)).flatten();
-        // Lines such as the number of invalid ballots would reveal part of the hidden counts.
-        let withholds = counts.is_none() && !hidden.is_empty();
-        let line = |code: &str| {
-            let found = self.form.lines.iter().enumerate().find(|(_, line)| line.code == code);
-            found
-                .filter(|(_, line)| !withholds || line.discloses != 1)
-                .map_or(0, |(index, _)| value(&format!("line-{index}")))
-        };
         // The seed is not kept, so nothing on this computer can open the cells afterwards.
-        let seed = UnitSeed::new(random_bytes(&*page.console.plan.entropy));
-        let shown = counts.as_ref().map(|_| home);
-        let hidden = hide_cells(&seed, &page.console.plan.election, self.unit, page.definition(), &hidden, shown);
-        let (cells, openings) = hidden.map_err(|error| page.language.translate_error(&error))?;
-        let protocol = Protocol {
-            form: self.form.code.clone(),
-            form_version: self.form.version,
-            basis: ProtocolBasis::Transcribed as u8,
-            lines: lines_of(self.form, line),
-            counts: counts.unwrap_or_default(),
-            cells,
-            seals: Vec::new(),
-            present: Vec::new(),
-            dissenting: Vec::new(),
-            explanation: 0,
-            scan: Maybe(None),
-            closing_salt: Maybe(None),
-        };
-        Ok((protocol, openings))
+        let seed = UnitSeed::new(random_bytes(&*self.page.console.plan.entropy));
+        let built = self.records.hand_protocol(self.protocol.sheet(), &self.read_agreed(form), &seed);
+        let (protocol, openings) = built.map_err(|error| self.page.language.translate_error(&error))?;
+        Ok((Protocol { basis: ProtocolBasis::Transcribed as u8, ..protocol }, openings))
     }
 
     /// Drafts the protocol, and the proofs of its hidden cells.
     fn read_drafts(&self, form: &mut FormData) -> Option<Vec<Draft>> {
         let page = self.page;
         if !self.compare_typings(form) {
+            return None;
+        }
+        if self.has_doubtful_piles(&self.read_agreed(form)) && !form.has(AS_WRITTEN) {
+            form.reject(
+                AS_WRITTEN,
+                page.language.say("Compare every figure with the signed paper protocol before you sign."),
+            );
             return None;
         }
         let signers = fields::read_signers(page, form, Cosigners::Required);
@@ -373,7 +358,7 @@ fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Markup {
     let home = definition.shown_constituency(unit.station);
     let hidden: u64 = protocol.cells.iter().map(|cell| u64::from(cell.papers)).sum();
     html! {
-        @if let Some(form) = form { (render_broken_relations(form, protocol, language)) }
+        @if let Some(form) = form { (render_findings(&check_shown_figures(page, home, form, protocol))) }
         table.wide id="figures" { tbody {
             @for line in &protocol.lines {
                 @let known = form.and_then(|form| form.lines.iter().find(|known| known.code == line.code));
@@ -400,24 +385,20 @@ fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Markup {
     }
 }
 
-/// Lists the control relations that the figures break. A signed paper is recorded as it is, so these are warnings.
-fn render_broken_relations(form: &Form, protocol: &Protocol, language: Language) -> Markup {
-    let broken = match check_protocol(form, protocol) {
-        Ok(broken) | Err(AuthorError::RelationsBroken(broken)) => broken,
-        Err(_) => Vec::new(),
-    };
-    html! {
-        @for one in &broken {
-            p.notice.bad.relation {
-                (say!(
-                    language,
-                    "relation R{number} ({relation}) does not hold: {left} against {right}",
-                    number = one.number.saturating_add(1),
-                    relation = one.relation,
-                    left = one.left,
-                    right = one.right
-                ))
-            }
-        }
-    }
+/// Checks the figures that a drafted protocol shows.
+fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol) -> Vec<Finding> {
+    let definition = page.definition();
+    let sheet = tamga_station::Sheet { form, own: definition.constituency(home), others: Vec::new() };
+    let lines = form.lines.iter().map(|line| {
+        let is_withheld = line.discloses == 1 && protocol.counts.is_empty();
+        protocol.lines.iter().find(|stated| stated.code == line.code && !is_withheld).map(|stated| stated.value)
+    });
+    let shown = sheet.fields().into_iter().zip(lines.chain(protocol.counts.iter().copied().map(Some)));
+    let figures = shown.filter_map(|(field, figure)| Some((field, u32::try_from(figure?).unwrap_or(u32::MAX))));
+    ProtocolForm::new(definition, sheet, FieldNames::Console, page.language).check(&figures.collect())
+}
+
+/// Lists what is wrong with the figures. A signed paper is recorded as it is, so these are warnings.
+fn render_findings(findings: &[Finding]) -> Markup {
+    html! { @for finding in findings { p.notice.bad { (finding.text) } } }
 }

@@ -1,13 +1,11 @@
 //! The form in which one member types the protocol. The other member's figures are hidden.
 
 use super::render_restart;
-use crate::count::BallotRemark;
+use crate::form::{Prefill, other_constituency_numbers};
 use crate::pages::PageState;
-use crate::pages::figures::{
-    FieldGroup, FigureRow, field_groups, field_name, other_constituency_numbers, parse_figures, sheet,
-};
+use crate::pages::figures::{protocol_form, sheet};
 use crate::pages::kit::{FormData, FormField, PageLanguage, url};
-use crate::{Count, DeskError, Field, Figures, MemberFigures, Sheet};
+use crate::{Count, DeskError, Field, MemberFigures, Sheet};
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -17,48 +15,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
-/// Messages about the figures, keyed by the name of the field beside which they appear.
-pub(super) type Messages = BTreeMap<String, String>;
-
-/// Checks the protocol figures typed so far, and returns a message for each field that has a problem.
-pub(super) fn messages(site: &PageState, sheet: &Sheet<'_>, figures: &Figures, language: Language) -> Messages {
-    let mut messages = Messages::new();
-    let mut add = |field: Field, text: &str| {
-        let message = messages.entry(field_name(field)).or_default();
-        *message = format!("{message} {text}").trim_start().to_owned();
-    };
-    for remark in sheet.remarks(figures) {
-        add(remark.field, &remark.text(language));
-    }
-    let is_complete = sheet.fields().iter().all(|field| figures.contains_key(field));
-    for remark in site.desk().counting().ballot_remarks(sheet, figures) {
-        match remark {
-            BallotRemark::LineDiffers { field, .. } if is_complete => add(field, &remark.text(language)),
-            BallotRemark::AboveHandedOut { .. } => {
-                // The largest figure is the likeliest typo.
-                let largest = remark.fields(sheet).into_iter().max_by_key(|field| figures.get(field));
-                largest.into_iter().for_each(|field| add(field, &remark.text(language)));
-            }
-            _ => {}
-        }
-    }
-    messages
-}
-
-/// Parses the figures typed into the form so far, skipping any that are not valid numbers.
-fn typed_so_far(groups: &[FieldGroup], form: &FormData, language: Language) -> Figures {
-    parse_figures(groups, &mut form.clone(), language)
-}
-
 /// Validates the figures typed so far, and returns the messages as JSON for the page's script.
 pub(super) async fn check(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,
-    form: FormData,
+    mut form: FormData,
 ) -> Response {
     let Some(sheet) = sheet(&site, &form) else { return StatusCode::NOT_FOUND.into_response() };
-    let figures = typed_so_far(&field_groups(&site, &sheet, language), &form, language);
-    Json(messages(&site, &sheet, &figures, language)).into_response()
+    let protocol = protocol_form(&site, &sheet, language);
+    let messages = protocol.check_so_far(&protocol.parse(&protocol.groups(), &mut form)).into_iter();
+    Json(messages.map(|(field, text)| (protocol.field_name(field), text)).collect::<BTreeMap<_, _>>()).into_response()
 }
 
 pub(super) fn render(
@@ -114,44 +80,22 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
     if let Some(corrected) = site.desk().day().corrected.filter(|_| count.corrects.is_some() && !count.has_begun()) {
         known.extend(corrected.figures());
     }
-    let groups = field_groups(site, sheet, language);
+    let protocol = protocol_form(site, sheet, language);
+    let groups = protocol.groups();
     let messages = match form.has("step") {
-        true => messages(site, sheet, &typed_so_far(&groups, form, language), language),
-        false => Messages::new(),
+        true => protocol.check_so_far(&protocol.parse(&groups, &mut form.clone())),
+        false => BTreeMap::new(),
     };
-    let is_empty =
-        |field: &Field| form.get(&field_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty);
+    let is_empty = |field: &Field| {
+        form.get(&protocol.input_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty)
+    };
     let first = sheet.fields().into_iter().find(is_empty).unwrap_or(Field { constituency: 0, place: 0 });
-    let issued = site.desk().counting().handed_out();
-    let render_group = |group: &FieldGroup| {
-        let handed_out = issued.as_ref().filter(|_| group.constituency > 0);
-        let handed_out = handed_out.and_then(|issued| issued.exactly(group.constituency));
-        html! {
-            fieldset data-handed-out=[handed_out.filter(|_| group.is_remote)] {
-                legend {
-                    (group.title)
-                    @if let Some(count) = handed_out {
-                        span.hint { " · " (say!(language, "handed out here: {count}", count)) }
-                    }
-                }
-                @for (field, title) in &group.fields {
-                    @let row = FigureRow {
-                        field: *field,
-                        label: html! { (title) },
-                        known: known.get(field).copied(),
-                        is_optional: group.is_remote,
-                        is_first: first == *field,
-                        remark: messages.get(&field_name(*field)),
-                    };
-                    (row.render(form))
-                }
-            }
-        }
-    };
+    let prefill = Prefill { figures: known, messages, focus: Some(first) };
+    let (lines, votes) = groups.split_at(1);
     html! {
         div.columns.entry {
-            div { @for group in groups.iter().take(1) { (render_group(group)) } }
-            div { @for group in groups.iter().skip(1) { (render_group(group)) } }
+            div { (protocol.render_groups(lines, &prefill, form)) }
+            div { (protocol.render_groups(votes, &prefill, form)) }
         }
     }
 }
@@ -184,7 +128,8 @@ fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, la
 /// Saves one member's figures, or adds errors to the form.
 pub(super) fn save(site: &PageState, form: &mut FormData, language: Language) -> Result<(), DeskError> {
     let Some(sheet) = sheet(site, form) else { return Ok(()) };
-    let figures = parse_figures(&field_groups(site, &sheet, language), form, language);
+    let protocol = protocol_form(site, &sheet, language);
+    let figures = protocol.parse(&protocol.groups(), form);
     let by = form.get("by").unwrap_or_default().to_owned();
     // Ignore a double submit. An error page would show these figures to the next member, who must type independently.
     let is_same = |typed: &MemberFigures| typed.by == by && typed.figures == figures;

@@ -20,10 +20,11 @@ mod signing;
 pub(super) use print::{render_blank, render_letterhead};
 
 use super::PageState;
-use super::figures::{field_groups, render_table, sheet};
+use super::figures::{protocol_form, sheet};
 use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
 use crate::context::format_date_time;
+use crate::form::render_table;
 use crate::{DeskError, Figures, Sheet};
 use axum::Router;
 use axum::extract::State;
@@ -127,7 +128,7 @@ fn render_figures_beside(
     panel: &Markup,
     language: Language,
 ) -> Markup {
-    let groups = field_groups(site, sheet, language);
+    let groups = protocol_form(site, sheet, language).groups();
     // A long ballot fills a column by itself, so the few remote votes go below the lines.
     let (own, rest): (Vec<_>, Vec<_>) = groups.iter().partition(|group| group.constituency > 0 && !group.is_remote);
     let ballots = groups.iter().filter(|group| group.constituency > 0);

@@ -1,7 +1,7 @@
 //! The official printout of a protocol, in Kyrgyz and Russian, and the blank form that has the same layout.
 
 use crate::context::format_date_time;
-use crate::pages::figures::{line_title, positions, votes_title};
+use crate::form::{line_title, position_labels, votes_title};
 use crate::pages::kit::{PageLanguage, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, render_print_button};
@@ -119,13 +119,13 @@ fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], languag
     // A candidate's position is printed once, in a column of its own.
     let name = |index: usize, language: Language| match ballot.candidates.get(index) {
         Some(candidate) => language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned(),
-        None => positions(ballot, language).into_iter().nth(index).unwrap_or_default(),
+        None => position_labels(ballot, language).into_iter().nth(index).unwrap_or_default(),
     };
     let positions = ballot.positions();
     let rows = if positions > SINGLE_COLUMN_ROWS_MAX { positions.div_ceil(2) } else { positions.max(1) };
     html! {
         section.votes {
-            h2 { (in_paper_languages(language, |language| votes_title(site, ballot.number, language))) }
+            h2 { (in_paper_languages(language, |language| votes_title(site.desk().definition(), ballot.number, language))) }
             div {
                 @for first in (0..positions).step_by(rows) {
                     table.list {

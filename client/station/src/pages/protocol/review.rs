@@ -1,9 +1,8 @@
 //! The steps between typing and signing: resolving differences, checking the figures, and choosing who signs.
 
-use super::entry::messages;
 use super::{render_figures_beside, render_restart};
-use crate::count::BallotRemark;
-use crate::pages::figures::{FigureRow, field_groups, field_name, votes_title};
+use crate::form::{Finding, Prefill, Severity};
+use crate::pages::figures::protocol_form;
 use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::reports::split_numbers;
 use crate::pages::{PageState, members};
@@ -30,7 +29,7 @@ pub(super) fn render(
             language.say("The two members typed different figures here. Check the paper protocol together."),
         ),
         true => (
-            contradicting_fields(site, sheet, &count.figures()),
+            contradicting_fields(&protocol_form(site, sheet, language).check(&count.figures())),
             language.say(
                 "Both members typed the same figures, but they do not add up. If the paper protocol is wrong, correct \
                  it first.",
@@ -49,10 +48,9 @@ pub(super) fn render(
 }
 
 /// Returns the fields with contradictory figures that prevent the protocol from being signed.
-fn contradicting_fields(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) -> Vec<Field> {
-    let relations = sheet.remarks(figures).into_iter().filter(|remark| remark.hard);
-    let ballots = site.desk().counting().ballot_remarks(sheet, figures).into_iter().filter(BallotRemark::is_blocking);
-    relations.flat_map(|remark| sheet.fields_in(&remark)).chain(ballots.flat_map(|one| one.fields(sheet))).collect()
+fn contradicting_fields(findings: &[Finding]) -> Vec<Field> {
+    let contradictions = findings.iter().filter(|finding| finding.severity == Severity::Contradiction);
+    contradictions.flat_map(|finding| finding.fields.iter().copied()).collect()
 }
 
 /// Renders `fields` so that the members can recheck them against the paper protocol. If two members typed different
@@ -65,11 +63,13 @@ fn render_recheck(
     form: &FormData,
     language: Language,
 ) -> Markup {
-    let messages = messages(site, sheet, &count.figures(), language);
-    let mut groups = field_groups(site, sheet, language);
+    let protocol = protocol_form(site, sheet, language);
+    let mut groups = protocol.groups();
     groups.iter_mut().for_each(|group| group.fields.retain(|(field, _)| fields.contains(field)));
     groups.retain(|group| !group.fields.is_empty());
     let first = groups.iter().flat_map(|group| &group.fields).map(|(field, _)| *field).next();
+    let figures = count.figures();
+    let prefill = Prefill { messages: protocol.check_so_far(&figures), figures, focus: first };
     let both_versions = |field: &Field| {
         html! {
             @if count.figure(*field).is_none() {
@@ -86,15 +86,7 @@ fn render_recheck(
                 fieldset {
                     legend { (group.title) }
                     @for (field, title) in &group.fields {
-                        @let row = FigureRow {
-                            field: *field,
-                            label: html! { (title) (both_versions(field)) },
-                            known: count.figure(*field),
-                            is_optional: false,
-                            is_first: first == Some(*field),
-                            remark: messages.get(&field_name(*field)),
-                        };
-                        (row.render(form))
+                        (protocol.render_row(*field, &html! { (title) (both_versions(field)) }, &prefill, form))
                     }
                 }
             }
@@ -106,7 +98,7 @@ fn render_recheck(
 /// Renders the figures that both members typed, with any warnings about them, and asks who will sign.
 fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
     let figures = count.figures();
-    let remarks = site.desk().counting().ballot_remarks(sheet, &figures);
+    let findings = protocol_form(site, sheet, language).check(&figures);
     let seals = count.seals.as_ref().map(|seals| seals.join(" ")).unwrap_or_default();
     let blank = FormData::default();
     let sent = if form.text("step") == "draft" { form } else { &blank };
@@ -115,7 +107,7 @@ fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
     let panel = html! {
         form id="draft" method="post" action=(url(language, "/protocol")) autocomplete="off" {
             input type="hidden" name="step" value="draft";
-            @if needs_confirmation(site, sheet, &figures) {
+            @if needs_confirmation(&findings) {
                 (FormField::checkbox(RECOUNTED,
                     language.say("We have counted again and this is correct. Sign anyway.")).state(sent))
             }
@@ -127,13 +119,8 @@ fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
     };
     html! {
         @let text = language.say("Both members typed the same figures. Check them against the paper protocol once more.");
-        @if needs_confirmation(site, sheet, &figures) { p { (text) } } @else { (notice(text)) }
-        @for remark in sheet.remarks(&figures) { (error_notice(&remark.text(language))) }
-        @for remark in &remarks {
-            p.notice.bad[remark.needs_confirmation()] {
-                (votes_title(site, remark.constituency(), language)) ". " (remark.text(language))
-            }
-        }
+        @if needs_confirmation(&findings) { p { (text) } } @else { (notice(text)) }
+        @for finding in &findings { p.notice.bad[finding.severity > Severity::Note] { (finding.text) } }
         (render_figures_beside(site, sheet, &figures, &panel, language))
         details open[form.text("step") == "settle"] {
             summary { (language.say("Correct a figure")) }
@@ -143,10 +130,9 @@ fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
     }
 }
 
-/// Returns whether the ledger would flag these figures.
-fn needs_confirmation(site: &PageState, sheet: &Sheet<'_>, figures: &Figures) -> bool {
-    let remarks = site.desk().counting().ballot_remarks(sheet, figures);
-    !sheet.remarks(figures).is_empty() || remarks.iter().any(BallotRemark::needs_confirmation)
+/// Returns whether the ledger would flag the figures.
+fn needs_confirmation(findings: &[Finding]) -> bool {
+    findings.iter().any(|finding| finding.severity > Severity::Note)
 }
 
 /// Renders a checkbox for each member who may dissent. The box is pre-ticked if the member has filed a dissenting
@@ -177,8 +163,9 @@ fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) 
 /// Saves the figures that the members have rechecked together. If any are invalid, adds errors to the form instead.
 pub(super) fn resolve(site: &PageState, form: &mut FormData, language: Language) -> Result<(), DeskError> {
     let Some(sheet) = site.desk().sheet(None, &[]) else { return Ok(()) };
-    let sent: Vec<Field> = sheet.fields().into_iter().filter(|field| form.has(&field_name(*field))).collect();
-    let parse = |field: Field| Some((field, form.number(&field_name(field), language)?));
+    let protocol = protocol_form(site, &sheet, language);
+    let sent: Vec<Field> = sheet.fields().into_iter().filter(|field| form.has(&protocol.field_name(*field))).collect();
+    let parse = |field: Field| Some((field, form.number(&protocol.field_name(field), language)?));
     let figures: Figures = sent.into_iter().filter_map(parse).collect();
     if form.has_errors() { Ok(()) } else { site.desk().resolve_figures(figures) }
 }
@@ -188,9 +175,9 @@ pub(super) fn draft(site: &PageState, form: &mut FormData, language: Language) -
     let desk = site.desk();
     let figures = desk.day().count.unwrap_or_default().figures();
     // If the page was out of date, the next one shows what is wrong.
-    let sheet = desk.sheet(None, &[]).filter(|sheet| contradicting_fields(site, sheet, &figures).is_empty());
-    let Some(sheet) = sheet else { return Ok(()) };
-    if needs_confirmation(site, &sheet, &figures) && !form.has(RECOUNTED) {
+    let findings = desk.sheet(None, &[]).map(|sheet| protocol_form(site, &sheet, language).check(&figures));
+    let Some(findings) = findings.filter(|findings| contradicting_fields(findings).is_empty()) else { return Ok(()) };
+    if needs_confirmation(&findings) && !form.has(RECOUNTED) {
         let text = language.say("The ledger will flag these figures. Count again, then correct or confirm them.");
         form.reject(RECOUNTED, text);
     }

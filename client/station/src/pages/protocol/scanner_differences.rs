@@ -3,8 +3,8 @@
 //! It is shown only once both members have typed the protocol, so that neither copies the scanner's figures.
 
 use crate::Figures;
+use crate::form::FieldGroup;
 use crate::pages::PageState;
-use crate::pages::figures::FieldGroup;
 use maud::{Markup, html};
 use tamga_words::Language;
 

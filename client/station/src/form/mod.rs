@@ -1,0 +1,193 @@
+//! The form in which people type a paper protocol: at a station, in the commission's console and in an observers'
+//! inbox. Only Tamga's own crates use this module; it is not part of the API.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `pile` | the one field that takes all the ballots of another constituency |
+//! | `checks` | the findings about typed figures |
+//! | `render` | the inputs, and tables of typed figures |
+
+mod checks;
+mod pile;
+mod render;
+
+pub use crate::count::KnownBallots;
+pub use checks::{Finding, Severity};
+pub use render::{Prefill, render_table};
+
+use crate::count::Sheet;
+use crate::storage::{Field, Figures};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::{Constituency, FormLine};
+use tamga_web::FormData;
+use tamga_words::{Language, say};
+
+/// The styles that a page with the form must load.
+pub const STYLESHEET: &str = include_str!("form.css");
+
+/// The names under which a program receives figures. Scripts post them, so each program keeps its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FieldNames {
+    /// `f0-LINE` and `fCONSTITUENCY-POSITION`.
+    Station,
+    /// `line-LINE` and `votes-CONSTITUENCY-POSITION`.
+    Console,
+    /// `fINDEX`, counted through the lines and then the station's own ballot.
+    Inbox,
+}
+
+/// A section of the paper form: its lines, or one constituency's votes.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct FieldGroup {
+    /// The constituency whose votes these are, or 0 for the lines of the form.
+    pub constituency: u32,
+    /// Whether these are remote ballots, which are typed as a pile.
+    pub is_remote: bool,
+    /// The section's heading.
+    pub title: String,
+    /// The fields, with their labels.
+    pub fields: Vec<(Field, String)>,
+}
+
+/// One unit's protocol as a web form.
+pub struct ProtocolForm<'a> {
+    definition: &'a Definition,
+    sheet: Sheet<'a>,
+    names: FieldNames,
+    /// `None` for a copy of a protocol, which leaves out the remote votes.
+    known: Option<KnownBallots>,
+    language: Language,
+}
+
+impl<'a> ProtocolForm<'a> {
+    /// Creates a form that checks the control relations.
+    #[must_use]
+    pub const fn new(definition: &'a Definition, sheet: Sheet<'a>, names: FieldNames, language: Language) -> Self {
+        Self { definition, sheet, names, known: None, language }
+    }
+
+    /// Also checks that the figures account for all the unit's ballots.
+    #[must_use]
+    pub fn with_known_ballots(self, known: KnownBallots) -> Self {
+        Self { known: Some(known), ..self }
+    }
+
+    /// Returns the protocol's layout.
+    #[must_use]
+    pub const fn sheet(&self) -> &Sheet<'a> {
+        &self.sheet
+    }
+
+    /// Returns the name of a single figure's input.
+    #[must_use]
+    pub fn field_name(&self, Field { constituency, place }: Field) -> String {
+        match (self.names, constituency) {
+            (FieldNames::Station, _) => format!("f{constituency}-{place}"),
+            (FieldNames::Console, 0) => format!("line-{place}"),
+            (FieldNames::Console, _) => format!("votes-{constituency}-{place}"),
+            (FieldNames::Inbox, 0) => format!("f{place}"),
+            (FieldNames::Inbox, _) => format!("f{}", self.sheet.form.lines.len() + place as usize),
+        }
+    }
+
+    /// Returns the name of the input in which a figure is typed: its own, or its pile's.
+    #[must_use]
+    pub fn input_name(&self, field: Field) -> String {
+        self.remote_ballot(field.constituency).map_or_else(|| self.field_name(field), pile::input_name)
+    }
+
+    fn remote_ballot(&self, constituency: u32) -> Option<&'a Constituency> {
+        self.sheet.others.iter().copied().find(|other| other.number == constituency)
+    }
+
+    /// Returns the form's lines, followed by the [`vote_groups`](Self::vote_groups).
+    #[must_use]
+    pub fn groups(&self) -> Vec<FieldGroup> {
+        let label = |line: &FormLine| format!("{}. {}", line.code, line_title(line, self.language));
+        let lines = (0..).zip(&self.sheet.form.lines);
+        let fields = lines.map(|(place, line)| (Field { constituency: 0, place }, label(line))).collect();
+        let title = self.language.say("Protocol lines").to_owned();
+        std::iter::once(FieldGroup { constituency: 0, is_remote: false, title, fields })
+            .chain(self.vote_groups())
+            .collect()
+    }
+
+    /// Returns one group for each constituency, starting with the unit's own.
+    #[must_use]
+    pub fn vote_groups(&self) -> Vec<FieldGroup> {
+        let group = |ballot: &Constituency, is_remote| {
+            let constituency = ballot.number;
+            let names = (0..).zip(position_labels(ballot, self.language));
+            let fields = names.map(|(place, name)| (Field { constituency, place }, name)).collect();
+            FieldGroup {
+                constituency,
+                is_remote,
+                title: votes_title(self.definition, constituency, self.language),
+                fields,
+            }
+        };
+        let own = self.sheet.own.iter().map(|own| group(own, false));
+        own.chain(self.sheet.others.iter().map(|other| group(other, true))).collect()
+    }
+
+    /// Parses the figures of `groups`. An input that is blank or invalid is rejected, and yields no figures.
+    pub fn parse(&self, groups: &[FieldGroup], form: &mut FormData) -> Figures {
+        let mut figures = Figures::new();
+        for group in groups {
+            let fields = group.fields.iter().map(|(field, _)| *field);
+            let Some(ballot) = self.remote_ballot(group.constituency) else {
+                figures
+                    .extend(fields.filter_map(|one| Some((one, form.number(&self.field_name(one), self.language)?))));
+                continue;
+            };
+            match pile::parse(&self.read_pile(ballot, form), ballot) {
+                Ok(votes) => figures.extend(fields.zip(votes)),
+                Err(error) => form.reject(&pile::input_name(ballot), error.text(self.language)),
+            }
+        }
+        figures
+    }
+
+    /// Returns the submitted text of a pile. A script may send a field for each position instead.
+    fn read_pile(&self, ballot: &Constituency, form: &FormData) -> String {
+        let single = |field: Field| form.text(&self.field_name(field)).split_whitespace().collect::<String>();
+        match form.text(&pile::input_name(ballot)) {
+            "" => pile::format(ballot, |field| Some(single(field)).filter(|votes| !votes.is_empty())),
+            typed => typed.to_owned(),
+        }
+    }
+}
+
+/// Returns the constituencies that a typist has listed in the field `also`.
+#[must_use]
+pub fn read_added_constituencies(form: &FormData) -> Vec<u32> {
+    form.text("also").split(|character: char| !character.is_ascii_digit()).filter_map(|one| one.parse().ok()).collect()
+}
+
+/// Returns the value of the field `also` that keeps the sheet's other constituencies.
+#[must_use]
+pub fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
+    sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+pub(crate) fn line_title(line: &FormLine, language: Language) -> &str {
+    language.select(&line.title.ky, &line.title.ru, &line.title.en)
+}
+
+/// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
+#[must_use]
+pub fn position_labels(constituency: &Constituency, language: Language) -> Vec<String> {
+    let candidates = constituency.candidates.iter();
+    let names = candidates
+        .map(|one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ky)));
+    names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
+}
+
+/// Returns the heading for a constituency's votes. It omits the constituency's number if the election has only one.
+pub(crate) fn votes_title(definition: &Definition, number: u32, language: Language) -> String {
+    match definition.constituencies().len() {
+        1 => language.say_as("protocol", "Votes").to_owned(),
+        _ => say!(language, "Votes, constituency {number}", number),
+    }
+}
