@@ -6,6 +6,8 @@
 //! | an ID card's three machine-readable lines (ICAO 9303, size TD1) | at the place that the desk's settings name |
 //! | a passport's two lines (size TD3) | the personal number field |
 //! | several fields, such as a name and a number | the only field of 14 digits |
+//!
+//! A reader may add a short prefix or suffix to any of these.
 
 use super::{Admission, DeskAnswer};
 use crate::context::DeskError;
@@ -19,6 +21,10 @@ use zeroize::Zeroizing;
 pub(crate) const USUAL_NUMBER_PLACE: &str = "1:16-29";
 const INPUT_BYTES_MAX: usize = 1_024;
 const NUMBER_DIGITS: usize = 14;
+/// The most that a reader may add around a document's lines. More could be a part of another scan.
+const AFFIX_BYTES_MAX: usize = 16;
+/// The most letters that may touch a bare number. More could be the start of a document's first line.
+const AFFIX_LETTERS_MAX: usize = 4;
 const CARD_LINE: usize = 30;
 const PASSPORT_LINE: usize = 44;
 /// The parts of an ID card that its last check digit covers.
@@ -72,21 +78,47 @@ fn read_number(input: &str, place: &str) -> Result<EnteredNumber, DeskAnswer> {
     if input.len() > INPUT_BYTES_MAX {
         return Err(DeskAnswer::NotANumber);
     }
-    if let Ok(number) = PersonalNumber::parse_grouped(input.trim()) {
+    let input = strip_symbology(input.trim());
+    if let Ok(number) = PersonalNumber::parse_grouped(input) {
         return Ok(EnteredNumber { number, is_checked: false });
     }
     let keys = input.chars().filter(|key| !key.is_whitespace()).flat_map(char::to_uppercase).map(to_latin_key);
     let lines = Zeroizing::new(keys.collect::<String>());
     if lines.contains("<<") {
-        return read_document(lines.as_bytes(), place);
+        return find_document(lines.as_bytes(), place);
     }
-    let mut numbers = input.split(|key: char| !key.is_alphanumeric()).filter_map(|field| field.parse().ok());
+    let mut numbers = input.split(|key: char| !key.is_alphanumeric()).filter_map(parse_field);
     let number: PersonalNumber = numbers.next().ok_or(DeskAnswer::NotANumber)?;
     // Two different numbers are two scans that ran together.
     if numbers.all(|other| other == number) {
         Ok(EnteredNumber { number, is_checked: false })
     } else {
         Err(DeskAnswer::Misread)
+    }
+}
+
+/// Removes the prefix with which a reader names the kind of barcode, such as `]Q1`. Its digit would join the number.
+fn strip_symbology(input: &str) -> &str {
+    let kind = input.strip_prefix([']', 'ъ', 'Ъ']).and_then(|rest| rest.strip_prefix(char::is_alphabetic));
+    kind.and_then(|rest| rest.strip_prefix(char::is_alphanumeric)).unwrap_or(input)
+}
+
+fn parse_field(field: &str) -> Option<PersonalNumber> {
+    let is_short = field.chars().count() <= NUMBER_DIGITS + AFFIX_LETTERS_MAX;
+    field.trim_matches(char::is_alphabetic).parse().ok().filter(|_| is_short)
+}
+
+/// Reads the one part of the input that starts like a document and has correct check digits.
+fn find_document(keys: &[u8], place: &str) -> Result<EnteredNumber, DeskAnswer> {
+    let lengths =
+        [3 * CARD_LINE, 2 * PASSPORT_LINE].into_iter().filter(|length| keys.len() <= length + AFFIX_BYTES_MAX);
+    let parts = lengths.flat_map(|length| keys.windows(length));
+    let documents = parts.filter(|part| part.len() == keys.len() || b"IACP".contains(&part[0]));
+    let mut readings =
+        documents.map(|lines| read_document(lines, place)).filter(|one| *one != Err(DeskAnswer::Misread));
+    match (readings.next(), readings.next()) {
+        (Some(only), None) => only,
+        _ => Err(DeskAnswer::Misread),
     }
 }
 
@@ -162,6 +194,19 @@ mod tests {
         assert_eq!(read("21208197400123 21208197400124"), Err(DeskAnswer::Misread));
         assert_eq!(read(&CARD[..61]), Err(DeskAnswer::Misread));
         assert_eq!(read("212081974001234"), Err(DeskAnswer::NotANumber));
+    }
+
+    #[test]
+    fn prefix_and_suffix_of_a_reader_are_ignored() {
+        for (prefix, suffix) in [("*", ""), ("", "#"), ("]Q1", ""), ("ъЙ1", ""), ("\u{2}", "\u{3}"), ("P", "END")] {
+            for (scan, is_checked) in [(CARD, true), (PASSPORT, true), (NUMBER, false)] {
+                let input = format!("{prefix}{scan}{suffix}");
+                assert_eq!(read(&input), Ok((NUMBER.to_owned(), is_checked)), "{input}");
+            }
+        }
+        assert_eq!(read(&format!("*{}", CARD.replace("400123", "400124"))), Err(DeskAnswer::Misread));
+        assert_eq!(read(&format!("{CARD}{}", &PASSPORT[..44])), Err(DeskAnswer::Misread));
+        assert_eq!(read(&CARD[..21]), Err(DeskAnswer::NotANumber));
     }
 
     #[test]

@@ -88,8 +88,10 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
     match reported {
         ReportOutcome::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
         ReportOutcome::Recorded(flags) => {
-            let flags =
-                flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.localize(flag.text()));
+            let flags = flags
+                .iter()
+                .filter_map(|flag| FlagCode::from_number(*flag))
+                .map(|flag| tamga_labels::flag_code(flag.into(), language));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             say!(language, "{name}: recorded with a flag: {remarks}", name, remarks)
         }
