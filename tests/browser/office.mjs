@@ -212,6 +212,11 @@ async function vote({ central, university, lenin, alay, holders }) {
   }
 }
 
+const BLANK_PDF = [
+  "%PDF-1.4", "1 0 obj <</Type/Catalog/Pages 2 0 R>> endobj", "2 0 obj <</Type/Pages/Count 1/Kids[3 0 R]>> endobj",
+  "3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 595 842]>> endobj", "trailer <</Size 4/Root 1 0 R>>", "%%EOF",
+];
+
 /** The commission types station 5001's protocol twice, with one slip. @param {[Pages, Pages]} signers */
 async function enterPaperProtocol(signers) {
   const [typist] = signers;
@@ -223,7 +228,7 @@ async function enterPaperProtocol(signers) {
     ({ html } = await typist.post("/paper", { ...hidden(html), ...figures, ...typed }));
     reads(html, expected);
   }
-  const signed = await record(signers, "/paper", { ...hidden(html), with: "university", document: file("%PDF-1.4", "%%EOF") });
+  const signed = await record(signers, "/paper", { ...hidden(html), with: "university", document: file(...BLANK_PDF) });
   expect(!signed.includes("Асанов"), "the draft shows counts that must be hidden");
 }
 

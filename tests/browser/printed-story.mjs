@@ -187,9 +187,9 @@ await day.visit(station, "/finish");
 await inspect(desk, "checklist");
 await desk.click("#scan-needed a");
 await desk.setInputFiles("#pages", [{ name: "photograph.jpg", mimeType: "image/jpeg", buffer: photo }]);
-await desk.waitForSelector("#previews canvas");
+await desk.waitForSelector("#previews img");
 await inspect(desk, "attach-scan");
-await desk.click("#scan button");
+await desk.click("#attach");
 await desk.waitForSelector("main > p.notice:not(.bad)");
 
 // A courier carries everything else to a console, which cannot read it.

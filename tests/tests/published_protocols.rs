@@ -40,7 +40,7 @@ impl Computer {
     }
 
     fn write_pdf(&self, name: &str) {
-        self.write(name, &format!("%PDF-1.4\n% {name}\n%%EOF\n"));
+        self.write(name, &tamga_pictures::samples::pdf(name));
     }
 
     fn read(&self, name: &str) -> String {

@@ -9,12 +9,13 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::documents::{Document, NewPage, PACKED_BYTES_MAX};
+use tamga_ledger::documents::{Document, NewPage};
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::{Basis, ProtocolScan};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_message::ToMessage;
+use tamga_pictures::{SOURCE_BYTES_MAX, prepare_document};
 use tamga_platform::disk::Disk;
 
 /// The session's folder that has an empty file for each scan that a majority of the nodes has stored.
@@ -97,9 +98,8 @@ impl ScanFolder<'_> {
 
     /// Reads a file, and removes its metadata.
     fn read(&self, disk: &dyn Disk, name: &str) -> Result<Document, Problem> {
-        let bytes = disk.read(&self.path.join(name), PACKED_BYTES_MAX as u64).map_err(describe)?;
-        Document::from_pages(&[NewPage { is_own_sheet: self.has_own_sheets, ..NewPage::main(&bytes) }])
-            .map_err(describe)
+        let bytes = disk.read(&self.path.join(name), SOURCE_BYTES_MAX as u64).map_err(describe)?;
+        prepare_document(&[NewPage { is_own_sheet: self.has_own_sheets, ..NewPage::main(&bytes) }]).map_err(describe)
     }
 
     fn find_scans(

@@ -70,7 +70,7 @@ pub(super) fn save_opened(console: &Console, digest: &Digest, content: &Document
 
 /// Stores a file if it is the document with this digest, with or without its camera data. Returns whether it is.
 pub(super) fn save_if_matching(console: &Console, digest: &Digest, bytes: &[u8]) -> io::Result<bool> {
-    match Document::from_file(bytes).ok().filter(|document| document.digest() == *digest) {
+    match tamga_pictures::prepare_file(bytes).ok().filter(|document| document.digest() == *digest) {
         Some(document) => save(console, &document).map(|()| true),
         None if digest_file(bytes) == *digest => write(console, digest, "", bytes).map(|()| true),
         None => Ok(false),

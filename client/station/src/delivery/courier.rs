@@ -23,6 +23,22 @@ impl Delivery {
     }
 
     pub(crate) fn write_courier_file(&self) -> Result<Vec<u8>, DeskError> {
+        let (content, _) = self.pack()?;
+        let trust = self.context.device().client().trust();
+        let nodes: Vec<PublicKey> = trust.registry().members().map(|(_, node)| node.keys.promise_key).collect();
+        let file =
+            CourierFile::encrypt(*trust.election_id(), self.context.unit(), &content, &nodes, self.context.entropy());
+        Ok(file.map_err(io::Error::other)?)
+    }
+
+    /// Whether a courier file would lack a scan that is due: one with a secret page, or one for which the records leave
+    /// no room.
+    pub(crate) fn leaves_scan_behind(&self) -> bool {
+        self.pack().is_ok_and(|(_, is_scan_left)| is_scan_left)
+    }
+
+    /// Returns the file's content, and whether a scan that is due stays behind.
+    fn pack(&self) -> Result<(CourierContent, bool), DeskError> {
         let scanner = self.context.scanner_count();
         let may_open =
             self.context.day().is_closed() && self.is_embargo_over() && self.counting.scanner_withholding().is_none();
@@ -42,6 +58,7 @@ impl Delivery {
         submissions.retain(|one| seen.insert(one.signed.id()));
         let submissions = submissions.iter().map(|one| one.to_bytes().into()).collect();
         let mut content = CourierContent { submissions, documents: Vec::new() };
+        let mut is_scan_left = scan.is_some();
         if let Some((scan, secrecy)) = scan.zip(self.scan_secrecy(may_open && scanner.opening.is_some())) {
             let document = self.read_scan(&scan)?;
             let packed = document.to_bytes();
@@ -50,13 +67,10 @@ impl Delivery {
             let is_public = document.pages().iter().all(|page| Secrecy::Unit(secrecy).check(page).is_ok());
             if is_public && bytes + HEADER_BYTES <= COURIER_FILE_BYTES_MAX {
                 content.documents.push((scan.record.id, packed.into()));
+                is_scan_left = false;
             }
         }
-        let trust = self.context.device().client().trust();
-        let nodes: Vec<PublicKey> = trust.registry().members().map(|(_, node)| node.keys.promise_key).collect();
-        let file =
-            CourierFile::encrypt(*trust.election_id(), self.context.unit(), &content, &nodes, self.context.entropy());
-        Ok(file.map_err(io::Error::other)?)
+        Ok((content, is_scan_left))
     }
 }
 

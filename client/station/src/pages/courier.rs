@@ -37,7 +37,12 @@ fn render(site: &PageState, error: &Markup, language: Language) -> Response {
     let main = html! {
         h1 { (language.say("Courier file")) }
         (error)
-        p { (language.say("The file holds everything that has not been sent. Only the ledger's servers can read it.")) }
+        @if desk.delivery().leaves_scan_behind() {
+            (error_notice(language.say("The file lacks the scan, which is too large or shows the scanner's secret \
+                 counts. Attach a scan of the protocol alone.")))
+        } @else {
+            p { (language.say("The file holds everything that has not been sent. Only the ledger's servers can read it.")) }
+        }
         @if !desk.delivery().is_embargo_over() {
             p.waits {
                 (say!(

@@ -4,22 +4,39 @@ use super::PageState;
 use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, script, url};
 use super::layout::render_page;
 use axum::Router;
+use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
-use axum::response::Response;
-use axum::routing::get;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{get, post};
 use maud::{Markup, html};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use tamga_ledger::documents::{DOCUMENT_BYTES_MAX, Document, NewPage, PageRole, Secrecy, UnitSecrecy};
+use tamga_ledger::documents::{Document, FILE_BYTES_MAX, NewPage, PageRole, Secrecy, UnitSecrecy};
 use tamga_ledger::ids::RecordId;
+use tamga_pictures::{SOURCE_BYTES_MAX, prepare_document, prepare_pages, script_texts};
 use tamga_words::{Language, say};
+use tokio::task::spawn_blocking;
 
 const PATH: &str = "/finish/scan";
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
-    let page = get(show).post(attach).layer(DefaultBodyLimit::max(2 * DOCUMENT_BYTES_MAX));
     Router::new()
-        .route("/{language}/finish/scan", page)
+        .route("/{language}/finish/scan", get(show).post(attach))
+        .route("/{language}/finish/scan/pages", post(preview))
+        .layer(DefaultBodyLimit::max(SOURCE_BYTES_MAX))
+        .route("/pictures.js", get(|| async { script(tamga_pictures::SCRIPT) }))
         .route("/scan.js", get(|| async { script(include_str!("scan.js")) }))
+}
+
+/// Responds with the pages that would be published for a file, each after its length in four bytes.
+async fn preview(PageLanguage(language): PageLanguage, file: Bytes) -> Response {
+    let frame = |page: &Vec<u8>| [&(page.len() as u32).to_be_bytes()[..], page.as_slice()].concat();
+    match spawn_blocking(move || prepare_pages(&file)).await {
+        Ok(Ok(pages)) => pages.iter().map(frame).collect::<Vec<_>>().concat().into_response(),
+        Ok(Err(error)) => (StatusCode::UNPROCESSABLE_ENTITY, language.translate_error(&error)).into_response(),
+        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+    }
 }
 
 /// Renders the checklist's request for a scan. It does not keep the computer on, since a station may have no camera.
@@ -67,6 +84,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
             },
         }
         a.button.quiet href=(url(language, "/finish")) { (language.say("End of the day")) }
+        script src="/pictures.js" defer {}
         script src="/scan.js" defer {}
     };
     render_page(site, language, PATH, &main)
@@ -74,6 +92,10 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
 
 fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language: Language) -> Markup {
     let protocol = site.desk().counting().signed_count().and_then(|count| count.record());
+    let mut texts = BTreeMap::from(script_texts(language));
+    texts.insert("preview", language.say("Preview").to_owned());
+    texts.insert("open", language.say("Open the PDF file, and check every page").to_owned());
+    texts.insert("busy", language.say("Checking: please wait").to_owned());
     html! {
         form #scan method="post" action=(url(language, PATH)) enctype="multipart/form-data" autocomplete="off" {
             input type="hidden" name="protocol" value=[protocol];
@@ -81,11 +103,12 @@ fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language
                 (language.say("Scan or photograph every sheet, with its signatures and stamp. The images will be \
                      public, so they must show no people, voter lists or audit code. Location data is removed."))
             }
-            (FormField::file("pages", language.say("The protocol (JPEG, PNG or PDF)")).multiple().state(form))
+            (FormField::file("pages", language.say("The protocol (JPEG, PNG, TIFF or PDF)")).multiple().state(form))
             @if site.desk().has_scanner() {
                 (FormField::file("report", language.say("The scanner's report, if you have it")).multiple().state(form))
             }
-            div.previews #previews data-label=(language.say("Preview")) {}
+            div.previews #previews data-texts=(serde_json::json!(texts).to_string()) data-bytes-max=(FILE_BYTES_MAX) {}
+            p #scan-status role="status" {}
             @if secrecy.hides_remote_counts {
                 (FormField::checkbox("own-sheet", language.say("These images show no votes for other constituencies"))
                     .hint(language.say("Those votes are secret. This computer's printout leaves them out, but a \
@@ -94,7 +117,7 @@ fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language
             }
             (FormField::select("member", language.say("Member who confirms the scan"), site.member_options()).state(form))
             (FormField::password("passphrase", language.say("That member's passphrase")).state(form))
-            button { (language.say("Attach the scan")) }
+            button #attach { (language.say("Attach the scan")) }
         }
     }
 }
@@ -107,7 +130,7 @@ fn read_document(form: &FormData, secrecy: UnitSecrecy, language: Language) -> R
     if form.file("pages").is_none() {
         return Err(language.say("Choose a file.").to_owned());
     }
-    let document = Document::from_pages(&pages).map_err(|error| language.translate_error(&error))?;
+    let document = prepare_document(&pages).map_err(|error| language.translate_error(&error))?;
     let allowed = document.pages().iter().try_for_each(|page| Secrecy::Unit(secrecy).check(page));
     allowed.map_err(|why| language.translate_error(&why))?;
     Ok(document)
@@ -140,8 +163,9 @@ async fn attach(
     PageLanguage(language): PageLanguage,
     mut form: FormData,
 ) -> Response {
-    match file(&site, &mut form, language) {
+    let respond = move || match file(&site, &mut form, language) {
         Some(()) => redirect(language, PATH),
         None => render(&site, &form, language),
-    }
+    };
+    spawn_blocking(respond).await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
 }

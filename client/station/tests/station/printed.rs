@@ -46,7 +46,7 @@ async fn attach_scan(browser: &Browser, is_own_sheet: bool) -> String {
     let form = browser.get(SCAN).await;
     let part =
         |name: &str, value: &str| format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n");
-    let mut body = part("\"pages\"; filename=\"scan.pdf\"", "%PDF-1.7\nthe signed protocol\n%%EOF");
+    let mut body = part("\"pages\"; filename=\"scan.pdf\"", &tamga_pictures::samples::pdf("the signed protocol"));
     body += &part("\"protocol\"", field_value(&form, "protocol"));
     body += &part("\"member\"", "1");
     body += &part(if is_own_sheet { "\"own-sheet\"" } else { "\"passphrase\"" }, "");

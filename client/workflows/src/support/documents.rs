@@ -16,13 +16,12 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use tamga_ledger::documents::{
-    Document, DocumentError, NewPage, PACKED_BYTES_MAX, Secrecy, UnitSecrecy, digest_file, named_digest,
-};
+use tamga_ledger::documents::{Document, NewPage, PACKED_BYTES_MAX, Secrecy, UnitSecrecy, digest_file, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey, RecordId};
 use tamga_ledger::kinds::{Body as _, Countersign, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
+use tamga_pictures::{PictureError, prepare_document};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::stored::{StoredError, StoredFile};
@@ -41,14 +40,14 @@ pub struct DocumentFile {
     path: PathBuf,
     /// The digest to record. For a file that nodes do not keep, it is the digest of the unchanged file.
     pub digest: Digest,
-    document: Result<Document, DocumentError>,
+    document: Result<Document, PictureError>,
 }
 
 impl DocumentFile {
     /// Reads a file and removes its metadata. See [`NewPage`] for `is_own_sheet`.
     pub fn read(disk: &Arc<dyn Disk>, path: &Path, is_own_sheet: bool) -> Result<Self, Failure> {
         let bytes = read_document_file(disk, path)?;
-        let document = Document::from_pages(&[NewPage { is_own_sheet, ..NewPage::main(&bytes) }]);
+        let document = prepare_document(&[NewPage { is_own_sheet, ..NewPage::main(&bytes) }]);
         let digest = document.as_ref().map_or_else(|_| digest_file(&bytes), Document::digest);
         Ok(Self { path: path.to_owned(), digest, document })
     }

@@ -9,6 +9,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_pictures::prepare_pages;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::describe_naming_record;
 use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
@@ -40,7 +41,8 @@ pub(super) fn compare_with_proof(
 ) -> CliResult {
     let place = arguments.ledger.as_ref().or(arguments.source.as_ref());
     let source = place.map(|place| open_source(place, disk)).transpose()?;
-    let search = find_file(&read_document_file(disk, path)?, &proven.records, &proven.attached, source.as_deref())?;
+    let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
+    let search = find_as_published(&read_document_file(disk, path)?, find)?;
     // Without its page list, a genuine page looks the same as a false one.
     let failure = if search.unread > 0 { FailureKind::Unchecked } else { FailureKind::Refuted };
     report(&DocumentOutput { checkpoint: proven.checkpoint, search }, failure, output)
@@ -51,9 +53,26 @@ pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn 
     let file = read_document_file(disk, &arguments.file)?;
     let source = open_source(place, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
-    let search = find_file(&file, &read_naming_records(&opened)?, &[], Some(&*source))?;
+    let records = read_naming_records(&opened)?;
+    let search = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     report(&DocumentOutput { checkpoint, search }, FailureKind::Refuted, output)
+}
+
+/// Looks for a file, and then for the form in which it would have been published. One document must have all its pages.
+fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, E>) -> Result<FileSearch, E> {
+    let exact = find(file)?;
+    let pages = if exact.matches.is_empty() { prepare_pages(file).unwrap_or_default() } else { Vec::new() };
+    let Some((first, others)) = pages.split_first().filter(|(first, _)| first.as_slice() != file) else {
+        return Ok(exact);
+    };
+    let mut search = find(first)?;
+    for page in others {
+        let found = find(page)?.matches;
+        search.matches.retain(|one| found.iter().any(|other| other.record.digest == one.record.digest));
+    }
+    search.matches.iter_mut().for_each(|one| one.without_metadata = true);
+    Ok(search)
 }
 
 /// Prints the outcome. `failure` applies if nothing matches.

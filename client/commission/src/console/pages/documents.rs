@@ -11,6 +11,7 @@ use maud::{Markup, html};
 use tamga_author::parties::encrypt;
 use tamga_ledger::documents::{Document, MediaType};
 use tamga_ledger::ids::{Digest, PublicKey};
+use tamga_pictures::prepare_file;
 use tamga_station::pages::kit::{FormData, FormField, notice};
 use tamga_words::say;
 
@@ -58,8 +59,8 @@ pub(super) fn store_encrypted(page: &Page, form: &mut FormData, parties: &[Publi
 fn read_document(page: &Page, form: &mut FormData) -> Option<Document> {
     let language = page.language;
     let (field, document) = match (form.file("document"), form.text("text")) {
-        (Some(file), "") if !file.is_empty() => ("document", Document::from_file(file)),
-        (None, text) if !text.is_empty() => ("text", Document::from_file(text.as_bytes())),
+        (Some(file), "") if !file.is_empty() => ("document", prepare_file(file)),
+        (None, text) if !text.is_empty() => ("text", prepare_file(text.as_bytes())),
         _ => {
             form.reject("text", language.say("Either attach the document or type its text."));
             return None;
