@@ -6,8 +6,10 @@
 use crate::filing::FilingSession;
 use crate::{Problem, Progress, WorkflowError};
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
+use tamga_device::documents::{DocumentQueue, QueueLayout};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::{Document, NewPage};
 use tamga_ledger::ids::{Digest, RecordId};
@@ -163,25 +165,23 @@ impl ScanFolder<'_> {
         let state = session.state();
         let access = &session.access;
         let folder = session.folder.join(SENT_FOLDER);
-        let sent = access.disk.create_dir_all(&folder).and_then(|()| access.disk.list(&folder));
-        let sent = BTreeSet::from_iter(sent.map_err(|error| WorkflowError::from_file(&folder, error))?);
+        let queue = DocumentQueue::with_layout(Arc::clone(&access.disk), folder, QueueLayout::NotesOnly);
         let named: BTreeMap<_, _> = state.documents().iter().map(|one| ((one.protocol, one.digest), one)).collect();
         for (scan, done) in found.iter().zip(1..) {
             progress(done, found.len() as u64);
             let Some(named) = named.get(&(Some(scan.protocol), scan.digest)) else { continue };
-            if sent.contains(&named.record.to_string()) || state.takedown(&scan.digest).is_some() {
+            if queue.is_sent(&named.record, &scan.digest) || state.takedown(&scan.digest).is_some() {
                 report.unchanged += 1;
                 continue;
             }
             let path = self.path.join(&scan.name);
             let document =
                 self.read(&*access.disk, &scan.name).map_err(|error| WorkflowError::from_file(&path, error))?;
-            let upload = access.client.upload_document(named.record, &document, state.document_secrecy(named));
+            let upload = queue.send(&access.client, named.record, &document, state.document_secrecy(named));
             let outcome = access.runtime.block_on(upload).map_err(|error| WorkflowError::from_file(&path, error))?;
-            if let Some((_, reason)) = outcome.withheld.first() {
+            if let Some(reason) = outcome {
                 report.problems.insert(scan.name.clone(), describe(reason));
             } else {
-                session.save(&format!("{SENT_FOLDER}/{}", named.record), &[])?;
                 report.new += 1;
             }
         }

@@ -15,6 +15,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::parties::decrypt;
+use tamga_device::documents::{DocumentQueue, QueueLayout};
 use tamga_keys::Key;
 use tamga_ledger::documents::{AccessToken, Document, MediaType, digest_file, named_digest};
 use tamga_ledger::ids::Digest;
@@ -48,19 +49,22 @@ fn write(console: &Console, digest: &Digest, suffix: &str, bytes: &[u8]) -> io::
     console.plan.disk.replace(&folder.join(format!("{digest}{suffix}")), bytes)
 }
 
+fn queue(console: &Console) -> DocumentQueue {
+    DocumentQueue::with_layout(
+        Arc::clone(&console.plan.disk),
+        console.plan.folder.join("documents"),
+        QueueLayout::Suffixed,
+    )
+}
+
 fn read_packed(console: &Console, digest: &Digest) -> Result<Option<Document>, StoredError> {
-    let decode = |packed: Vec<u8>| Document::from_bytes(&packed).ok().filter(|document| document.digest() == *digest);
-    read(console, digest, ".packed", decode)
+    console.folder.watch(queue(console).find(digest))
 }
 
 /// Stores a document that a draft names.
 pub(super) fn save(console: &Console, document: &Document) -> io::Result<()> {
     let digest = document.digest();
-    if matches!(read_packed(console, &digest), Ok(Some(_))) {
-        Ok(())
-    } else {
-        write(console, &digest, ".packed", &document.to_bytes())
-    }
+    if matches!(read_packed(console, &digest), Ok(Some(_))) { Ok(()) } else { queue(console).keep(document) }
 }
 
 /// Stores the content of the encrypted document with this digest.
@@ -164,19 +168,16 @@ async fn upload(console: &Arc<Console>, state: &State, item: &QueueItem) -> Resu
         let Some(digest) = named_digest(draft.record()) else { continue };
         let Some(named) = state.document_named_by(&draft.id()).filter(|_| handled.insert(digest)) else { continue };
         let own = Arc::clone(console);
-        let unsent = move || match read(&own, &digest, ".sent", Some) {
-            Ok(Some(_)) => Ok(None),
-            _ => read_packed(&own, &digest),
-        };
+        let record = draft.id();
+        let unsent = move || if queue(&own).is_sent(&record, &digest) { Ok(None) } else { read_packed(&own, &digest) };
         let Some(document) = console.plan.blocking.run(unsent).await.map_err(|error| error.to_message())? else {
             continue;
         };
         let nodes = console.node_client()?;
-        let uploaded = nodes.upload_document(draft.id(), &document, state.document_secrecy(named)).await;
-        if let Some((_, reason)) = uploaded.map_err(|error| error.to_message())?.withheld.first() {
+        let uploaded = queue(console).send(&nodes, record, &document, state.document_secrecy(named)).await;
+        if let Some(reason) = uploaded.map_err(|error| error.to_message())? {
             return Err(reason.to_message());
         }
-        write(console, &digest, ".sent", &[]).map_err(|error| error.to_message())?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@
 
 mod queue;
 
-pub use queue::{DocumentQueue, QueueStage};
+pub use queue::{DocumentQueue, QueueLayout, QueueStage};
 
 use super::channel::NodeChannel;
 use super::client::{ClientState, DeviceClient, deadline_error, reply_within, status_text};

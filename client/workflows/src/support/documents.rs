@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use tamga_ledger::documents::{Document, NewPage, PACKED_BYTES_MAX, Secrecy, UnitSecrecy, digest_file, named_digest};
+use tamga_device::documents::{DocumentQueue, QueueLayout};
+use tamga_ledger::documents::{Document, NewPage, Secrecy, UnitSecrecy, digest_file, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey, RecordId};
 use tamga_ledger::kinds::{Body as _, Countersign, Kind};
 use tamga_ledger::record::{Record, Scope};
@@ -24,7 +25,6 @@ use tamga_ledger::state::State;
 use tamga_pictures::{PictureError, prepare_document};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
@@ -72,7 +72,7 @@ impl DocumentFile {
         let folder = folder_beside(draft);
         let note = folder.join(format!("{}.{}", self.digest, author.id()));
         let earlier = disk.read(&note, Digest::LEN as u64).ok().and_then(|digest| Digest::try_from(&digest[..]).ok());
-        let encrypted = match earlier.and_then(|digest| read_waiting(&folder, &digest, &**disk).ok()?) {
+        let encrypted = match earlier.and_then(|digest| queue_beside(draft, disk).find(&digest).ok()?) {
             Some(encrypted) => encrypted,
             None => tamga_author::parties::encrypt(plain, &find_parties(), &OsEntropy)
                 .map_err(|error| invalid_file(&self.path, error))?,
@@ -86,9 +86,7 @@ impl DocumentFile {
     pub fn keep(&self, draft: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Result<Digest, Failure> {
         match &self.document {
             Ok(document) => {
-                let folder = folder_beside(draft);
-                disk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
-                write_file(disk, &folder.join(self.digest.to_string()), &document.to_bytes())?;
+                queue_beside(draft, disk).keep(document).map_err(|error| write_error(&folder_beside(draft), error))?
             }
             Err(error) => {
                 let language = output.language();
@@ -103,9 +101,8 @@ impl DocumentFile {
     }
 }
 
-fn read_waiting(folder: &Path, digest: &Digest, disk: &dyn Disk) -> Result<Option<Document>, StoredError> {
-    let file = StoredFile::new(disk, folder.join(digest.to_string())).with_limit(PACKED_BYTES_MAX as u64);
-    file.read_with(|packed| Document::from_bytes(&packed).ok().filter(|document| document.digest() == *digest))
+fn queue_beside(draft: &Path, disk: &Arc<dyn Disk>) -> DocumentQueue {
+    DocumentQueue::with_layout(Arc::clone(disk), folder_beside(draft), QueueLayout::Plain)
 }
 
 /// Returns the ledger's state, or `None` if it cannot be audited.
@@ -191,22 +188,22 @@ impl DocumentSender<'_> {
         let source = self.opened.files.source();
         let latest = VerifiedSource::open(source, self.opened.trust.election_id())?;
         let client = NodeClient::new(latest.trust.clone(), self.nodes, source)?;
+        let queue = queue_beside(self.file, self.disk);
         let state = OnceLock::new();
         let language = self.output.language();
         let send = |(record, digest): &(&Record, Digest)| {
             let id = RecordId::from_record_bytes(&record.to_bytes());
             let upload = || {
                 let folder = folder_beside(self.file);
-                let document =
-                    read_waiting(&folder, digest, &**self.disk).map_err(library_error)?.ok_or_else(|| {
-                        usage_error!("cli.document_not_here", "it is not in {folder}", folder = folder.display())
-                    })?;
+                let document = queue.find(digest).map_err(library_error)?.ok_or_else(|| {
+                    usage_error!("cli.document_not_here", "it is not in {folder}", folder = folder.display())
+                })?;
                 let secrecy = self.find_secrecy(&latest, &id, &state)?;
-                client.upload_document(id, &document, secrecy).map_err(library_error)
+                client.upload_document(&queue, id, &document, secrecy).map_err(library_error)
             };
-            let (status, outcome) = match upload().map(|uploaded| uploaded.withheld.first().copied()) {
+            let (status, outcome) = match upload() {
                 Ok(None) => ("stored", language.say("stored on a majority of the nodes").to_owned()),
-                Ok(Some((_, reason))) => (reason.slug(), language.translate_error(&reason)),
+                Ok(Some(reason)) => (reason.slug(), language.translate_error(&reason)),
                 Err(failure) => {
                     ("failed", say!(language, "NOT SENT: {reason}", reason = describe_failure(&failure, language)))
                 }

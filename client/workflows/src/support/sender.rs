@@ -6,9 +6,9 @@ use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned
 use super::output::Output;
 use super::verdict::ReportedVerdict;
 use std::time::{Duration, Instant};
-use tamga_device::documents::{UploadError, UploadOutcome};
+use tamga_device::documents::{DocumentQueue, UploadError};
 use tamga_device::{DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare};
-use tamga_ledger::documents::{AccessToken, Document, Secrecy};
+use tamga_ledger::documents::{AccessToken, Document, Secrecy, Withheld};
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::promise::Promise;
 use tamga_ledger::sign::Signer;
@@ -63,11 +63,12 @@ impl NodeClient {
     /// Sends the pages that `secrecy` allows, and waits until a majority of the nodes has them.
     pub fn upload_document(
         &self,
+        queue: &DocumentQueue,
         record: RecordId,
         document: &Document,
         secrecy: Secrecy,
-    ) -> Result<UploadOutcome, UploadError> {
-        self.runtime.block_on(self.client.upload_document(record, document, secrecy))
+    ) -> Result<Option<Withheld>, UploadError> {
+        self.runtime.block_on(queue.send(&self.client, record, document, secrecy))
     }
 
     /// Fetches an encrypted file for one of its parties.
