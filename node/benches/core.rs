@@ -39,7 +39,7 @@ async fn main() {
     level.init();
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, STATIONS, VOTERS, now_ms())).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let nodes: Vec<u32> = cluster.running.keys().copied().collect();
     let core_of = |station: u32| Arc::clone(cluster.core(nodes[station as usize % nodes.len()]));
 

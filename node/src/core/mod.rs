@@ -219,6 +219,12 @@ impl Core {
         Arc::clone(self.parts.ledger.views.supplements())
     }
 
+    /// Calls `read` with the judging state.
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn read_state<T>(&self, read: impl FnOnce(&tamga_ledger::state::State) -> T) -> T {
+        read(&self.parts.ledger.state.read())
+    }
+
     /// Returns the files that records name.
     pub(crate) fn documents(&self) -> &Arc<Documents> {
         &self.parts.intake.documents

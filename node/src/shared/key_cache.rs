@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn precomputed_table_is_used_only_for_the_registry_key() {
         let now_ms = 1_800_000_000_000;
-        let election = TestElection::new(1, 1, 1, now_ms);
+        let election = TestElection::under_rules(1, 1, 1, 1, now_ms);
         let mut state = State::empty();
         state.integrate(now_ms, authenticate(&election.genesis().to_bytes(), &ElectionId::ZERO, &state).unwrap());
         for record in election.preparation() {

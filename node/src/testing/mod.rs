@@ -2,6 +2,7 @@
 //! stations. All signatures are real. This module is never part of a production build.
 
 mod alone;
+mod paperwork;
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -9,6 +10,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, PublicKey, Tag};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
     AttestedVoter, Body, Counters, GRANTS_MAX, Governance, HolderClass, Identification, KeyGrant, KeyRegistration,
     Kind, NodeKeys, OfficialHour, Phase, Stage,
@@ -17,13 +19,15 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::submission::{Submission, confidential_digest};
 use tamga_ledger::tree::TreeHead;
+use tamga_test_election::World;
 use tamga_test_election::bodies::{self, unit};
 use tamga_test_election::founding::{ElectionSettings, Role, cosigner_name, sign_by, standby_name};
 
 pub use tamga_test_election::founding::organisation_name;
 
 pub use self::alone::{Alone, AloneSetup, alone_deps, alone_tuning, other_cosigners};
-use crate::core::NodeSecrets;
+pub use self::paperwork::{Filing, read_file, store_file, upload_document};
+use crate::core::{Core, NodeSecrets};
 
 #[doc(hidden)]
 pub use crate::compat::testing::alone_seams;
@@ -39,6 +43,7 @@ pub struct TestElection {
     sequences: Mutex<BTreeMap<KeyId, u64>>,
     /// The registry's signing key, and the signing key of each station's device.
     voters_keys: OnceLock<(SigningKey, Vec<SigningKey>)>,
+    holders: OnceLock<(World, Vec<Bytes>)>,
 }
 
 fn key(role: u32, number: u32) -> SigningKey {
@@ -117,13 +122,14 @@ pub fn tag(station: u32, voter: u32) -> Tag {
 }
 
 impl TestElection {
-    /// Creates an election at time `now_ms` with the given numbers of nodes, stations and voters per station.
+    /// Creates an election at time `now_ms` with the given numbers of nodes, stations and voters per station. It has
+    /// the newest rules, under which the polls open only with at least three nodes.
     ///
     /// # Panics
     /// Panics if the arguments do not describe a valid election.
     #[must_use]
     pub fn new(nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
-        Self::under_rules(1, nodes, stations, voters, now_ms)
+        Self::under_rules(RULES_VERSION, nodes, stations, voters, now_ms)
     }
 
     /// Like [`TestElection::new`], but with the given rules version.
@@ -153,7 +159,16 @@ impl TestElection {
         let keys: Vec<SigningKey> = (1..=nodes).map(record_key).collect();
         let genesis = sign_by(&founding.election(), &keys);
         let id = ElectionId::of_genesis(&genesis.signed.record);
-        Self { founding, voters, now_ms, id, genesis, sequences: Mutex::default(), voters_keys: OnceLock::new() }
+        Self {
+            founding,
+            voters,
+            now_ms,
+            id,
+            genesis,
+            sequences: Mutex::default(),
+            voters_keys: OnceLock::new(),
+            holders: OnceLock::new(),
+        }
     }
 
     /// The election's id.
@@ -183,6 +198,29 @@ impl TestElection {
         due.extend(self.keys());
         due.extend(self.stations().map(|station| self.roll(station)));
         due
+    }
+
+    /// Submits everything up to the stations' opening reports. `submit` returns whether a record was accepted, and
+    /// `pause` lets a checkpoint interval pass on the ledger's clock.
+    ///
+    /// # Panics
+    /// Panics if a record is rejected.
+    pub async fn open_polls(&self, core: &Core, mut submit: impl AsyncFnMut(Bytes) -> bool, pause: impl AsyncFn()) {
+        for (number, record) in self.preparation().into_iter().chain(self.appointment()).enumerate() {
+            assert!(submit(record).await, "record {number} of the preparation was rejected");
+        }
+        // A node's own record may arrive just behind the sealed tree head, which then never becomes a checkpoint.
+        for attempt in 1.. {
+            let seal = self.seal_ledger(Stage::Roll, core);
+            pause().await;
+            if submit(seal).await {
+                break;
+            }
+            assert!(attempt < 10, "the Roll seal was rejected");
+        }
+        for station in self.stations() {
+            assert!(submit(self.phase(station, Phase::Open)).await, "station {station} did not open");
+        }
     }
 
     /// Returns a record signed by `keys`, ready to submit. The first key is the author.
@@ -229,14 +267,17 @@ impl TestElection {
             grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
             grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
             for member in 1..=2 {
-                let kinds = [Kind::StationPhase, Kind::TotalOpening, Kind::Protocol];
+                let mut kinds = vec![Kind::StationPhase, Kind::TotalOpening, Kind::Protocol];
+                kinds.extend((self.founding.rules >= 4).then_some(Kind::CellProof));
                 let member = member_key(station, member);
                 grants.push(self.grant(&member, HolderClass::Member, Scope::Station(station), &kinds));
             }
         }
         let registration = |grants: &[KeyGrant]| KeyRegistration { grants: grants.to_vec() };
         let chunks = grants.chunks(GRANTS_MAX).map(registration);
-        chunks.map(|body| self.record(Scope::Election, &[&record_key(1)], &body)).collect()
+        let keys = [record_key(1), record_key(2)];
+        let signers = if self.founding.rules >= 4 { 2 } else { 1 };
+        chunks.map(|body| self.record(Scope::Election, &keys.each_ref()[..signers], &body)).collect()
     }
 
     fn grant(&self, key: &SigningKey, class: HolderClass, scope: Scope, kinds: &[Kind]) -> KeyGrant {

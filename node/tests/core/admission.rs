@@ -189,7 +189,7 @@ async fn a_stale_total_that_another_node_has_promised_is_not_lost() {
 async fn possibly_stale_node_answers_unavailable_for_doubtful_counts() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 10, now_ms())).await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     cluster.stop_node(3).await;
     cluster.stop_node(2).await;
     let record = cluster.election.record(Scope::Unit(unit(1)), &[&tamga_node::testing::record_key(1)], &two_ballots());

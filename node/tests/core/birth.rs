@@ -97,7 +97,7 @@ async fn confirmed_node_restarts_without_contacting_peers() {
 async fn wiped_follower_and_wiped_leader_never_rejoin_and_the_others_continue() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(5)).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, cluster.leader().unwrap(), 0..3).await;
     for (wiped, voters) in [(cluster.follower(), 3..6), (cluster.leader().unwrap(), 6..9)] {
         cluster.stop_node(wiped).await;
@@ -121,7 +121,7 @@ async fn wiped_follower_and_wiped_leader_never_rejoin_and_the_others_continue() 
 async fn wiped_node_cannot_be_confirmed_by_a_peer_that_was_offline() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let away = cluster.follower();
     cluster.stop_node(away).await;
     eventually("somebody leads", || cluster.leader().is_some()).await;
@@ -144,7 +144,7 @@ async fn wiped_node_cannot_be_confirmed_by_a_peer_that_was_offline() {
 async fn confirmed_node_without_its_log_does_not_start_but_an_older_versions_folder_does() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     cluster.stop_node(2).await;
     let raft = cluster.node_folder(2).join("raft");
     let kept = folder.path().join("kept");
@@ -170,7 +170,7 @@ async fn confirmed_node_without_its_log_does_not_start_but_an_older_versions_fol
 async fn a_second_process_with_a_nodes_id_and_keys_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let second = cluster.try_start_in(3, folder.path().join("second")).await.unwrap();
     stops_because_it_lived_before(&second).await;
     second.shutdown().await;
@@ -225,7 +225,7 @@ async fn replace(cluster: &mut Cluster, old: u32, new: u32) {
 async fn incarnations_are_remembered_after_their_original_witnesses_are_replaced() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), election(3)).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     // The first node to be replaced has lost its disk.
     cluster.stop_node(2).await;
     cluster.wipe(2);

@@ -88,7 +88,7 @@ fn bodies(core: &Core) -> usize {
 async fn a_fresh_node_joins_although_all_logs_are_purged() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     // Each call waits for a checkpoint, so there is at least one before the last.
     vote(&cluster, 0..10).await;
     vote(&cluster, 10..20).await;
@@ -129,7 +129,7 @@ async fn node_that_was_offline_fetches_only_the_missing_entries() {
     let mut cluster = three_of_four(&folder).await;
     cluster.start_node(4).await;
     cluster.wait_ready().await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, 0..5).await;
     let away = (1..=4).find(|node| Some(*node) != cluster.leader()).unwrap();
     eventually("it has what was published", || cluster.core(away).store().size().get() > 10).await;
@@ -161,7 +161,7 @@ async fn node_that_was_offline_fetches_only_the_missing_entries() {
 async fn catch_up_skips_lying_peers_and_completes_from_an_honest_one() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, 0..20).await;
     purged(&cluster).await;
 
@@ -182,7 +182,7 @@ async fn catch_up_skips_lying_peers_and_completes_from_an_honest_one() {
 async fn catch_up_leaves_the_node_unchanged_if_all_peers_lie() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, 0..10).await;
     purged(&cluster).await;
     for node in 1..=3 {
@@ -215,7 +215,7 @@ async fn catch_up_leaves_the_node_unchanged_if_all_peers_lie() {
 async fn interrupted_transfer_resumes_at_the_end_of_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, 0..30).await;
     purged(&cluster).await;
     let target = cluster.core(1).published().borrow().clone().unwrap().checkpoint.size;

@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Basis, TotalOpening};
+use tamga_ledger::ids::Maybe;
+use tamga_ledger::kinds::Countersign;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_node::core::{Answer, NodeStatus};
@@ -18,7 +18,7 @@ const MINUTE_MS: u64 = 60_000;
 /// Starts three nodes and opens the polls.
 async fn cluster(folder: &tempfile::TempDir) -> Cluster {
     let cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 60, now_ms())).await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     cluster
 }
 
@@ -109,8 +109,8 @@ async fn node_with_a_wrong_clock_uses_cluster_time_for_refusals_and_promises() {
     set(&cluster, wrong, DAY_MS);
     eventually("it knows that its clock is fast", || is_off(&status(&cluster, wrong), DAY_MS)).await;
     let counts =
-        TotalOpening { basis: Basis::Hand as u8, constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
-    let early = cluster.election.record(Scope::Constituency(1), &[&record_key(1)], &counts);
+        Countersign { target: Maybe(None), finding: 2, lines: Vec::new(), counts: vec![2; 5], photo: Maybe(None) };
+    let early = cluster.election.record(Scope::Unit(tamga_test_election::unit(1)), &[&record_key(1)], &counts);
     let answer = cluster.core(wrong).submit(early, None).await;
     assert!(matches!(&answer, Answer::Refusal { code, .. } if code == "embargo"), "{answer:?}");
 
@@ -134,7 +134,7 @@ async fn ledger_with_a_future_timestamp_keeps_growing_and_is_published() {
         cluster.start_node(node).await;
     }
     cluster.wait_ready().await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     cluster.stop().await;
     (1..=3).for_each(|node| set(&cluster, node, 0));
     for node in 1..=3 {
@@ -154,7 +154,7 @@ async fn a_node_that_starts_a_day_ahead_cosigns_nothing_and_archives_by_the_clus
     let folder = tempfile::tempdir().unwrap();
     // Three of the four organisations are enough to publish.
     let mut cluster = Cluster::start(folder.path(), TestElection::new(4, 1, 60, now_ms())).await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     let wrong = cluster.follower();
     cluster.stop_node(wrong).await;
     set(&cluster, wrong, DAY_MS);

@@ -250,15 +250,15 @@ impl Cluster {
     }
 
     /// Defines the election, registers keys, loads rolls and opens all stations.
-    pub(crate) async fn open_polls(&self, stations: u32) {
+    pub(crate) async fn open_polls(&self) {
         let leader = self.leader().unwrap();
-        let open = |station| self.election.phase(station, tamga_ledger::kinds::Phase::Open);
-        for record in self.election.preparation().into_iter().chain((1..=stations).map(open)) {
+        let submit = async |record| {
             // On a busy machine a verdict can take a while.
             let promise = self.submit_within(leader, record, Some(Duration::from_secs(30))).await;
-            let judged = promise.judged.expect("a verdict");
-            assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
-        }
+            promise.judged.expect("a verdict").verdict.is_accepted()
+        };
+        let pause = async || tokio::time::sleep(Duration::from_millis(500)).await;
+        self.election.open_polls(self.core(leader), submit, pause).await;
     }
 }
 

@@ -22,7 +22,6 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::service::TowerToHyperService;
 use tamga_consensus::{Dialer, Member, NodeId, PeerIdentity, Stream};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Phase;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::promise::Promise;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
@@ -165,15 +164,15 @@ impl Stage {
         core.shutdown().await;
     }
 
-    async fn judged(&self, alone: &Alone, record: Bytes) {
+    async fn is_accepted(&self, alone: &Alone, record: Bytes) -> bool {
         self.clock.advance(STEP_MS / 4);
         let promise = alone.submit(record, VERDICT).await.unwrap();
-        assert!(promise.judged.expect("a verdict").verdict.is_accepted());
+        promise.judged.expect("a verdict").verdict.is_accepted()
     }
 
     async fn identify(&self, alone: &Alone, voters: std::ops::Range<u32>) {
         for voter in voters {
-            self.judged(alone, self.election.identification(1, 1, voter, START_MS)).await;
+            assert!(self.is_accepted(alone, self.election.identification(1, 1, voter, START_MS)).await);
         }
     }
 
@@ -254,10 +253,10 @@ async fn story() -> Story {
     let stage = Stage::new(election, source.clone(), START_MS);
     stage.source_setup().begin().await.unwrap();
     let alone = stage.start_source().await;
-    let mut records = stage.election.preparation();
-    records.push(stage.election.phase(1, Phase::Open));
-    for record in records {
-        stage.judged(&alone, record).await;
+    let submit = async |record| stage.is_accepted(&alone, record).await;
+    stage.election.open_polls(&alone.core, submit, async || stage.clock.advance(STEP_MS)).await;
+    for filing in stage.election.paperwork(1) {
+        assert!(stage.is_accepted(&alone, filing.submission.to_bytes().into()).await);
     }
     stage.publish(&alone).await;
     stage.identify(&alone, 0..3).await;

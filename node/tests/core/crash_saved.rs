@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Phase;
 use tamga_ledger::state_cache::{self, HEAD_BYTES_MAX};
 use tamga_node::core::Tuning;
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners};
@@ -104,11 +103,13 @@ async fn story() -> Story {
     let start = |story: &Story| setup(&story.election, &story.disk, &story.clock);
 
     let alone = start(&story).start().await.unwrap();
-    let mut records = story.election.preparation();
-    records.push(story.election.phase(1, Phase::Open));
-    for record in records {
+    let submit = async |record| {
         story.clock.advance(STEP_MS / 4);
-        assert!(alone.submit(record, VERDICT).await.unwrap().judged.is_some());
+        alone.submit(record, VERDICT).await.unwrap().judged.unwrap().verdict.is_accepted()
+    };
+    story.election.open_polls(&alone.core, &submit, async || story.clock.advance(STEP_MS)).await;
+    for filing in story.election.paperwork(1) {
+        assert!(submit(filing.submission.to_bytes().into()).await);
     }
     story.publish(&alone).await;
     story.identify(&alone, 0..4).await;

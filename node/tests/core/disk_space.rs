@@ -35,7 +35,7 @@ fn status(cluster: &Cluster, node: u32) -> tamga_node::core::NodeStatus {
 async fn node_refuses_records_before_its_disk_is_full_and_resumes_when_space_is_freed() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 20, now_ms())).await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     let before = admitted(&cluster, 1, 0).await;
 
     // A follower with a full disk accepts nothing but still serves reads. The others continue.

@@ -107,7 +107,7 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
     for (fault, part, task) in parts {
         let folder = tempfile::tempdir().unwrap();
         let disk = FaultyDisk::default();
-        let election = TestElection::new(1, 1, 10, now_ms());
+        let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
         let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
         assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
         disk.has(Some(fault));
@@ -128,7 +128,7 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
 async fn side_task_that_panics_is_reported_and_restarted_while_the_node_serves() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::new(1, 1, 10, now_ms());
+    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     disk.has(Some(Fault::PanicOnFreeSpace));
     assert!(alone.eventually(|alone| failures(alone, "free space") >= 2).await, "it fails, and fails again");
@@ -148,7 +148,7 @@ async fn side_task_that_panics_is_reported_and_restarted_while_the_node_serves()
 async fn unwritable_index_does_not_stop_the_node_and_is_rebuilt() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::new(1, 1, 10, now_ms());
+    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
     let mut setup = setup(&election, folder.path(), &disk).await;
     setup.tuning.index = Index::Sled;
     let records = election.preparation();
@@ -281,7 +281,7 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
 async fn a_batch_that_is_committed_but_not_applied_is_not_proposed_again() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::new(1, 1, 10, now_ms());
+    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
     let log_end = || alone.core.consensus().unwrap().status().last_log_index;
@@ -326,7 +326,7 @@ async fn a_leader_without_a_quorum_is_not_ready_until_the_quorum_returns() {
 async fn damage_found_while_answering_a_peer_does_not_stop_the_node() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::new(1, 1, 10, now_ms());
+    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
     let archive = folder.path().join("ledger/checkpoints/archive.log");
@@ -388,7 +388,7 @@ fn flip_a_byte(path: &Path, at: u64) {
 async fn checkpoints_are_published_while_the_status_is_polled_continuously() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 60, now_ms())).await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     // A deadlocked thread cannot be stopped, and would hang the test, so a watchdog exits the process instead.
     let (finished, is_finished) = std::sync::mpsc::channel::<()>();
     std::thread::spawn(move || {

@@ -48,7 +48,7 @@ async fn leader_is_not_deposed_by_a_temporary_quorum_loss_or_a_burst() {
         cluster.start_node(node).await;
     }
     cluster.wait_ready().await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
     let leader = cluster.leader().unwrap();
     let others: Vec<u32> = (1..=4).filter(|node| *node != leader).collect();
 

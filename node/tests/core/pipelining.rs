@@ -30,7 +30,7 @@ async fn start(cluster: &mut Cluster) {
         cluster.start_node(node).await;
     }
     cluster.wait_ready().await;
-    cluster.open_polls(1).await;
+    cluster.open_polls().await;
 }
 
 /// Waits until the leader has no checkpoint to propose between the batches of a test.

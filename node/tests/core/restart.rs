@@ -19,7 +19,7 @@ async fn voted(folder: &Path, save_entries: u64) -> Cluster {
         cluster.start_node(node).await;
     }
     cluster.wait_ready().await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     vote(&cluster, 0..10).await;
     cluster
 }

@@ -30,7 +30,7 @@ async fn cluster(folder: &tempfile::TempDir) -> Cluster {
 async fn a_record_gets_its_verdict_and_a_receipt_that_verifies_everywhere() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let leader = cluster.leader().unwrap();
     let follower = cluster.follower();
 
@@ -113,7 +113,7 @@ async fn refusals_at_admission_are_counted_in_the_ledger() {
         cluster.start_node(node).await;
     }
     cluster.wait_ready().await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let node = cluster.follower();
     let mut forged = cluster.election.identification(1, 1, 1, now_ms()).to_vec();
     let at = forged.windows(2).rposition(|pair| pair == [0x58, 0x40]).unwrap() + 5;
@@ -157,7 +157,7 @@ async fn refusals_at_admission_are_counted_in_the_ledger() {
 async fn ledger_continues_after_all_nodes_restart() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let submission = cluster.election.identification(1, 1, 7, now_ms());
     let judged = cluster.submit(1, submission.clone()).await.judged.unwrap();
     let receipt = cluster.core(1).receipt(judged.leaf, WAIT).await.unwrap();
@@ -194,7 +194,7 @@ async fn ledger_continues_after_all_nodes_restart() {
 async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     // Stop a majority. Nothing can be sequenced, but the record can still be promised.
     let kept = cluster.follower();
     for node in (1..=3).filter(|node| *node != kept) {
@@ -232,7 +232,7 @@ fn standing(cluster: &Cluster) -> String {
 async fn publishing_stops_without_a_quorum_and_resumes_when_it_returns() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     // Publishing needs all three nodes, but sequencing needs only two.
     let gone = cluster.follower();
     cluster.stop_node(gone).await;
@@ -313,7 +313,7 @@ fn evidence(folder: &std::path::Path, trust: &Trust) -> Vec<VerifiedEvidence> {
 async fn stored_view_is_loaded_only_for_the_published_head() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(&folder).await;
-    cluster.open_polls(STATIONS).await;
+    cluster.open_polls().await;
     let leaf = cluster.submit(1, cluster.election.identification(1, 1, 1, now_ms())).await.judged.unwrap().leaf;
     cluster.core(1).receipt(leaf, WAIT).await.unwrap();
     let view = cluster.core(1).published().borrow().clone().unwrap().view.clone();

@@ -76,7 +76,7 @@ async fn a_node_states_which_program_it_runs_once_for_each_executable() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_of_version_1_gets_no_statement() {
     let folder = tempfile::tempdir().unwrap();
-    let election = TestElection::new(1, 1, 10, now_ms());
+    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
     let mut setup = setup(&election, folder.path()).await;
     setup.tuning.executable_sha256 = Some(Digest([1; 32]));
     let alone = setup.start().await.unwrap();

@@ -32,7 +32,7 @@ struct TestSite {
 
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
-        let election = TestElection::new(1, 20, 1_000, SystemClock.now_ms());
+        let election = TestElection::under_rules(1, 1, 20, 1_000, SystemClock.now_ms());
         let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
         let mut setup = AloneSetup::new(&election, folder, deps);
         setup.tuning.ledger_reserve_bytes = 0;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::kinds::{Governance, Phase};
+use tamga_ledger::kinds::{Governance, Phase, Stage};
 use tamga_ledger::promise::Promise;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_node::core::Answer;
 use tamga_node::testing::{TestElection, successor};
 
-use crate::cluster::{Ask, NodeReply, Nodes};
+use crate::cluster::{Ask, Node, NodeReply, Nodes};
 use crate::environment::EPOCH_MS;
 use crate::model::Model;
 use crate::plan::{Load, Plan};
@@ -28,6 +28,10 @@ const PATIENCE_MS: u64 = 3_000;
 const READ_MAX: usize = 40;
 /// The probability, per thousand, that a client trusts a pending promise and does not resubmit the record.
 const BELIEVE_PERMILLE: u64 = 400;
+/// The probability, per thousand, that a client does not wait for an identification's verdict.
+const HURRY_PERMILLE: u64 = 250;
+/// The pause before the Roll seal, which must fall in a later checkpoint interval than the entries that it seals.
+const SEAL_PAUSE_MS: u64 = 500;
 
 /// A record that a client wants to submit.
 #[derive(Debug, Clone)]
@@ -41,6 +45,7 @@ struct ClientRecord {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     Preparation,
+    RollSeal,
     Opening,
     Identification,
     Decision,
@@ -67,6 +72,7 @@ pub struct Clients {
     load: Load,
     activities: Vec<Activity>,
     due: Vec<Bytes>,
+    is_roll_sealed: bool,
     phases_due: Vec<u32>,
     /// The organisations' decisions that no client has submitted yet.
     decisions: VecDeque<ClientRecord>,
@@ -90,9 +96,11 @@ impl Clients {
         let seed = plan.seed;
         let load = plan.load.clone();
         let mut due = election.preparation();
+        due.extend(election.appointment());
         due.reverse();
         Self {
             due,
+            is_roll_sealed: false,
             phases_due: (1..=STATIONS).rev().collect(),
             decisions: VecDeque::new(),
             newcomers: plan.newcomers().collect(),
@@ -204,6 +212,12 @@ impl Clients {
     fn prepare(&mut self, now_ms: u64, nodes: &Nodes, model: &mut Model, trace: &mut Trace) {
         let (bytes, what) = match (self.due.pop(), self.phases_due.last()) {
             (Some(bytes), _) => (bytes, Purpose::Preparation),
+            (None, _) if !self.is_roll_sealed => {
+                let Some(core) = nodes.values().filter_map(Node::core).max_by_key(|core| core.store().size()) else {
+                    return;
+                };
+                (self.election.seal_ledger(Stage::Roll, &core), Purpose::RollSeal)
+            }
             (None, Some(station)) => (self.election.phase(*station, Phase::Open), Purpose::Opening),
             (None, None) => {
                 self.open = true;
@@ -213,7 +227,8 @@ impl Clients {
         };
         if let Some(wish) = self.wish(bytes, what) {
             model.add_record(wish.record, None);
-            self.submit(0, wish, now_ms, nodes, trace);
+            let pause_ms = if what == Purpose::RollSeal { SEAL_PAUSE_MS } else { 0 };
+            self.activities[0] = Activity::Retrying { wish, at_ms: now_ms + pause_ms };
         }
     }
 
@@ -235,14 +250,21 @@ impl Clients {
         (wish.record, wish.bytes)
     }
 
+    /// Picks a node. The preparation is sequential, so it does not wait for nodes that have yet to join.
     fn any_node(&mut self, nodes: &Nodes) -> u32 {
-        let ids: Vec<u32> = nodes.keys().copied().collect();
+        let ids: Vec<u32> = nodes
+            .keys()
+            .copied()
+            .filter(|id| self.open || !self.newcomers.contains_key(id) || nodes[id].core().is_some())
+            .collect();
         *self.rng.pick(&ids)
     }
 
     fn submit(&mut self, client: usize, wish: ClientRecord, now_ms: u64, nodes: &Nodes, trace: &mut Trace) {
         let node = self.any_node(nodes);
-        let number = self.ask(node, Ask::Submit(wish.bytes.clone()), nodes);
+        let is_in_a_hurry = wish.what == Purpose::Identification && self.rng.permille(HURRY_PERMILLE);
+        let ask = if is_in_a_hurry { Ask::Promise } else { Ask::Submit };
+        let number = self.ask(node, ask(wish.bytes.clone()), nodes);
         trace.note(format_args!("client {client} submits {} to n{node} as #{number}", wish.record));
         self.activities[client] = Activity::Submitting { wish, number, node, since_ms: now_ms };
     }
@@ -276,6 +298,10 @@ impl Clients {
             for (number, reply) in node.take_replies() {
                 match reply {
                     NodeReply::Submitted(answer) => self.handle_answer(*id, number, &answer, now_ms, model, trace),
+                    NodeReply::Uploaded(record) => {
+                        trace.node(*id, format_args!("confirms the document of {record}"));
+                        model.uploaded.insert(record);
+                    }
                     NodeReply::Read(records, read) => self.was_read((*id, number, records), read, now_ms, model, trace),
                 }
             }
@@ -361,6 +387,7 @@ impl Clients {
             _ => Purpose::Identification,
         };
         match what {
+            Purpose::RollSeal => self.is_roll_sealed = accepted,
             Purpose::Opening if accepted => {
                 self.phases_due.pop();
             }

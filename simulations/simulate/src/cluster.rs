@@ -11,11 +11,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use tamga_ledger::documents::Document;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::submission::Submission;
 use tamga_node::core::{Answer, Core, CoreDeps, CoreSetup, Index, Member, NodeId, NodeSecrets, Tuning};
 use tamga_node::peer;
-use tamga_node::testing::{TestElection, secrets, successor_secrets};
+use tamga_node::testing::{TestElection, secrets, successor_secrets, upload_document};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::SimDisk;
 use tokio::sync::Notify;
@@ -34,6 +35,10 @@ pub use crate::compat::cluster::{Ended, Told};
 pub enum Ask {
     /// Submits a record.
     Submit(Bytes),
+    /// Submits a record, and asks for a promise without waiting for the verdict.
+    Promise(Bytes),
+    /// Uploads the document that a record names.
+    Upload(RecordId, Document),
     /// Waits for a read barrier, then asks which of these records are in the ledger.
     Read(Vec<RecordId>),
 }
@@ -43,6 +48,8 @@ pub enum Ask {
 pub enum NodeReply {
     /// The answer to a submission.
     Submitted(Answer),
+    /// A majority of the nodes has stored this record's document.
+    Uploaded(RecordId),
     /// The answer to a linearizable read: the number of records requested, and the result. `Ok` holds the tree size at
     /// the read barrier and the ids of the missing records. `Err` says why the barrier failed.
     Read(usize, Result<(u64, Vec<RecordId>), String>),
@@ -322,6 +329,13 @@ impl Node {
     async fn answer(self, core: Arc<Core>, number: u64, ask: Ask) {
         let reply = match ask {
             Ask::Submit(submission) => NodeReply::Submitted(core.submit(submission, None).await),
+            Ask::Promise(submission) => NodeReply::Submitted(core.submit(submission, Some(Duration::ZERO)).await),
+            Ask::Upload(record, document) => {
+                if !upload_document(&core, record, &document).await {
+                    return;
+                }
+                NodeReply::Uploaded(record)
+            }
             Ask::Read(ids) => NodeReply::Read(
                 ids.len(),
                 match core.read_barrier().await {

@@ -95,6 +95,7 @@ impl World<'_> {
             (!self.clients.open).then(|| "stations are not open".to_owned()),
             (!self.device.is_idle()).then(|| "the device waits for a verdict".to_owned()),
             (!self.clients.are_idle()).then(|| "clients wait for answers".to_owned()),
+            (!self.paperwork.is_done()).then(|| "the clerk waits for an answer".to_owned()),
         ];
         let changes = self.changes.iter().filter(|change| !change.is_done());
         let nodes = self.alive().into_iter().filter(|node| !self.is_caught_up(*node));
@@ -105,6 +106,9 @@ impl World<'_> {
         let words = clients.into_iter().flatten();
         let words = words.chain(changes.map(|change| format!("{change:?} is not done")));
         let words = words.chain(nodes.map(|node| format!("n{node} is not even with the others")));
+        let lacking =
+            self.alive().into_iter().filter(|node| !self.damaged.contains(node) && !self.keeps_paperwork(*node));
+        let words = words.chain(lacking.map(|node| format!("n{node} lacks shares or a document")));
         words.chain(
             broken.map(|(record, known)| format!("{record}, promised by {:?}, is not in the ledger", known.pending)),
         )

@@ -1,6 +1,6 @@
 //! The clients' view of the system: the records that they created, for which voters, and the answers that they got.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Judgement;
@@ -24,6 +24,8 @@ pub struct RecordKnown {
 pub struct Model {
     records: BTreeMap<RecordId, RecordKnown>,
     acknowledged: Vec<(RecordId, Judgement, u32)>,
+    /// The records whose documents a majority has acknowledged.
+    pub(crate) uploaded: BTreeSet<RecordId>,
     contradiction: Option<String>,
     stale_read: Option<String>,
     /// The number of reads that were answered.
@@ -56,7 +58,11 @@ impl Model {
     /// Returns whether any client has received a verdict for this record.
     #[must_use]
     pub fn is_judged(&self, id: &RecordId) -> bool {
-        self.records.get(id).is_some_and(|known| known.judged.is_some())
+        self.judgement(id).is_some()
+    }
+
+    pub(crate) fn judgement(&self, id: &RecordId) -> Option<&Judgement> {
+        self.records.get(id)?.judged.as_ref()
     }
 
     /// Notes that `node` promised that the record will be in the ledger.

@@ -30,6 +30,7 @@ use crate::machine::Machine;
 use crate::model::Model;
 use crate::network::host_name;
 use crate::observe::ClusterObservation;
+use crate::paperwork::Paperwork;
 use crate::plan::{Fault, Plan, Remains};
 use crate::random::SplitMix;
 use crate::trace::Trace;
@@ -106,6 +107,7 @@ pub(crate) struct World<'a> {
     pub(crate) time: SimTime,
     pub(crate) nodes: Nodes,
     pub(crate) clients: Clients,
+    pub(crate) paperwork: Paperwork,
     pub(crate) device: Device,
     pub(crate) half_dead: HalfDead,
     pub(crate) availability: Availability,
@@ -198,7 +200,7 @@ impl<'a> World<'a> {
         #[expect(clippy::expect_used, reason = "the test election is valid by construction")]
         let trust = Arc::new(Trust::from_submission(election.genesis().clone(), None).expect("a valid election"));
         let nodes = nodes(plan, &time, &election);
-        let clients = Clients::new(plan, election, Arc::clone(&trust));
+        let clients = Clients::new(plan, Arc::clone(&election), Arc::clone(&trust));
         let mut builder = Builder::new();
         builder
             .rng_seed(plan.seed)
@@ -217,6 +219,7 @@ impl<'a> World<'a> {
             time,
             nodes,
             clients,
+            paperwork: Paperwork::new(plan, &election),
             device: Device::default(),
             half_dead: HalfDead::default(),
             availability: Availability::default(),
@@ -307,6 +310,7 @@ impl<'a> World<'a> {
         self.end_half_dead_faults(now_ms);
         self.advance_changes();
         self.clients.step(now_ms, &self.nodes, &mut self.model, &mut self.trace);
+        self.file_paperwork(now_ms)?;
         self.check_availability()?;
         self.machine.set_now(Duration::from_millis(EPOCH_MS + now_ms));
         if let Err(error) = self.sim.step() {

@@ -42,13 +42,14 @@ fn find<'a>(bugs: impl Iterator<Item = &'a Bug>) {
 /// Each scenario passes without the bug, as `every_regression_scenario_passes` shows.
 #[test]
 #[ignore = ".ci/release: runs many simulations"]
-fn the_scenarios_of_half_dead_nodes_fail_without_their_fixes() {
+fn scenarios_fail_without_their_fixes() {
     for (scenario, bug, invariant) in [
         ("leader-disk-hangs", "stalled-leader-stays", "verdict-in-time"),
         ("leader-disk-hangs", "stall-unnoticed", "readiness"),
         ("cut-off-node", "stall-unnoticed", "readiness"),
         ("leader-cannot-be-called", "unreachable-leader-stays", "readiness"),
         ("one-follower-cannot-call-the-leader", "records-not-relayed", "verdict-in-time"),
+        ("power-fails-behind-promises", "outbox-sync-skipped", "liveness"),
     ] {
         let path = format!("{}/../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
         let mut simulate = Command::new(env!("CARGO_BIN_EXE_simulate"));
