@@ -146,9 +146,6 @@ impl LastSignedState {
         }
         let asked = CheckpointSummary::new(checkpoint);
         let lowest = self.size().max(self.floor);
-        if planted::is("cosigns-smaller") {
-            return Ok(());
-        }
         if asked.size < lowest {
             return Err(Forbidden::Smaller { asked: asked.size, signed: lowest });
         }

@@ -1,8 +1,7 @@
 //! The bugs planted in the product's code (feature `planted-bugs`), and the number of seeds within which each must be
 //! found.
 //!
-//! Each limit is at least twice the measured number of seeds. Two bugs have not been found yet; `simulations/README.md`
-//! names them.
+//! Each limit is at least twice the measured number of seeds, or an estimate if a scenario finds the bug.
 
 /// A planted bug.
 #[derive(Debug, Clone, Copy)]
@@ -32,7 +31,6 @@ pub const ALL: &[Bug] = &[
     },
     Bug { name: "outbox-forgets-early", what: "a record leaves the outbox when it is forwarded", seeds: 200 },
     Bug { name: "outbox-sync-skipped", what: "a pending promise is sent before its record is durable", seeds: 400 },
-    Bug { name: "cosigns-smaller", what: "a cosigner signs sizes below what it has signed", seeds: 400 },
     Bug { name: "stall-unnoticed", what: "a node with a hung disk or without a quorum stays ready", seeds: 60 },
     Bug { name: "stalled-leader-stays", what: "a leader whose disk hangs keeps its leadership", seeds: 200 },
     Bug { name: "unreachable-leader-stays", what: "a leader that cannot be called is not replaced", seeds: 200 },

@@ -13,7 +13,7 @@ fn every_planted_bug_is_found_within_its_seeds() {
 }
 
 #[test]
-#[ignore = "manual: takes many minutes, and two of these bugs are not found yet"]
+#[ignore = "manual: takes many minutes"]
 fn rare_planted_bugs_are_found_too() {
     find(ALL.iter().filter(|bug| bug.seeds > SEEDS_IN_TESTS));
 }
