@@ -1,4 +1,4 @@
-//! Checks the direction of imports in the sources of the ledger, the node, the station and the `tamga` program.
+//! Checks the direction of imports in the sources of the ledger, the node, the station and the client.
 //!
 //! Paths are followed through `crate`, `super`, `self`, grouped `use` trees and re-exports, both in `use` items and in
 //! code. A glob counts as an import of the module that it names. Comments, strings and test modules are ignored.
@@ -120,6 +120,8 @@ struct SourceTree {
     calls: Vec<(Segments, String)>,
     /// Every `receiver.member`, with the module that mentions it.
     members: Vec<(Segments, String, String)>,
+    /// The words in each file's code, including its tests.
+    words: BTreeMap<Segments, BTreeSet<String>>,
 }
 
 impl SourceTree {
@@ -155,7 +157,9 @@ impl SourceTree {
         if matches!(name, "lib.rs" | "main.rs") || name.ends_with("/mod.rs") {
             file.pop();
         }
-        self.add_module(&file, &file, &tokenize(source));
+        let tokens = tokenize(source);
+        self.add_module(&file, &file, &tokens);
+        self.words.insert(file, tokens.into_iter().map(str::to_owned).collect());
     }
 
     fn add_module<'a>(&mut self, file: &Segments, module: &Segments, mut tokens: &'a [&'a str]) {
@@ -383,8 +387,38 @@ fn tamga_support_imports_no_command() {
 
 #[test]
 fn tamga_files_import_each_other_without_cycles() {
-    let cyclic = cyclic_imports(&SourceTree::read("client/src/bin/tamga").imports());
-    assert!(cyclic.is_empty(), "these imports form a cycle: {cyclic:#?}");
+    for folder in ["client/src/bin/tamga", "client/workflows/src", "client/office/src"] {
+        let cyclic = cyclic_imports(&SourceTree::read(folder).imports());
+        assert!(cyclic.is_empty(), "these imports in {folder} form a cycle: {cyclic:#?}");
+    }
+}
+
+/// Lists the modules in `folder` whose code has one of these words.
+fn find_words(folder: &str, words: &[&str]) -> Vec<String> {
+    let mut modules = SourceTree::read(folder).words;
+    modules.retain(|_, used| words.iter().any(|word| used.contains(*word)));
+    modules.keys().map(|module| module.join("::")).collect()
+}
+
+#[test]
+fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
+    let terminal = ["println", "eprint", "eprintln", "stdin", "stdout", "stderr", "indicatif", "ratatui"];
+    // The runner connects its children's streams.
+    assert_eq!(find_words("client/workflows/src", &terminal), ["support::programs"]);
+    assert_eq!(find_words("client/office/src", &terminal), [""; 0]);
+    assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station"]), [""; 0]);
+    assert_eq!(find_words("client/src/bin/tamga", &["maud", "axum"]), [""; 0]);
+    let tree = SourceTree::read("client/workflows/src");
+    assert_has_modules(&tree, &["support", "tasks"]);
+    assert_eq!(forbidden_imports(&tree.imports(), |from, to| from == "support" && to != "support"), [""; 0]);
+}
+
+#[test]
+fn only_the_runner_starts_processes_for_workflows_and_pages() {
+    assert_eq!(find_words("client/workflows/src", &["Stdio", "Child"]), ["support::programs"]);
+    for folder in ["client/office/src", "client/practice/src"] {
+        assert_eq!(find_words(folder, &["Command", "PASSPHRASE_VARIABLE"]), [""; 0], "{folder}");
+    }
 }
 
 /// Returns the forbidden imports of a tiny node in which `leader/queue.rs` has the given source.

@@ -8,6 +8,7 @@
 
 #![doc(hidden)]
 
+pub mod admin;
 pub mod holder;
 mod live_pages;
 pub mod office;

@@ -1,12 +1,13 @@
 //! One round's nodes, and access to their ledger. All methods block.
 
 use crate::keys::Keys;
-use crate::programs::Shell;
+use crate::programs::{Shell, run_task};
 use crate::progress::FoundedRound;
 use crate::{StepResult, block_on, retry};
 use ed25519_dalek::SigningKey;
 use parking_lot::Mutex;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
 use tamga_device::{DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
@@ -22,6 +23,8 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_platform::port::ReservedPort;
 use tamga_verify::source::{HttpSource, LedgerFiles};
 use tamga_verify::verify::{VerifiedSource, over_entries};
+use tamga_workflows::support::error::CliResult;
+use tamga_workflows::tasks::Tasks;
 
 /// The node that serves the site, and from which everybody reads.
 pub(crate) const SITE_NODE: u32 = 1;
@@ -106,6 +109,16 @@ impl Cluster {
             audited: Mutex::default(),
             _ports: ports,
         })
+    }
+
+    /// Runs a workflow on this round's ledger.
+    pub(crate) fn run(&self, task: impl FnOnce(&Tasks<'_>) -> CliResult) -> StepResult {
+        run_task(Some(&self.founded), task)
+    }
+
+    /// Returns a path in the round's folder.
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.shell.folder.join(name)
     }
 
     /// Stops or starts the spare node, and starts any other node that has ended.

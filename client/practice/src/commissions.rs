@@ -23,10 +23,10 @@ fn digest_of(text: &str) -> Digest {
 }
 
 pub(crate) fn seal_voting(cluster: &Cluster) -> StepResult {
-    // Only a node knows the root of the admitted voters, and the command asks it.
-    let signing = "--out voting-seal.cbor --yes --submit-with ../keys/cec/record.key";
-    let _ = std::fs::remove_file(cluster.shell.folder.join("voting-seal.cbor"));
-    cluster.shell.run(&format!("tamga record draft seal voting {} {signing}", cluster.founded.url()))?;
+    // Only a node knows the root of the admitted voters, and the workflow asks it.
+    let draft = cluster.path("voting-seal.cbor");
+    let _ = std::fs::remove_file(&draft);
+    cluster.run(|tasks| tasks.seal_voting(cluster.keys.file_of(CENTRE), draft))?;
     cluster.wait_for("the Voting seal", |state| state.seal(Stage::Voting).is_some()).map(drop)
 }
 
@@ -56,14 +56,13 @@ pub(crate) fn start_release(cluster: &Cluster, holder: &str) -> StepResult {
     let line = format!("tamga holders release {} --folder holder-{holder} --yes", cluster.founded.url());
     let name = format!("release-{holder}");
     // A holder that has given up waiting starts again.
-    let _ = cluster.shell.check_running(&name);
     cluster.shell.start(&name, &line)
 }
 
 pub(crate) fn release_totals(cluster: &Cluster) -> StepResult {
     start_release(cluster, UNIVERSITY)?;
     start_release(cluster, CENTRE)?;
-    cluster.shell.finish(&format!("release-{CENTRE}")).map(drop)
+    cluster.shell.finish(&format!("release-{CENTRE}"))
 }
 
 /// Returns the undecided complaints that are for the district commission, or else those that are for the central one.

@@ -1,5 +1,6 @@
 //! The loop that sets up each round, takes its steps, and does the chores of the roles that no person has taken.
 
+use crate::CLOCK_FILE;
 use crate::cluster::{Cluster, SITE_NODE, node_name, start_node};
 use crate::founding::{delete_folder, found};
 use crate::keys::{Keys, PASSPHRASE};
@@ -78,7 +79,13 @@ impl Practice {
     }
 
     fn shell(&self, round_number: usize) -> Shell {
-        Shell::new(Arc::clone(&self.programs), self.folder.join(format!("round-{round_number}")))
+        Shell {
+            programs: Arc::clone(&self.programs),
+            tamga: self.tamga.clone(),
+            clock_file: self.folder.join(CLOCK_FILE),
+            folder: self.folder.join(format!("round-{round_number}")),
+            election: None,
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Founds a round with the commands that a real commission uses, and records everything that precedes election day.
+//! Founds a round with the workflows that a real commission uses, and records everything that precedes election day.
 
 use crate::cluster::{Cluster, loopback};
 use crate::director::SetupStage;
@@ -6,19 +6,20 @@ use crate::keys::{Keys, PASSPHRASE};
 use crate::people::{
     self, CENTRE, DISTRICT, DISTRICT_TERRITORY, HOLDERS, OBSERVERS, ORGANISATIONS, STATIONS, UNIVERSITY, VOTERS,
 };
-use crate::programs::Shell;
+use crate::programs::{Shell, run_task};
 use crate::progress::FoundedRound;
 use crate::{Practice, StepResult, paper_audit, station};
 use std::io;
 use std::path::Path;
 use tamga_author::author::{Grant, roll_seal, with_version_4_kinds};
 use tamga_keys::Passphrase;
-use tamga_ledger::kinds::{HolderClass, territory_scope};
+use tamga_ledger::kinds::{HolderClass, Title, territory_scope};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_platform::calendar::{BISHKEK_OFFSET_MS, BishkekTime};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::port::ReservedPort;
+use tamga_workflows::tasks::RollImport;
 
 pub(crate) const MINUTE_MS: u64 = 60_000;
 pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -53,28 +54,27 @@ pub(crate) fn found(
     let days = if first.is_some() { DAYS_BETWEEN_ROUNDS } else { 1 };
     let midnight_ms = ((SystemClock.now_ms() + BISHKEK_OFFSET_MS) / DAY_MS + days) * DAY_MS - BISHKEK_OFFSET_MS;
     let day = BishkekTime::new(midnight_ms).date().to_owned();
-    if let Some(first) = first {
-        let source = format!("{} --genesis {}", first.url(), first.election);
-        shell.run(&format!("tamga election second-round {source} --day {day} --out founding/election"))?;
+    let folder = shell.folder.join("founding/election");
+    if first.is_some() {
+        run_task(first, |tasks| tasks.define_second_round(&day, None, None, &folder))?;
     } else {
         ORGANISATIONS.iter().try_for_each(|name| keys.create_organisation(name))?;
-        let folder = shell.folder.join("founding/election");
         std::fs::create_dir_all(&folder)?;
         std::fs::write(folder.join("election.toml"), include_str!("../data/election.toml").replace("DAY", &day))?;
     }
     practice.progress.advance_clock(midnight_ms + 7 * HOUR_MS)?;
     let reserved = ReservedPort::several(3 * ORGANISATIONS.len())?;
     let ports = std::array::from_fn(|node| std::array::from_fn(|index| reserved[3 * node + index].address().port()));
-    hold_ceremony(&mut shell, &ports)?;
+    hold_ceremony(&mut shell, &keys, &ports)?;
 
     practice.show_setup(SetupStage::Nodes);
     let election = shell.election.ok_or("the ceremony gave no election id")?;
     let cluster = Cluster::start(shell, keys, FoundedRound { election, midnight_ms, ports })?;
 
     practice.show_setup(SetupStage::Roll);
-    let url = cluster.founded.url();
-    let signing = "--key ../keys/cec/record.key --records definition.records";
-    cluster.shell.run(&format!("tamga election submit {url} founding/election {signing}"))?;
+    cluster.run(|tasks| {
+        tasks.submit_definition(folder, cluster.keys.file_of(CENTRE), cluster.path("definition.records"))
+    })?;
     cluster.wait_for("the definition", State::is_defined)?;
     // A second round has the first one's keys in its definition.
     if first.is_none() {
@@ -104,23 +104,23 @@ fn is_ready_for_roll_seal(state: &State) -> bool {
 }
 
 /// Creates the nodes' folders, and has every organisation sign the genesis record. Gives the shell the election's id.
-fn hold_ceremony(shell: &mut Shell, ports: &[[u16; 3]; 4]) -> StepResult {
+fn hold_ceremony(shell: &mut Shell, keys: &Keys, ports: &[[u16; 3]; 4]) -> StepResult {
     for ((name, ports), node) in ORGANISATIONS.iter().zip(ports).zip(1..) {
         let [peer, public, admin] = ports.map(loopback);
         let addresses = format!("--address {peer} --public {public} --admin {admin}");
         shell
             .run(&format!("tamga-node init node-{node} --node {node} --organisation {name} {addresses} --plaintext"))?;
-        let files = format!("--keys ../keys/{name} --node node-{node}/node-{node}.card.json");
-        let options = ["--title-ky", "--title-ru", "--title-en"].into_iter().zip(people::titles(name));
-        let titles: Vec<&str> = options.flat_map(<[&str; 2]>::from).collect();
-        let card = format!("tamga ceremony card --name {name} {files} --out founding/{name}.card.json");
-        shell.start_with("card", &card, &titles)?;
-        shell.finish("card")?;
+        let titles = <[&str; 3]>::try_from(people::titles(name)).map_err(|_| "an organisation lacks a title")?;
+        let [ky, ru, en] = titles.map(str::to_owned);
+        let node = shell.folder.join(format!("node-{node}/node-{node}.card.json"));
+        let card = shell.folder.join(format!("founding/{name}.card.json"));
+        run_task(None, |tasks| tasks.write_card(name, Title { ky, ru, en }, keys.folder_of(name), node, card))?;
     }
-    let draft = shell.run("tamga ceremony draft founding")?;
-    shell.election = Some(serde_json::from_value(draft["election_id"].clone())?);
-    let keys = ORGANISATIONS.map(|name| format!("../keys/{name}/record.key")).join(" ");
-    shell.run(&format!("tamga ceremony sign founding --key {keys}"))?;
+    let folder = shell.folder.join("founding");
+    let election = run_task(None, |tasks| tasks.draft_genesis(&folder))?;
+    shell.election = Some(election);
+    let signers = ORGANISATIONS.map(|name| keys.file_of(name));
+    run_task(None, |tasks| tasks.sign_genesis(&folder, election, signers.into(), None))?;
     let cards = ORGANISATIONS.map(|name| format!("founding/{name}.card.json")).join(" ");
     for node in 1..=ORGANISATIONS.len() {
         let config = format!("node-{node}/node.toml");
@@ -151,26 +151,29 @@ fn register_keys(cluster: &Cluster) -> StepResult {
 }
 
 fn submit_roll(cluster: &Cluster) -> StepResult {
-    let shell = &cluster.shell;
-    std::fs::write(shell.folder.join("voters.csv"), VOTERS)?;
-    let table = "voters.csv --pin-column pin --station-column station --ignore-column name";
-    shell.run(&format!("tamga roll import {table} --definition founding/election {TAG_KEYS} --new-keys --out roll"))?;
-    let signing = "--key ../keys/registry/record.key --records roll.records --yes";
-    shell.run(&format!("tamga roll submit roll {} {signing}", cluster.founded.url())).map(drop)
+    std::fs::write(cluster.path("voters.csv"), VOTERS)?;
+    cluster.run(|tasks| {
+        tasks.import_roll(RollImport {
+            table: cluster.path("voters.csv"),
+            pin_column: "pin",
+            station_column: "station",
+            definition: cluster.path("founding/election"),
+            tag_keys: ["registry.hex", "commission.hex"].map(|name| cluster.path(name)),
+            second_passphrase: None,
+            out: cluster.path("roll"),
+        })?;
+        tasks.submit_roll(cluster.path("roll"), cluster.keys.file_of("registry"), cluster.path("roll.records"))
+    })
 }
 
 fn appoint_holders(cluster: &Cluster) -> StepResult {
-    let shell = &cluster.shell;
-    let url = cluster.founded.url();
-    for name in HOLDERS {
-        shell.run(&format!("tamga holders new --out holder-{name} --organisation {name} --clear"))?;
-    }
-    let cards = HOLDERS.map(|name| format!("holder-{name}.holder")).join(" ");
-    let keys = HOLDERS.map(|name| format!("../keys/{name}/record.key")).join(" ");
-    shell.run(&format!("tamga record draft holders {url} {cards} --out holders.cbor --yes --submit-with {keys}"))?;
+    let folder = |name: &str| cluster.path(&format!("holder-{name}"));
+    cluster.run(|tasks| {
+        HOLDERS.iter().try_for_each(|name| tasks.request_holder(&folder(name), name, false))?;
+        let requests = HOLDERS.map(|name| folder(name).with_extension("holder"));
+        let keys = HOLDERS.map(|name| cluster.keys.file_of(name));
+        tasks.appoint_holders(requests.into(), keys.into(), cluster.path("holders.cbor"))
+    })?;
     cluster.wait_for("the holders", |state| state.holders().is_some())?;
-    for name in HOLDERS {
-        shell.start(&format!("test-{name}"), &format!("tamga holders test {url} --folder holder-{name}"))?;
-    }
-    HOLDERS.iter().try_for_each(|name| shell.finish(&format!("test-{name}")).map(drop))
+    cluster.run(|tasks| HOLDERS.iter().try_for_each(|name| tasks.test_holder(folder(name))))
 }

@@ -23,6 +23,14 @@ impl Keys {
         Self { folder, unlocked: Mutex::default() }
     }
 
+    pub(crate) fn folder_of(&self, owner: &str) -> PathBuf {
+        self.folder.join(owner)
+    }
+
+    pub(crate) fn file_of(&self, owner: &str) -> PathBuf {
+        self.folder_of(owner).join(Purpose::Record.file())
+    }
+
     /// Returns a key whose passphrase the pages ask for.
     pub(crate) fn load_encrypted(&self, owner: &str) -> StepResult<SigningKey> {
         self.load(owner, Some(&Passphrase::new(PASSPHRASE)))

@@ -46,7 +46,6 @@ mod volunteer;
 
 use director::Activity;
 use parking_lot::{Condvar, Mutex};
-use programs::Programs;
 use progress::{Progress, SavedProgress};
 use round::Round;
 use std::convert::Infallible;
@@ -55,6 +54,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_platform::disk::{Disk as _, LockGuard, OsDisk};
+use tamga_workflows::support::programs::Services;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
@@ -90,7 +90,8 @@ pub enum PracticeError {
 /// A practice election in a folder.
 pub struct Practice {
     folder: PathBuf,
-    programs: Arc<Programs>,
+    programs: Arc<Services>,
+    tamga: PathBuf,
     progress: SavedProgress,
     activity: Mutex<Activity>,
     /// Wakes the director when a button is pressed.
@@ -124,7 +125,8 @@ impl Practice {
         tamga_platform::practice::enter(&folder.join(CLOCK_FILE));
         let progress = SavedProgress::resume(&folder)?;
         Ok(Arc::new(Self {
-            programs: Arc::new(Programs::new(tamga.to_owned(), node, folder.join(CLOCK_FILE))),
+            programs: Arc::default(),
+            tamga: tamga.to_owned(),
             is_cut: watch::Sender::new(progress.get().troubles.contains(&roles::Trouble::Connection)),
             progress,
             folder,

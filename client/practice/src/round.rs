@@ -138,17 +138,13 @@ impl Round {
 
     /// Exports the scanner station's records for a court, verifies that file, and keeps the report.
     pub(crate) fn write_court_files(&self) -> StepResult {
-        let shell = &self.cluster.shell;
-        let site = self.cluster.founded.url();
+        let cluster = &self.cluster;
         let mut report = self.court_report.blocking_lock();
-        for line in [
-            format!("tamga bundle {site} --station {SCANNER_STATION} --out {COURT_FILE}"),
-            format!("tamga verify {COURT_FILE} --ledger {site} --html court.html"),
-        ] {
-            shell.start("court", &line)?;
-            shell.finish("court")?;
-        }
-        *report = std::fs::read_to_string(shell.folder.join("court.html"))?;
+        cluster.run(|tasks| {
+            tasks.bundle_station(SCANNER_STATION, cluster.path(COURT_FILE))?;
+            tasks.verify_file(cluster.path(COURT_FILE), cluster.path("court.html"))
+        })?;
+        *report = std::fs::read_to_string(cluster.path("court.html"))?;
         Ok(())
     }
 }

@@ -4,14 +4,18 @@
 //! any of this, since a ledger takes copies until it is archived.
 
 use crate::StepResult;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, SITE_NODE};
 use crate::people::{OBSERVERS, SCANNER_STATION};
 use crate::station::Station;
 use parking_lot::Mutex;
+use tamga_inbox::ledger::{Connection, connect, file_confirmed};
 use tamga_inbox::{CopyStatus, Inbox, InboxError, Invitation, Invitee, Platform, ProtocolCopy, Role};
+use tamga_words::Language;
 
 /// The name of the inbox's program, and of its folder.
 const INBOX: &str = "inbox";
+/// The time between the served inbox's own batches. The director files each copy sooner.
+const BATCH_SECONDS: u64 = 300;
 
 /// How far the volunteer's most advanced copy has come.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -132,10 +136,16 @@ fn find_stage(copy: &ProtocolCopy, is_counted: bool) -> CopyStage {
 /// Registers the inbox's key unless that has been done, and files the confirmed copies. Only the director may call
 /// this: it signs with the same record key, and must not move the clock while a record waits for publication.
 fn file_copies(cluster: &Cluster) -> StepResult {
-    let url = cluster.founded.url();
-    cluster.shell.run(&format!("tamga inbox connect {INBOX} {url} --key ../keys/{OBSERVERS}/record.key"))?;
-    let report = cluster.shell.run(&format!("tamga inbox file {INBOX}"))?;
-    match report["held"].get(0) {
+    let inbox = Inbox::open(Platform::system(), &cluster.path(INBOX))?;
+    let connection = Connection {
+        election: cluster.founded.election,
+        addresses: vec![cluster.founded.url()],
+        nodes: vec![(SITE_NODE, cluster.founded.addresses()[0].to_string())],
+        batch_seconds: BATCH_SECONDS,
+        has_own_sheets: false,
+    };
+    connect(&inbox, connection, &cluster.keys.load_encrypted(OBSERVERS)?, false)?;
+    match file_confirmed(&inbox)?.held.lines(Language::En).first() {
         Some(held) => Err(format!("the inbox holds a copy back: {held}").into()),
         None => Ok(()),
     }

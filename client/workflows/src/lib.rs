@@ -7,6 +7,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | [`tasks`] | the steps below with the options that pages use |
 //! | [`prepare`] | definitions, keys and the founding ceremony |
 //! | [`registry`] | the voter roll and its tag keys |
 //! | [`record`] | drafts, signs and submits records and their documents; [`warnings`] says what signers should know |
@@ -39,6 +40,7 @@ pub mod rehearsal;
 pub mod scans;
 pub mod support;
 pub mod table;
+pub mod tasks;
 pub mod verify;
 pub mod warnings;
 

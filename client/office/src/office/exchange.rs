@@ -108,6 +108,13 @@ impl Exchange {
         (1..).zip(lock(&self.parties).iter()).filter_map(invitation).collect()
     }
 
+    /// Returns the servers that have ever been invited, each once.
+    pub(super) fn list_servers(&self) -> Vec<Role> {
+        let parties = lock(&self.parties);
+        let servers = parties.iter().filter(|party| matches!(party.role, Role::Server { .. }));
+        servers.map(|party| (party.role.id(), party.role.clone())).collect::<BTreeMap<_, _>>().into_values().collect()
+    }
+
     /// Invites a party, unless it has an invitation already.
     pub(super) fn invite(&self, role: Role) -> CliResult {
         self.change_parties(|parties| {

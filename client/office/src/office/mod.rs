@@ -1,7 +1,7 @@
 //! `tamga office`: one party's guided steps from an empty machine to the archive (docs/guides/commission.md).
 //!
 //! ```text
-//! page ─► step ─► this program's own commands ─► outbox ─► exchange (commission's server) ─► every office's `shared`
+//! page ─► step ─► workflow ─► outbox ─► exchange (commission's server) ─► every office's `shared`
 //! ```
 //!
 //! | module | purpose |
@@ -10,6 +10,8 @@
 //! | `exchange` | the service on the commission's server that passes those files on |
 //! | `sync` | uploads this office's files, and downloads the others' |
 //! | `files` | writes the office's files, and finds damaged ones |
+//! | `services` | keeps the services running, under systemd or as children |
+//! | `health` | the admin port |
 //! | `steps` | each role's steps, for either round |
 //! | `pages` | the first page, and the list of steps |
 //!
@@ -21,16 +23,21 @@
 pub mod args;
 mod exchange;
 mod files;
+mod health;
 mod pages;
 mod party;
+mod services;
 mod steps;
 mod sync;
 
+use crate::admin::open_admin_port;
 use crate::live_pages::{Translations, serve_pages};
 use args::OfficeArgs;
 use exchange::Exchange;
 use files::{stored, write};
 use party::{Index, Settings};
+use services::{Services, Unit};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -39,11 +46,19 @@ use tamga_platform::paths::config_folder;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, invalid_file, library_error, usage_error, write_error};
 use tamga_workflows::support::output::Output;
-use tamga_workflows::support::programs::Services;
 
 const SETTINGS_FILE: &str = "office.json";
 /// How often the office looks for steps that need nobody's input.
 const ADVANCE_EVERY: Duration = Duration::from_millis(500);
+
+/// The state that exists before the machine has its role.
+struct Machine {
+    services: Services,
+    /// The office's admin port. Each round's console takes one of the next two.
+    admin: Option<SocketAddr>,
+    /// Why the exchange cannot be reached at the moment.
+    outage: Mutex<Option<Translations>>,
+}
 
 /// A machine that has its role.
 struct Office {
@@ -53,30 +68,44 @@ struct Office {
     exchange: Option<Arc<Exchange>>,
     /// The parties, and the files that have been downloaded.
     listing: Mutex<Arc<Index>>,
-    /// Why the exchange cannot be reached at the moment.
-    outage: Mutex<Option<Translations>>,
     published: tokio::sync::Notify,
-    services: Services,
+    machine: Arc<Machine>,
     jobs: steps::Jobs,
 }
 
 impl Office {
     /// Starts the office's background work. It must be called inside the runtime.
-    fn start(folder: PathBuf, settings: Settings, exchange: Option<Arc<Exchange>>, listing: Index) -> Arc<Self> {
+    fn start(
+        folder: PathBuf,
+        settings: Settings,
+        exchange: Option<Arc<Exchange>>,
+        listing: Index,
+        machine: Arc<Machine>,
+    ) -> Arc<Self> {
+        // A server outlives its terminal. The handler stays installed after its stream is dropped.
+        #[cfg(unix)]
+        if settings.role.has_services() {
+            let _ = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup());
+        }
         let office = Arc::new(Self {
             folder,
             settings,
             exchange,
             listing: Mutex::new(Arc::new(listing)),
-            outage: Mutex::default(),
             published: tokio::sync::Notify::new(),
-            services: Services::default(),
+            machine,
             jobs: steps::Jobs::default(),
         });
         tokio::spawn(sync::keep_syncing(Arc::clone(&office)));
         let advancing = Arc::clone(&office);
         std::thread::spawn(move || {
+            let mut pinned_for = None;
             loop {
+                advancing.machine.services.restart_children();
+                let listing = Some(advancing.listing());
+                if listing != pinned_for && steps::refresh_pins(&advancing).is_ok() {
+                    pinned_for = listing;
+                }
                 steps::start_automatic_steps(&advancing);
                 std::thread::sleep(ADVANCE_EVERY);
             }
@@ -90,6 +119,9 @@ impl Office {
 }
 
 pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
+    if let Some(name) = &arguments.service {
+        return Unit(name.clone()).run(output);
+    }
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("office"))).ok_or_else(|| {
         usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
     })?;
@@ -101,17 +133,20 @@ pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let runtime = runtime.map_err(library_error)?;
     let served = runtime.block_on(async {
+        let services = Services::new(arguments.units);
+        let machine = Arc::new(Machine { services, admin: arguments.admin, outage: Mutex::default() });
+        let _admin_port = open_admin_port(arguments.admin, Arc::clone(&machine)).await?;
         let mut office = None;
         if let Some(settings) = settings {
             let exchange = match settings.host.as_ref().filter(|_| settings.role.hosts_exchange()) {
                 Some(host) => Some(Exchange::listen(&folder, host).await?),
                 None => None,
             };
-            office = Some(Office::start(folder.clone(), settings, exchange, listing));
+            office = Some(Office::start(folder.clone(), settings, exchange, listing, Arc::clone(&machine)));
         }
-        serve_pages("office", &arguments.browser, pages::router(folder, office), output).await
+        serve_pages("office", &arguments.browser, pages::router(folder, office, machine), output).await
     });
-    // The services stop when this process closes their input.
+    // Its children stop when this process closes their input.
     runtime.shutdown_background();
     served
 }

@@ -2,8 +2,10 @@
 
 use super::exchange::{Call, Exchange};
 use super::party::{Host, Index, Invitation, Role, Settings, is_short_name};
-use super::steps::{ShownStep, Status, change_invitations, render_invitations, show_steps, submit_step};
-use super::{Office, SETTINGS_FILE, stored, sync};
+use super::steps::{
+    QUESTION_FIELD, ShownStep, Status, change_invitations, render_invitations, show_steps, submit_step,
+};
+use super::{Machine, Office, SETTINGS_FILE, stored, sync};
 use crate::live_pages::{LivePage, render_part};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
@@ -27,6 +29,7 @@ const STEP_WITHIN: Duration = Duration::from_secs(5);
 const FIRST_PORT: u16 = 7400;
 
 struct App {
+    machine: Arc<Machine>,
     folder: PathBuf,
     /// `None` until the first page has been filled in. It is locked while the office is being set up.
     office: tokio::sync::Mutex<Option<Arc<Office>>>,
@@ -34,8 +37,8 @@ struct App {
     rejected: Mutex<FormData>,
 }
 
-pub(super) fn router(folder: PathBuf, office: Option<Arc<Office>>) -> Router {
-    let app = Arc::new(App { folder, office: office.into(), rejected: Mutex::default() });
+pub(super) fn router(folder: PathBuf, office: Option<Arc<Office>>, machine: Arc<Machine>) -> Router {
+    let app = Arc::new(App { machine, folder, office: office.into(), rejected: Mutex::default() });
     Router::new()
         .route("/{language}", get(show).post(submit).layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX)))
         .with_state(app)
@@ -165,12 +168,22 @@ async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Op
     }
     let settings = Settings { role, invitation, host, language: language_code(language).to_owned() };
     stored(app.folder.join(SETTINGS_FILE)).write_json(&settings).map_err(library_error)?;
-    Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default())))
+    Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default(), Arc::clone(&app.machine))))
 }
 
 fn render_office(office: &Office, form: &FormData, language: Language) -> Response {
     let steps = show_steps(office, language);
-    let outage = html! { @if let Some(outage) = &*lock(&office.outage) { p.notice.bad { (outage.get(language)) } } };
+    let outage = html! {
+        @if let Some(outage) = &*lock(&office.machine.outage) { p.notice.bad { (outage.get(language)) } }
+        @if office.settings.role.has_services() && !office.machine.services.has_units {
+            p #rehearsal-only .notice.bad {
+                (language.say(
+                    "The services stop when this program does, which suits only a rehearsal. For a real election, \
+                     use the systemd unit tamga-office."
+                ))
+            }
+        }
+    };
     let parts = html! {
         (render_part("outage", &outage))
         @if let Some(exchange) = &office.exchange {
@@ -201,12 +214,18 @@ fn render_step(step: &ShownStep, language: Language) -> Markup {
             form method="post" action=(url(language, "")) enctype="multipart/form-data" autocomplete="off" {
                 input type="hidden" name="round" value=(step.round);
                 input type="hidden" name="step" value=(step.id);
+                @if let Some(effect) = form.get(QUESTION_FIELD) {
+                    label.choice {
+                        input type="checkbox" name="confirmed" value=(effect) required;
+                        " " (language.say("I understand: continue"))
+                    }
+                }
                 (fields)
             }
         }
     };
-    // An error is out of date once its step has been done without a form.
-    let has_errors = form.has_errors() && (card.status != Status::Done || card.fields.is_some());
+    // An error is out of date once its step is done, unless it answers a person's attempt to change that step.
+    let has_errors = form.has_errors() && (card.status != Status::Done || (card.fields.is_some() && form.has("step")));
     html! {
         section.step.(status) data-status=(status) {
             h3 {
@@ -215,6 +234,7 @@ fn render_step(step: &ShownStep, language: Language) -> Markup {
                 }
             }
             @if has_errors { div.lines.failure { (form.render_errors(language)) } }
+            @if !step.notices.is_empty() { p.notice.lines { (step.notices) } }
             (card.text)
             @match &card.fields {
                 Some(shown) if card.status == Status::Due => (fields(shown)),

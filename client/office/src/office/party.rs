@@ -102,12 +102,16 @@ pub(super) enum Item {
     KeyRequest,
     HolderRequest,
     RegistryAddress,
+    /// An organisation's progress in replacing its lost node.
+    Replacement,
+    /// An organisation's signature for a decision of such a replacement.
+    Consent,
     /// A console's access file. The commission's server writes it for one party, and no other party can read it.
     Access,
 }
 
 impl Item {
-    pub(super) const PUBLIC: [Self; 11] = [
+    pub(super) const PUBLIC: [Self; 13] = [
         Self::NodeCard,
         Self::NodeAddress,
         Self::Definition,
@@ -119,6 +123,8 @@ impl Item {
         Self::KeyRequest,
         Self::HolderRequest,
         Self::RegistryAddress,
+        Self::Replacement,
+        Self::Consent,
     ];
 
     pub(super) fn file_name(self, party: &Role, round: u8) -> String {
@@ -134,6 +140,8 @@ impl Item {
             Self::KeyRequest => "request",
             Self::HolderRequest => "holder",
             Self::RegistryAddress => "address",
+            Self::Replacement => "replacement.json",
+            Self::Consent => "consent.json",
             Self::Access => "access",
         };
         [&party.id(), &round.to_string(), extension].join(".")
@@ -207,6 +215,13 @@ pub(super) enum Port {
     Registry = 5,
 }
 
+/// A machine is either a server or the registry, so each role can reuse the other's ports.
+impl Port {
+    pub(super) const ENROLMENT_ADMIN: Self = Self::Registry;
+    pub(super) const SPARE_REGISTRY: Self = Self::Enrolment;
+    pub(super) const SPARE_REGISTRY_ADMIN: Self = Self::Public;
+}
+
 /// Where other machines reach this one. It uses the port `first`, for the exchange, and the next ten.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Host {
@@ -230,6 +245,10 @@ impl Host {
 
     pub(super) fn address(&self, port: u16) -> String {
         [self.name.clone(), port.to_string()].join(":")
+    }
+
+    pub(super) fn admin_address(&self, round: u8, port: Port) -> String {
+        SocketAddr::from((Ipv4Addr::LOCALHOST, self.port(round, port))).to_string()
     }
 
     /// Returns the address to listen on: loopback if the name is a loopback address, and every interface otherwise.

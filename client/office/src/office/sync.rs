@@ -51,7 +51,7 @@ pub(super) async fn keep_syncing(office: Arc<Office>) {
             })
         });
         let has_failed = outage.is_some();
-        *lock(&office.outage) = outage;
+        *lock(&office.machine.outage) = outage;
         if has_failed {
             known = None;
             tokio::time::sleep(RETRY_AFTER).await;

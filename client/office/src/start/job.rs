@@ -1,14 +1,21 @@
-//! Runs one of this program's commands in the background, on behalf of the start page.
+//! Runs a check or a server in the background, on behalf of the start page.
 
 use super::report::Report;
-use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::paths::cache_folder;
 use tamga_words::Language;
+use tamga_workflows::support::error::{CliResult, describe_failure, library_error};
+use tamga_workflows::support::outcome::Outcome;
+use tamga_workflows::support::output::Output;
+use tamga_workflows::support::pins::Pins;
+use tamga_workflows::support::programs::{Program, Readiness, wait_until_ended};
+use tamga_workflows::tasks::Tasks;
 
 /// The largest report that is kept. Without its report, a result is shown as text.
 const REPORT_BYTES_MAX: u64 = 64 << 20;
@@ -49,25 +56,11 @@ pub(super) struct Job {
 }
 
 impl Job {
-    /// Starts the command with `arguments`. The files `upload` and `report`, if any, are removed when it ends.
-    pub(super) fn spawn(
-        kind: JobKind,
-        language: Language,
-        arguments: Vec<OsString>,
-        upload: Option<PathBuf>,
-        report: Option<PathBuf>,
-    ) -> Arc<Self> {
+    /// Runs `work` on a thread of its own.
+    pub(super) fn spawn(kind: JobKind, work: impl FnOnce() -> JobResult + Send + 'static) -> Arc<Self> {
         let job = Arc::new(Self { kind, started: Instant::now(), result: OnceLock::new() });
         let running = Arc::clone(&job);
-        std::thread::spawn(move || {
-            let (exit_code, text) = run_command(kind, language, &arguments)
-                .unwrap_or_else(|error| (None, language.translate_error(&error)));
-            let page = report.as_ref().and_then(|path| OsDisk.read(path, REPORT_BYTES_MAX).ok());
-            for path in [upload, report].into_iter().flatten() {
-                let _ = OsDisk.remove(&path);
-            }
-            running.result.get_or_init(|| JobResult { exit_code, text, report: page.and_then(Report::from_bytes) });
-        });
+        std::thread::spawn(move || drop(running.result.set(work())));
         job
     }
 
@@ -81,15 +74,46 @@ impl Job {
     }
 }
 
-/// Runs a command, and returns its exit code and its output.
-fn run_command(kind: JobKind, language: Language, arguments: &[OsString]) -> io::Result<(Option<i32>, String)> {
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(["--lang", language.select("ky", "ru", "en")]).args(arguments).stdin(Stdio::null());
-    if kind.is_server() {
-        // A server runs all day, and the user may need the address that it prints.
-        command.stdout(Stdio::inherit());
-    }
-    let output = command.output()?;
-    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    Ok((output.status.code(), text))
+pub(super) fn choose_temporary_path() -> io::Result<PathBuf> {
+    let folder = cache_folder().unwrap_or_else(std::env::temp_dir);
+    OsDisk.create_dir_all(&folder)?;
+    Ok(folder.join(format!("start-{}", hex::encode(random_bytes::<8>(&OsEntropy)))))
+}
+
+/// Runs a check of the election with this `digest` or pinned name. `check` receives the path for its report.
+pub(super) fn run_check(
+    command: &str,
+    source: String,
+    digest: &str,
+    language: Language,
+    check: impl FnOnce(&Tasks<'_>, PathBuf) -> CliResult,
+) -> JobResult {
+    let mut page = None;
+    let run = |output: &Output| {
+        let pinned = Pins::read(&OsDisk).ok().and_then(|pins| Some(pins.get(digest)?.genesis));
+        let election = pinned.map_or_else(|| digest.parse(), Ok).map_err(library_error)?;
+        let path = choose_temporary_path().map_err(library_error)?;
+        let checked = check(&Tasks::new(Some((source, election)), "", output), path.clone());
+        page = OsDisk.read(&path, REPORT_BYTES_MAX).ok();
+        let _ = OsDisk.remove(&path);
+        checked
+    };
+    let Outcome { result, report, notices, .. } = Outcome::collect(language, None, |output| {
+        Ok(run(output).map_or_else(|failure| output.report_failure(command, failure), |()| ExitCode::SUCCESS))
+    });
+    let exit_code = result.ok().and_then(|exit| (0..=2_u8).find(|code| ExitCode::from(*code) == exit)).map(i32::from);
+    let text = [report, notices.join("\n")].join("\n").trim().to_owned();
+    JobResult { exit_code, text, report: page.and_then(Report::from_bytes) }
+}
+
+/// Runs a command that serves pages of its own, until it ends. It prints its address in this program's window.
+pub(super) fn run_server(command: &str, language: Language) -> JobResult {
+    let ended = choose_temporary_path().map_err(library_error).and_then(|log| {
+        let mut process = Program::new("tamga", command, language).spawn(&log, Readiness::Assumed)?;
+        let ended = wait_until_ended(|| process.check());
+        let _ = OsDisk.remove(&log);
+        Ok(ended)
+    });
+    let (exit_code, text) = ended.unwrap_or_else(|failure| (None, describe_failure(&failure, language)));
+    JobResult { exit_code, text, report: None }
 }

@@ -1,6 +1,6 @@
 //! `tamga start`: a page for people who do not use a terminal. On Windows, double-clicking the program opens it.
 //!
-//! The page runs this program's own commands and shows their reports, so it cannot disagree with them.
+//! The page runs the same workflows as the commands, so it cannot disagree with them.
 
 pub mod args;
 mod job;

@@ -1,6 +1,6 @@
 //! The start page, and the page that shows the result of a command.
 
-use super::job::{Job, JobKind, JobResult};
+use super::job::{Job, JobKind, JobResult, choose_temporary_path, run_check, run_server};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::HeaderValue;
@@ -8,13 +8,10 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, REFRESH};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use maud::{Markup, PreEscaped, html};
-use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_platform::disk::{Disk as _, OsDisk};
-use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_platform::paths::cache_folder;
 use tamga_web::{FormData, FormField, Layout, PageLanguage, error_notice, notice, redirect, stylesheet, url};
 use tamga_words::{Language, say};
 use tamga_workflows::support::pins::Pins;
@@ -102,13 +99,13 @@ async fn verify_file(State(jobs): State<Jobs>, PageLanguage(language): PageLangu
     let Some(digest) = form.read_required("file-digest", language) else { return render_start(language, &form) };
     match form.file("file").map(save_upload) {
         Some(Ok(path)) => {
-            let report = path.with_extension("html");
-            let mut arguments = arguments_for("verify", digest, &report, path.clone().into());
-            let ledger = form.text("ledger").trim().trim_matches('"');
-            if !ledger.is_empty() {
-                arguments.insert(1, format!("--ledger={ledger}").into());
-            }
-            let job = Job::spawn(JobKind::Verify, language, arguments, Some(path), Some(report));
+            let ledger = form.text("ledger").trim().trim_matches('"').to_owned();
+            let job = Job::spawn(JobKind::Verify, move || {
+                let result =
+                    run_check("verify", ledger, &digest, language, |tasks, html| tasks.verify_file(path.clone(), html));
+                let _ = OsDisk.remove(&path);
+                result
+            });
             return add_job(&jobs, language, job);
         }
         Some(Err(error)) => form.reject("file", language.translate_error(&error)),
@@ -125,40 +122,23 @@ async fn audit_election(
     let source = form.read_required("source", language);
     let digest = form.read_required("audit-digest", language);
     let Some((source, digest)) = source.zip(digest) else { return render_start(language, &form) };
-    let report = match choose_temporary_path() {
-        Ok(path) => path,
-        Err(error) => {
-            form.reject("source", language.translate_error(&error));
-            return render_start(language, &form);
-        }
-    };
     // "Copy as path" in Windows Explorer adds quotes.
-    let arguments = arguments_for("audit", digest, &report, source.trim_matches('"').into());
-    add_job(&jobs, language, Job::spawn(JobKind::Audit, language, arguments, None, Some(report)))
+    let source = source.trim_matches('"').to_owned();
+    let audit =
+        move || run_check("audit", source.clone(), &digest, language, |tasks, html| tasks.audit(source, Some(html)));
+    add_job(&jobs, language, Job::spawn(JobKind::Audit, audit))
 }
 
 async fn start_station(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Station, language, vec!["station".into()], None, None))
+    add_job(&jobs, language, Job::spawn(JobKind::Station, move || run_server("station", language)))
 }
 
 async fn start_office(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Office, language, vec!["office".into()], None, None))
+    add_job(&jobs, language, Job::spawn(JobKind::Office, move || run_server("office", language)))
 }
 
 async fn start_practice(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Practice, language, vec!["practice".into()], None, None))
-}
-
-/// Builds the command-line arguments so that user input can never be interpreted as an option.
-fn arguments_for(command: &str, digest: String, report: &std::path::Path, input: OsString) -> Vec<OsString> {
-    let digest = digest.trim_start_matches('-').into();
-    vec![command.into(), "--genesis".into(), digest, "--html".into(), report.into(), "--".into(), input]
-}
-
-fn choose_temporary_path() -> io::Result<PathBuf> {
-    let folder = cache_folder().unwrap_or_else(std::env::temp_dir);
-    OsDisk.create_dir_all(&folder)?;
-    Ok(folder.join(format!("start-{}", hex::encode(random_bytes::<8>(&OsEntropy)))))
+    add_job(&jobs, language, Job::spawn(JobKind::Practice, move || run_server("practice", language)))
 }
 
 fn save_upload(bytes: &[u8]) -> io::Result<PathBuf> {

@@ -39,7 +39,7 @@ fn run() -> ExitCode {
     let Arguments { json, lang, wait, command } = parse_command_line();
     let output = open_terminal(json, lang);
     set_first_checkpoint_wait(wait, output.clone());
-    support::child::exit_with_parent();
+    support::programs::follow_parent();
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let result = commands::run(&command, &disk, &output);
     report_unknown_certificates(&output);

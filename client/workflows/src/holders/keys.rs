@@ -28,7 +28,7 @@ struct HolderRequestOutput {
 }
 
 /// Runs `tamga holders new`, which creates a holder's keys and writes its registration request.
-pub(super) fn create_holder(
+pub(crate) fn create_holder(
     folder: &Path,
     request: &HolderRequestArgs,
     clear: bool,
@@ -42,7 +42,7 @@ pub(super) fn create_holder(
 }
 
 /// Runs `tamga holders request`, which regenerates a holder's registration request from its existing keys.
-pub(super) fn renew_request(
+pub(crate) fn renew_request(
     folder: &Path,
     request: &HolderRequestArgs,
     disk: &Arc<dyn Disk>,

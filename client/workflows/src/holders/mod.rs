@@ -13,7 +13,7 @@
 
 pub mod args;
 pub mod audit;
-mod keys;
+pub(crate) mod keys;
 mod parts;
 pub mod release;
 pub mod session;

@@ -26,7 +26,7 @@ struct HolderRecord {
     leaf: u64,
 }
 
-pub(super) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let session = HolderSession::open(arguments, disk, output)?;
     let holder = session.holder.number(&session.state).map_err(library_error)?;
     let leaf = session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?)?;

@@ -26,7 +26,7 @@ pub mod sets;
 mod sign;
 mod signatures;
 pub mod signing_args;
-mod submit;
+pub(crate) mod submit;
 mod warning;
 
 use crate::support::error::CliResult;

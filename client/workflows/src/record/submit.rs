@@ -79,7 +79,7 @@ pub(super) fn submit_record(
 }
 
 /// Submits a record to the node that was consulted when it was drafted.
-pub(super) fn submit_to_source(
+pub(crate) fn submit_to_source(
     family: CommandFamily,
     submission: &Submission,
     opened: &VerifiedSource<'_>,

@@ -47,19 +47,22 @@ pub struct TagKeyArgs {
     /// A file with the passphrase of the commission's half. Default: TAMGA_PASSPHRASE, or a prompt in the terminal.
     #[arg(long, value_name = "FILE")]
     pub commission_passphrase_file: Option<PathBuf>,
+    // Both halves' passphrases, if they were typed into a page.
+    #[arg(skip)]
+    pub(crate) typed: Vec<tamga_keys::Passphrase>,
 }
 
 /// Options that select the sheet and columns of a table of voters.
 #[derive(Debug, Args)]
 pub struct VoterTableArgs {
     #[command(flatten)]
-    sheet: InputSheetArgs,
+    pub(crate) sheet: InputSheetArgs,
     /// The heading or number of the column with personal numbers, if the table has other columns too.
     #[arg(long, value_name = "COLUMN", requires = "station_column")]
-    pin_column: Option<String>,
+    pub(crate) pin_column: Option<String>,
     /// The column with station numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
-    station_column: Option<String>,
+    pub(crate) station_column: Option<String>,
     /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     pub ignore_column: Vec<String>,

@@ -2,14 +2,16 @@
 
 use super::NAME;
 use super::args::{RegistryTagKeyArgs, TagKeyArgs};
-use crate::support::child::SECOND_PASSPHRASE_VARIABLE;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
 use crate::support::output::Output;
+use crate::support::programs::{SECOND_PASSPHRASE_VARIABLE, received_passphrases};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use tamga_author::registry::{CommissionKey, RegistryKey, TagKeys};
-use tamga_keys::{PASSPHRASE_VARIABLE, Passphrases, check_mode, decrypt_secret_key, encrypt_secret_key, is_encrypted};
+use tamga_keys::{
+    PASSPHRASE_VARIABLE, Passphrase, Passphrases, check_mode, decrypt_secret_key, encrypt_secret_key, is_encrypted,
+};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_words::say;
@@ -62,11 +64,15 @@ fn read_key_half(
     path: &Path,
     passphrase_file: Option<&Path>,
     option: &str,
+    typed: Option<&Passphrase>,
     output: &Output,
 ) -> Result<KeyBytes, Failure> {
     let text = read_key_text(disk, path)?;
     if !is_encrypted(&text) {
         return parse_clear(path, &text);
+    }
+    if let Some(typed) = typed {
+        return decrypt_secret_key(text.trim(), typed).map_err(|error| invalid_file(path, error));
     }
     let own = std::env::var(SECOND_PASSPHRASE_VARIABLE).ok().map(Zeroizing::new);
     let own = own.filter(|_| passphrase_file.is_none() && option == COMMISSION_OPTION);
@@ -89,10 +95,12 @@ fn read_key_half(
 
 /// Reads both halves of the key from which voter tags are derived: the registry's and the commission's.
 pub fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Result<TagKeys, Failure> {
+    let typed = if keys.typed.is_empty() { received_passphrases() } else { &keys.typed };
     let read =
-        |path, passphrase: &Option<PathBuf>, option| read_key_half(disk, path, passphrase.as_deref(), option, output);
-    let registry = read(&keys.registry_key, &keys.registry_passphrase_file, "--registry-passphrase-file")?;
-    let commission = read(&keys.commission_key, &keys.commission_passphrase_file, COMMISSION_OPTION)?;
+        |path, file: &Option<PathBuf>, option, typed| read_key_half(disk, path, file.as_deref(), option, typed, output);
+    let registry =
+        read(&keys.registry_key, &keys.registry_passphrase_file, "--registry-passphrase-file", typed.first())?;
+    let commission = read(&keys.commission_key, &keys.commission_passphrase_file, COMMISSION_OPTION, typed.get(1))?;
     if *registry == *commission {
         return Err(usage_error!(
             "cli.tag_keys_equal",

@@ -1,7 +1,9 @@
 //! Arguments that the commands of several roles share.
 
+use super::programs::received_passphrases;
 use clap::Args;
 use std::path::PathBuf;
+use tamga_keys::{Passphrase, Passphrases};
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::Format;
 
@@ -92,6 +94,8 @@ pub struct PassphraseArgs {
     /// An open file descriptor whose first line is the passphrase.
     #[arg(long, value_name = "NUMBER", conflicts_with = "passphrase_file")]
     passphrase_fd: Option<u32>,
+    #[arg(skip)]
+    typed: Option<Passphrase>,
 }
 
 /// Options of a command that serves pages to a browser on this machine.
@@ -106,14 +110,26 @@ pub struct BrowserArgs {
 }
 
 impl PassphraseArgs {
+    /// Creates the source for a passphrase that was typed into a page.
+    pub(crate) fn from_typed(text: &str) -> Self {
+        Self { passphrase_file: None, passphrase_fd: None, typed: Some(Passphrase::new(text)) }
+    }
+
+    fn find_typed(&self) -> Option<&Passphrase> {
+        self.typed.as_ref().or_else(|| received_passphrases().first())
+    }
+
     /// Returns whether a passphrase is available without asking at the terminal.
     pub fn is_given(&self) -> bool {
         let has_variable = std::env::var_os(tamga_keys::PASSPHRASE_VARIABLE).is_some();
-        self.passphrase_file.is_some() || self.passphrase_fd.is_some() || has_variable
+        self.passphrase_file.is_some() || self.passphrase_fd.is_some() || has_variable || self.find_typed().is_some()
     }
 
-    pub fn source(&self) -> tamga_keys::Passphrases {
-        tamga_keys::Passphrases::choose(self.passphrase_file.as_deref(), self.passphrase_fd)
+    pub fn source(&self) -> Passphrases {
+        match self.find_typed() {
+            Some(typed) => Passphrases::fixed(typed.as_str()),
+            None => Passphrases::choose(self.passphrase_file.as_deref(), self.passphrase_fd),
+        }
     }
 }
 

@@ -4,7 +4,6 @@ pub mod args;
 pub mod audit;
 pub mod audit_cache;
 pub mod checkpoint_view;
-pub mod child;
 pub mod concurrent;
 pub mod confirm;
 pub mod dates;

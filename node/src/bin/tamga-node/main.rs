@@ -153,6 +153,9 @@ fn main() -> ExitCode {
         }
         Command::Pages { dir } => commands::pages::write(&dir),
         Command::Run { config, until_input_ends, passphrase } => match &config[..] {
+            [only] if until_input_ends && passphrase.passphrase_fd == Some(0) => {
+                run_node(only, true, receive_passphrase())
+            }
             [only] => run_node(only, until_input_ends, passphrase.source()),
             several => commands::several::run(several, passphrase.passphrase_file.as_deref()),
         },
@@ -194,6 +197,12 @@ type Failure = (u8, String);
 
 fn failure(code: u8) -> impl Fn(&dyn std::fmt::Display) -> Failure {
     move |error| (code, error.to_string())
+}
+
+/// Reads the passphrase from the first line of an input that stays open.
+fn receive_passphrase() -> Passphrases {
+    let line = std::io::stdin().lines().next().and_then(Result::ok);
+    line.map_or_else(Passphrases::nowhere, |line| Passphrases::fixed(&zeroize::Zeroizing::new(line)))
 }
 
 fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Result<(), Failure> {

@@ -1,8 +1,9 @@
 //! The steps that several roles share.
 
 use super::super::party::{Item, Role, digest_of};
-use super::super::write;
-use super::round::{ID_FILE, Round, passphrase, read, read_text, render_output};
+use super::super::{Office, write};
+use super::round::{ID_FILE, Round, read, read_text, render_output};
+use super::server::read_node_card;
 use super::{Card, Status, Step};
 use maud::{Markup, html};
 use std::path::PathBuf;
@@ -13,6 +14,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::OsDisk;
 use tamga_station::enrolment::fingerprint;
 use tamga_web::{FormData, FormField};
+use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, library_error};
 use tamga_workflows::support::pins::{Pin, PinnedServer, PinnedTitle, Pins};
 use tamga_workflows::support::programs::Readiness;
@@ -76,7 +78,21 @@ fn take_pin(round: &Round<'_>, form: &mut FormData) -> CliResult {
 pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
     let Some(genesis) = round.of_commission(Item::Genesis) else { return Ok(()) };
     let genesis = read(&genesis.path)?;
-    let trust = Trust::from_submission(Submission::from_bytes(&genesis).map_err(library_error)?, Some(&id));
+    save_pin(round, id, &genesis)?;
+    write(&round.path("genesis.cbor"), genesis)?;
+    write(&round.path(ID_FILE), id.to_string())
+}
+
+/// Pins the founded rounds again, because a server may have been replaced, or the folder moved to another user.
+pub(in super::super) fn refresh_pins(office: &Office) -> CliResult {
+    [1, 2]
+        .into_iter()
+        .map(|number| Round::new(office, number, Language::En))
+        .try_for_each(|round| round.id().map_or(Ok(()), |id| save_pin(&round, id, &read(&round.path("genesis.cbor"))?)))
+}
+
+fn save_pin(round: &Round<'_>, id: ElectionId, genesis: &[u8]) -> CliResult {
+    let trust = Trust::from_submission(Submission::from_bytes(genesis).map_err(library_error)?, Some(&id));
     let trust = trust.map_err(library_error)?;
     let mut servers = Vec::new();
     for party in &round.listing.parties {
@@ -84,15 +100,23 @@ pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
         let address = round.shared(party, Item::NodeAddress).map(|file| read_text(&file.path));
         let address =
             address.filter(|address| address.starts_with("https://") && trust.registry().member(*node).is_some());
-        servers.extend(
-            address.map(|address| {
-                (party.organisation(), PinnedServer { node: Some(*node), ..PinnedServer::new(address) })
-            }),
-        );
+        let node = Some(read_node_card(round, party).map_or(*node, |(card, _)| card.id));
+        servers
+            .extend(address.map(|address| (party.organisation(), PinnedServer { node, ..PinnedServer::new(address) })));
     }
     // An organisation asks its own node first.
     servers.sort_by_key(|(organisation, _)| *organisation != round.role().organisation());
-    let servers: Vec<PinnedServer> = servers.into_iter().map(|(_, server)| server).collect();
+    let mut servers: Vec<PinnedServer> = servers.into_iter().map(|(_, server)| server).collect();
+    let name = round.pin_name(&id);
+    let mut pins = Pins::read(&OsDisk)?;
+    if let Some(mut known) = pins.get(&name).map(Pin::all_servers) {
+        if servers.iter().all(|server| known.contains(server)) {
+            return Ok(());
+        }
+        // Known addresses stay, so that the exchange cannot take them away.
+        known.retain(|known| servers.iter().all(|server| server.address != known.address));
+        servers.extend(known);
+    }
     let title = trust.election().title.clone();
     let pin = Pin {
         genesis: id,
@@ -102,11 +126,8 @@ pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
         single_office: false,
         servers,
     };
-    let mut pins = Pins::read(&OsDisk)?;
-    pins.0.insert(round.pin_name(&id), pin);
-    pins.write(&OsDisk)?;
-    write(&round.path("genesis.cbor"), genesis)?;
-    write(&round.path(ID_FILE), id.to_string())
+    pins.0.insert(name, pin);
+    pins.write(&OsDisk).map(drop)
 }
 
 /// Returns the folder of this party's key, and the request that it publishes. A holder has new keys in each round.
@@ -145,28 +166,13 @@ fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
         return Ok(());
     }
     let (folder, item) = locate_key(round);
-    let key = folder.join("record.key");
     let request = folder.with_extension(if item == Item::HolderRequest { "holder" } else { "request" });
     // A key that an interrupted attempt has left is used, and never replaced.
-    let program = match (round.role(), key.is_file()) {
-        (Role::Holder(name), false) => round.tamga("holders new").option("out", &folder).option("organisation", name),
-        (Role::Holder(name), true) => {
-            round.tamga("holders request").option("folder", &folder).option("organisation", name)
-        }
-        (role, exists) => {
-            let program = match exists {
-                false => round.tamga("key new").option("out", &folder),
-                true => round.tamga("key request").option("key", &key).option("out", &request),
-            };
-            match role {
-                Role::District { territory, .. } => {
-                    program.option("class", "territorial").option("territory", territory.to_string())
-                }
-                _ => program.option("class", "registry"),
-            }
-        }
-    };
-    round.with_genesis(program).passphrase(passphrase(form)).run()?;
+    round.run(form, |tasks| match round.role() {
+        Role::Holder(name) => tasks.request_holder(&folder, name, true),
+        Role::District { territory, .. } => tasks.request_key(&folder, Some(*territory)),
+        _ => tasks.request_key(&folder, None),
+    })?;
     round.publish(item, read(&request)?)
 }
 
@@ -203,7 +209,7 @@ fn show_console(round: &Round<'_>, _: &FormData) -> Card {
     let Some(inputs) = describe_console_inputs(round).filter(|_| round.id().is_some() && has_key) else {
         return Card::waiting("");
     };
-    match round.office.services.find(&round.path("console.log")) {
+    match round.service("console").find() {
         Some((announcement, running)) if running == inputs && list_new_requests(round).is_empty() => {
             Card::done(render_link(&announcement, round.language.say("Open the console")))
         }
@@ -215,23 +221,23 @@ fn start_console(round: &Round<'_>, _: &mut FormData) -> CliResult {
     for (request, copy) in list_new_requests(round) {
         write(&copy, read(&request)?)?;
     }
-    let log = round.path("console.log");
     let Some((access, inputs)) = round.shared(round.role(), Item::Access).zip(describe_console_inputs(round)) else {
         return Ok(());
     };
-    if round.office.services.find(&log).is_some_and(|(_, running)| running == inputs) {
-        return Ok(());
-    }
     let program = round.with_ledger(round.tamga("commission --no-browser"));
     let mut program = program.option("folder", round.path("console")).option("enrolment", access.path);
     if round.record_key().is_file() {
         program = program.option("key", round.record_key());
     }
-    round.office.services.start(&log, program, Readiness::Announces, inputs).map(drop)
+    if let Some(mut admin) = round.office.machine.admin.filter(|admin| admin.port() != 0) {
+        admin.set_port(admin.port().saturating_add(round.number.into()));
+        program = program.option("admin", admin.to_string());
+    }
+    round.service("console").start(program, Readiness::Announces, inputs)
 }
 
 fn show_holder_page(round: &Round<'_>, _: &FormData) -> Card {
-    match round.office.services.find(&round.path("holder.log")) {
+    match round.service("holder").find() {
         Some((announcement, _)) => Card::done(render_link(&announcement, round.language.say("Open the holder's page"))),
         None if round.own(Item::HolderRequest).is_file() => Card::automatic(),
         None => Card::waiting(""),
@@ -240,7 +246,7 @@ fn show_holder_page(round: &Round<'_>, _: &FormData) -> Card {
 
 fn start_holder_page(round: &Round<'_>, _: &mut FormData) -> CliResult {
     let program = round.with_ledger(round.tamga("holders serve --no-browser")).option("folder", round.path("holder"));
-    round.office.services.start(&round.path("holder.log"), program, Readiness::Announces, String::new()).map(drop)
+    round.service("holder").start(program, Readiness::Announces, String::new())
 }
 
 /// Returns the card of a step that may be taken at any time once the election runs. `report` has its last output.
@@ -267,14 +273,12 @@ fn show_revocations(round: &Round<'_>, form: &FormData) -> Card {
 
 fn copy_revocations(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let first = round.first();
-    let program = round.with_ledger(round.tamga("election copy-revocations"));
-    let program = program.argument(first.id().map(|id| first.pin_name(&id)).unwrap_or_default());
+    let first = first.id().map(|id| first.pin_name(&id)).unwrap_or_default();
     // Each run has other revocations to sign, so it needs a file of its own.
     let mut files = (1_u32..).map(|run| round.path(&["revocations-", &run.to_string(), ".records"].concat()));
-    let program = program
-        .option("key", round.record_key())
-        .option("records", files.find(|path| !path.exists()).unwrap_or_default());
-    write(&round.path("revocations.txt"), program.passphrase(passphrase(form)).run()?)
+    let records = files.find(|path| !path.exists()).unwrap_or_default();
+    let ((), report) = round.run(form, |tasks| tasks.copy_revocations(first, round.record_key(), records))?;
+    write(&round.path("revocations.txt"), report)
 }
 
 fn show_archive(round: &Round<'_>, _: &FormData) -> Card {
@@ -290,8 +294,9 @@ fn show_archive(round: &Round<'_>, _: &FormData) -> Card {
     offer_repeatedly(round, "archive.txt", fields)
 }
 
-fn take_archive(round: &Round<'_>, _: &mut FormData) -> CliResult {
+fn take_archive(round: &Round<'_>, form: &mut FormData) -> CliResult {
     write(&round.path("archive.txt"), "")?;
-    round.with_ledger(round.tamga("download")).argument(round.path("archive")).run()?;
-    write(&round.path("archive.txt"), round.with_genesis(round.tamga("audit").argument(round.path("archive"))).run()?)
+    round.run(form, |tasks| tasks.download(round.path("archive")))?;
+    let ((), report) = round.run(form, |tasks| tasks.audit(round.path("archive").display().to_string(), None))?;
+    write(&round.path("archive.txt"), report)
 }

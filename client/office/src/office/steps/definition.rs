@@ -2,7 +2,7 @@
 
 use super::super::party::Item;
 use super::super::write;
-use super::round::{Round, clear, passphrase, read, read_text, render_output};
+use super::round::{Round, clear, read, read_text, render_output};
 use super::{Card, Status, Step};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
@@ -13,8 +13,10 @@ use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_station::enrolment::HexBytes;
 use tamga_web::{FormData, FormField};
+use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::definition::{MAIN_FILE, read_plan_file};
 use tamga_workflows::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
+use tamga_workflows::tasks::DecreeFile;
 
 pub(super) static DEFINE: Step =
     Step { id: "define", title: |language| language.say("Define the election"), show, take };
@@ -125,7 +127,8 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     if form.has_errors() {
         return Ok(());
     }
-    write(&round.path("definition.txt"), round.tamga("election show").argument(&folder).run()?)?;
+    let ((), summary) = round.run(form, |tasks| tasks.show_definition(&folder))?;
+    write(&round.path("definition.txt"), summary)?;
     round.publish(Item::Definition, pack(&folder)?)
 }
 
@@ -209,12 +212,13 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     lines.extend(form.text("rules").lines().map(with_seats).chain([String::new(), split_template().1.to_owned()]));
     let main = folder.join(MAIN_FILE);
     write(&main, lines.join("\n"))?;
-    let mut import = round.tamga("election import").argument(folder);
     for name in ["candidates", "stations"] {
         write(&round.path(name), file(name))?;
-        import = import.option(name, round.path(name));
     }
-    import.run()?;
+    let ((), report) =
+        round.run(form, |tasks| tasks.import_lists(folder, round.path("candidates"), round.path("stations")))?;
+    // The report names the columns that were not read.
+    lock(&round.remarks).notices.push(report);
     let ends = BishkekTime::new(read_plan(folder)?.definition().last_closing_ms());
     let embargo = format!("embargo = {}T{}+06:00", ends.date(), ends.hour_minute_second());
     write(&main, read_text(&main).replacen(&provisional, &embargo, 1))
@@ -225,10 +229,10 @@ fn define_second_round(round: &Round<'_>, form: &mut FormData, folder: &Path) ->
     let Some(decree) = form.file("decree").filter(|_| !form.has_errors()) else { return Ok(()) };
     let path = round.path(name_decree(decree));
     write(&path, decree)?;
-    let program = round.first().with_ledger(round.tamga("election second-round")).option("out", folder);
-    let program = program.option("day", form.text("day")).option("decree", path);
-    let program = program.option("decree-number", form.text("number")).option("decree-date", form.text("date"));
-    program.option_if_given("opens", form.text("opens")).option_if_given("closes", form.text("closes")).run().map(drop)
+    let text = |name| form.text(name).to_owned();
+    let decree = DecreeFile { path, number: text("number"), date: text("date") };
+    let hours = Some((text("opens"), text("closes"))).filter(|(opens, closes)| !opens.is_empty() || !closes.is_empty());
+    round.first().run(form, |tasks| tasks.define_second_round(form.text("day"), hours, Some(decree), folder)).map(drop)
 }
 
 pub(super) fn read_plan(folder: &Path) -> Result<ElectionPlan, Failure> {
@@ -280,9 +284,9 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    let program = round.with_ledger(round.tamga("election submit")).argument(round.path("founding").join("election"));
-    let program = program.option("key", round.record_key()).option("records", round.path("definition.records"));
-    program.passphrase(passphrase(form)).run()?;
+    let definition = round.path("founding").join("election");
+    round
+        .run(form, |tasks| tasks.submit_definition(definition, round.record_key(), round.path("definition.records")))?;
     round.publish(Item::Submitted, "")
 }
 

@@ -7,7 +7,7 @@ use super::super::{stored, write};
 use super::common::{pin_election, read_id, render_id, render_id_field};
 use super::definition::unpack;
 use super::round::{Round, clear, passphrase, read, read_text, render_output};
-use super::server::node_code;
+use super::server::check_node_code;
 use super::{Card, Status, Step};
 use ed25519_dalek::SigningKey;
 use maud::html;
@@ -125,22 +125,14 @@ fn create_card(round: &Round<'_>, form: &mut FormData) -> CliResult {
         return Ok(());
     };
     let node = read(&node.path)?;
-    let digits = |text: &str| text.split_whitespace().collect::<String>().to_lowercase();
-    if digits(form.text("code")) != digits(&node_code(&node)) {
-        let error = round.language.say(
-            "This is not the code of the node that was sent. If you typed it correctly, stop and tell the other \
-             organisations.",
-        );
-        form.reject("code", error);
+    if !check_node_code(round, &node, form) {
         return Ok(());
     }
-    // The command reads this copy, which the exchange can no longer change.
+    // The workflow reads this copy, which the exchange can no longer change.
     let checked = round.path("checked-node.card.json");
     write(&checked, &node)?;
-    let program = round.tamga("ceremony card").option("name", round.role().organisation().unwrap_or_default());
-    let program = program.option("title-ky", title.ky).option("title-ru", title.ru).option("title-en", title.en);
-    let program = program.option("keys", round.keys()).option("node", checked).option("out", round.path("card.json"));
-    program.passphrase(passphrase(form)).run()?;
+    let name = round.role().organisation().unwrap_or_default();
+    round.run(form, |tasks| tasks.write_card(name, title, round.keys(), checked, round.path("card.json")))?;
     round.publish(Item::Card, read(&round.path("card.json"))?)?;
     write(&round.path("node.card.json"), node)
 }
@@ -184,10 +176,10 @@ fn show_draft(round: &Round<'_>, _: &FormData) -> Card {
     }
 }
 
-fn create_draft(round: &Round<'_>, _: &mut FormData) -> CliResult {
+fn create_draft(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let folder = round.path("drafting");
     gather(round, &folder)?;
-    round.tamga("ceremony draft").argument(&folder).run()?;
+    round.run(form, |tasks| tasks.draft_genesis(&folder))?;
     round.publish(Item::Draft, read(&folder.join("draft.cbor"))?)?;
     write(&round.path("drafted.inputs"), describe_inputs(round).unwrap_or_default())
 }
@@ -229,22 +221,18 @@ fn show_signing(round: &Round<'_>, form: &FormData) -> Card {
 fn review_or_sign(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let folder = round.path("founding");
     if form.is_empty() {
-        return review(round, &folder);
+        return review(round, form, &folder);
     }
     let Some(id) = read_id(round, form) else { return Ok(()) };
-    let program = round.tamga("ceremony sign").argument(&folder).option("id", id.to_string());
-    program
-        .option("key", round.record_key())
-        .option("out", round.path("share.json"))
-        .passphrase(passphrase(form))
-        .run()?;
+    round
+        .run(form, |tasks| tasks.sign_genesis(&folder, id, vec![round.record_key()], Some(round.path("share.json"))))?;
     write(&round.path(SIGNED_FILE), id.to_string())?;
     round.publish(Item::Signature, read(&round.path("share.json"))?)?;
     write(&round.path("signed.inputs"), read_text(&round.path("reviewed.inputs")))
 }
 
 /// Checks the draft, and a second round's definition against this organisation's own audit of the first round.
-fn review(round: &Round<'_>, folder: &Path) -> CliResult {
+fn review(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
     let Some((draft, inputs)) = round.of_commission(Item::Draft).zip(describe_review_inputs(round)) else {
         return Ok(());
     };
@@ -254,12 +242,9 @@ fn review(round: &Round<'_>, folder: &Path) -> CliResult {
     write(&folder.join("draft.cbor"), read(&draft.path)?)?;
     let mut text = String::new();
     if round.number == 2 {
-        let program = round.first().with_ledger(round.tamga("election verify-second-round"));
-        text = program.argument(folder.join("election")).run()? + "\n\n";
+        text = round.first().run(form, |tasks| tasks.verify_second_round(folder.join("election")))?.1 + "\n\n";
     }
-    let shown = round.tamga("ceremony show").argument(folder).run()?;
-    // The last paragraph names the next command.
-    text += shown.rsplit_once("\n\n").map_or(&*shown, |(review, _)| review);
+    text += &round.run(form, |tasks| tasks.review_genesis(folder))?.0;
     write(&round.path("review.txt"), text)?;
     write(&round.path("reviewed.inputs"), inputs)
 }

@@ -7,21 +7,24 @@
 //! | `founding` | an organisation's keys, key card and signature; the draft and the genesis record |
 //! | `server` | a node; on the commission's server also the invitations and the enrolment service |
 //! | `registry` | the roll, and the registry service |
+//! | `replacement` | a new node in place of a lost one |
 //! | `common` | pinning the election, requesting a key, the console, the holder's page and the archive |
 
 mod common;
 mod definition;
 mod founding;
 mod registry;
+mod replacement;
 mod round;
 mod server;
 
+pub(super) use common::refresh_pins;
 pub(super) use server::{change_invitations, render_invitations};
 
-use super::Office;
 use super::party::{Item, Role};
+use super::{Office, write};
 use maud::{Markup, html};
-use round::Round;
+use round::{Remarks, Round, read_text};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
@@ -30,7 +33,10 @@ use tamga_web::{FormData, language_code};
 use tamga_words::Language;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, describe_failure};
+use tamga_workflows::support::output::Question;
 
+/// The field of a rejected form that holds the effect which the user must confirm.
+pub(super) const QUESTION_FIELD: &str = "question";
 /// How long an automatic step rests after it has failed.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
@@ -91,6 +97,7 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
         Role::Server { .. } => &[
             (&server::CREATE_NODE, true),
             (&common::PIN, true),
+            (&replacement::NEW_NODE, replacement::is_offered(round)),
             (&server::START_NODE, true),
             (&server::ENROLMENT, hosts),
         ],
@@ -103,6 +110,7 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&founding::GENESIS, true),
             (&definition::SUBMIT, is_commission),
             (&common::CONSOLE, true),
+            (&replacement::DECIDE, replacement::is_requested(round)),
             (&common::REVOCATIONS, !is_first),
             (&common::ARCHIVE, true),
         ],
@@ -144,6 +152,8 @@ pub(super) struct ShownStep {
     pub(super) id: &'static str,
     pub(super) title: &'static str,
     pub(super) card: Card,
+    /// The warnings from the last time that the step was taken.
+    pub(super) notices: String,
     pub(super) form: FormData,
 }
 
@@ -160,7 +170,15 @@ pub(super) fn show_steps(office: &Office, language: Language) -> Vec<ShownStep> 
             let running = || Card { status: Status::Running, ..Card::waiting(language.say("Working")) };
             let card = form.as_ref().map_or_else(running, |form| (step.show)(&round, form));
             let form = form.unwrap_or_default();
-            shown.push(ShownStep { round: round.number, id: step.id, title: (step.title)(language), card, form });
+            let notices = read_text(&round.path(step.id).with_extension("notices"));
+            shown.push(ShownStep {
+                round: round.number,
+                id: step.id,
+                title: (step.title)(language),
+                card,
+                notices,
+                form,
+            });
         }
     }
     shown
@@ -204,9 +222,7 @@ fn start_job(
     }
     let office = Arc::clone(office);
     Some(std::thread::spawn(move || {
-        if let Err(failure) = (step.take)(&Round::new(&office, number, language), &mut form) {
-            form.reject("", describe_failure(&failure, language));
-        }
+        take_step(&Round::new(&office, number, language), step, &mut form);
         round::PASSPHRASE_FIELDS.iter().for_each(|name| form.set(name, ""));
         form.discard_files();
         let mut jobs = lock(&office.jobs.0);
@@ -215,4 +231,23 @@ fn start_job(
             false => jobs.remove(&key),
         };
     }))
+}
+
+/// Takes a step, and saves its notices. A failure or a question rejects the form.
+fn take_step(round: &Round<'_>, step: &Step, form: &mut FormData) {
+    let mut result = (step.take)(round, form);
+    let Remarks { notices, question } = std::mem::take(&mut *lock(&round.remarks));
+    let path = round.path(step.id).with_extension("notices");
+    let notices = notices.join("\n");
+    if notices != read_text(&path) {
+        result = result.and(write(&path, notices));
+    }
+    match (result, question) {
+        (Ok(()), _) => {}
+        (Err(_), Some(Question::Confirm { effect })) => {
+            form.reject("", &effect);
+            form.set(QUESTION_FIELD, effect);
+        }
+        (Err(failure), _) => form.reject("", describe_failure(&failure, round.language)),
+    }
 }

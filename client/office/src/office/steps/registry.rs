@@ -15,7 +15,8 @@ use tamga_keys::{Passphrases, Purpose, read_key};
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
 use tamga_workflows::support::error::{CliResult, library_error};
-use tamga_workflows::support::programs::{Program, Readiness};
+use tamga_workflows::support::programs::Readiness;
+use tamga_workflows::tasks::RollImport;
 
 pub(super) static IMPORT: Step =
     Step { id: "import", title: |language| language.say("Import the voters"), show: show_import, take: import };
@@ -31,15 +32,27 @@ const REPORT_FILE: &str = "roll.txt";
 const RECORDS_FILE: &str = "roll.records";
 const SUBMITTED_FILE: &str = "submitted.txt";
 
+/// One of the two processes that attest voters. A station asks the other at once if one is down.
+struct Instance {
+    name: &'static str,
+    tls_folder: &'static str,
+    port: Port,
+    admin: Port,
+}
+
+const INSTANCES: [Instance; 2] = [
+    Instance { name: "registry", tls_folder: "tls", port: Port::Registry, admin: Port::Admin },
+    Instance {
+        name: "spare-registry",
+        tls_folder: "spare-tls",
+        port: Port::SPARE_REGISTRY,
+        admin: Port::SPARE_REGISTRY_ADMIN,
+    },
+];
+
 /// Returns the table of voters. The second round uses the first round's, unless it was given its own.
 fn locate_table(round: &Round<'_>) -> PathBuf {
     Some(round.path("voters")).filter(|path| path.is_file()).unwrap_or_else(|| round.first().path("voters"))
-}
-
-fn with_tag_keys(round: &Round<'_>, program: Program, form: &FormData) -> Program {
-    let program =
-        program.option("registry-key", round.path("first.tag")).option("commission-key", round.path("second.tag"));
-    program.passphrase(passphrase(form)).second_passphrase(form.get("second").unwrap_or_default())
 }
 
 fn render_second_passphrase(round: &Round<'_>, step: &str, form: &FormData) -> Markup {
@@ -105,22 +118,20 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
     write(&round.path(REPORT_FILE), "")?;
     form.file("table").map_or(Ok(()), |table| write(&round.path("voters"), table))?;
     write(&round.office.folder.join("columns.txt"), [&*pin, &station].join("\n"))?;
-    for (name, field) in [("first.tag", "passphrase"), ("second.tag", "second")] {
-        if !round.path(name).is_file() {
-            round
-                .tamga("registry tag-key")
-                .option("out", round.path(name))
-                .passphrase(form.get(field).unwrap_or_default())
-                .run()?;
-        }
-    }
     round
         .of_commission(Item::Definition)
         .map_or(Ok(()), |packed| unpack(&read(&packed.path)?, &round.path("election")))?;
-    let program = round.with_genesis(round.tamga("roll import").argument(locate_table(round)));
-    let program = program.option("pin-column", pin).option("station-column", station);
-    let program = program.option("definition", round.path("election")).option("out", round.path(ROLL_FILE));
-    write(&round.path(REPORT_FILE), with_tag_keys(round, program, form).run()?)
+    let import = RollImport {
+        table: locate_table(round),
+        pin_column: &pin,
+        station_column: &station,
+        definition: round.path("election"),
+        tag_keys: ["first.tag", "second.tag"].map(|name| round.path(name)),
+        second_passphrase: Some(form.get("second").unwrap_or_default()),
+        out: round.path(ROLL_FILE),
+    };
+    let ((), report) = round.run(form, |tasks| tasks.import_roll(import))?;
+    write(&round.path(REPORT_FILE), report)
 }
 
 fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
@@ -144,34 +155,53 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    let program = round.with_ledger(round.tamga("roll submit --yes").argument(round.path(ROLL_FILE)));
-    let program = program.option("key", round.record_key()).option("records", round.path(RECORDS_FILE));
-    write(&round.path(SUBMITTED_FILE), program.passphrase(passphrase(form)).run()?)
+    let ((), report) = round
+        .run(form, |tasks| tasks.submit_roll(round.path(ROLL_FILE), round.record_key(), round.path(RECORDS_FILE)))?;
+    write(&round.path(SUBMITTED_FILE), report)
 }
 
 fn show_start(round: &Round<'_>, form: &FormData) -> Card {
     if !round.path(SUBMITTED_FILE).is_file() {
         return Card::waiting("");
     }
-    let address = read_text(&round.own(Item::RegistryAddress));
+    let published = read_text(&round.own(Item::RegistryAddress));
+    if list_addresses(round).is_some_and(|running| running != published) {
+        return Card::automatic();
+    }
+    let addresses: Vec<&str> = published.lines().filter_map(|line| line.split('#').next()).collect();
     let fields = html! {
         div.fields { (round.render_passphrase(SERVE.id, form)) (render_second_passphrase(round, SERVE.id, form)) }
     };
-    show_service(round, "registry.log", address.split('#').next().unwrap_or_default(), &fields)
+    show_service(round, &INSTANCES.map(|instance| instance.name), &addresses.join(", "), &fields)
+}
+
+/// Returns each instance's address and signed key on a line, if both are running.
+fn list_addresses(round: &Round<'_>) -> Option<String> {
+    let host = round.host().ok()?;
+    let lines = INSTANCES.iter().map(|instance| {
+        let (announcement, _) = round.service(instance.name).find()?;
+        // The signature does not cover the address, so it can be replaced with the one that stations reach.
+        let (_, signed) = announcement["enrolment"].as_str()?.split_once('#')?;
+        Some([&host.address(host.port(round.number, instance.port)), signed].join("#"))
+    });
+    Some(lines.collect::<Option<Vec<_>>>()?.join("\n"))
 }
 
 fn serve(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let host = round.host()?;
-    let port = host.port(round.number, Port::Registry);
-    let program = round.with_ledger(round.tamga("registry serve").argument(round.path(ROLL_FILE)));
-    let program = program.option("key", round.record_key()).option("voters", locate_table(round));
-    let program = program.option("folder", round.path("tls")).option("listen", host.listener(port).to_string());
-    let program = program.option("admin", ["127.0.0.1:", &host.port(round.number, Port::Admin).to_string()].concat());
-    let program = with_tag_keys(round, program, form);
-    let announcement =
-        round.office.services.start(&round.path("registry.log"), program, Readiness::Announces, String::new())?;
-    // The signature does not cover the address, so it can be replaced with the one that stations reach.
-    let signed = announcement["enrolment"].as_str().and_then(|value| value.split_once('#'));
-    let (_, signed) = signed.ok_or_else(|| library_error(announcement.to_string()))?;
-    round.publish(Item::RegistryAddress, [&host.address(port), signed].join("#"))
+    for instance in INSTANCES.iter().filter(|one| !form.is_empty() && round.service(one.name).find().is_none()) {
+        let program = round
+            .with_ledger(round.tamga("registry serve").argument(round.path(ROLL_FILE)))
+            .option("key", round.record_key())
+            .option("voters", locate_table(round))
+            .option("folder", round.path(instance.tls_folder))
+            .option("listen", host.listener(host.port(round.number, instance.port)).to_string())
+            .option("admin", host.admin_address(round.number, instance.admin))
+            .option("registry-key", round.path("first.tag"))
+            .option("commission-key", round.path("second.tag"))
+            .passphrase(passphrase(form))
+            .passphrase(form.get("second").unwrap_or_default());
+        round.service(instance.name).start(program, Readiness::Announces, String::new())?;
+    }
+    list_addresses(round).map_or(Ok(()), |addresses| round.publish(Item::RegistryAddress, addresses))
 }

@@ -1,18 +1,23 @@
 //! One round as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
 
 use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role};
+use super::super::services::Service;
 use super::super::{Office, write};
 use maud::{Markup, html};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, PassphraseError};
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
+use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error, read_error, write_error};
+use tamga_workflows::support::outcome::Outcome;
+use tamga_workflows::support::output::Question;
 use tamga_workflows::support::programs::Program;
+use tamga_workflows::tasks::Tasks;
 
 /// The fields whose values are forgotten as soon as their step has ended.
 pub(super) const PASSPHRASE_FIELDS: [&str; 4] = ["passphrase", "passphrase-again", "second", "second-again"];
@@ -25,6 +30,14 @@ pub(super) struct Round<'a> {
     pub(super) number: u8,
     pub(super) language: Language,
     pub(super) listing: Arc<Index>,
+    pub(super) remarks: Arc<Mutex<Remarks>>,
+}
+
+/// What a step's workflows have said to the user, besides their results.
+#[derive(Default)]
+pub(super) struct Remarks {
+    pub(super) notices: Vec<String>,
+    pub(super) question: Option<Question>,
 }
 
 /// A file that has been downloaded from the exchange.
@@ -56,7 +69,7 @@ pub(super) fn clear(folder: &Path) -> CliResult {
 
 impl<'a> Round<'a> {
     pub(super) fn new(office: &'a Office, number: u8, language: Language) -> Self {
-        Self { office, number, language, listing: office.listing() }
+        Self { office, number, language, listing: office.listing(), remarks: Arc::default() }
     }
 
     pub(super) fn first(&self) -> Self {
@@ -126,12 +139,35 @@ impl<'a> Round<'a> {
         ["round", &self.number.to_string(), &id.to_string()[..8]].join("-")
     }
 
+    /// Runs a workflow with the form's passphrase, and returns its value and its report. The step shows its notices and
+    /// its question.
+    pub(super) fn run<T>(
+        &self,
+        form: &FormData,
+        task: impl FnOnce(&Tasks<'_>) -> Result<T, Failure>,
+    ) -> Result<(T, String), Failure> {
+        let ledger = self.id().map(|id| (self.pin_name(&id), id));
+        let Outcome { result, report, notices, question } =
+            Outcome::collect(self.language, form.get("confirmed"), |output| {
+                task(&Tasks::new(ledger, passphrase(form), output))
+            });
+        let mut remarks = lock(&self.remarks);
+        remarks.notices.extend(notices);
+        remarks.question = question;
+        Ok((result.map_err(|failure| failure.with_report(&report))?, report))
+    }
+
+    pub(super) fn service(&self, name: &'static str) -> Service<'a> {
+        let log = self.path(name).with_extension("log");
+        Service { all: &self.office.machine.services, key: (name, self.number), log, language: self.language }
+    }
+
     pub(super) fn tamga(&self, words: &str) -> Program {
         Program::new("tamga", words, self.language)
     }
 
     /// Adds the election's digest to a command.
-    pub(super) fn with_genesis(&self, program: Program) -> Program {
+    fn with_genesis(&self, program: Program) -> Program {
         program.option("genesis", self.id().map(|id| id.to_string()).unwrap_or_default())
     }
 

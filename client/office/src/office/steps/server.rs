@@ -2,20 +2,20 @@
 
 use super::super::exchange::Exchange;
 use super::super::party::{Item, Port, Role, digest_of, is_short_name};
+use super::super::services::NODE_LOST;
 use super::super::{Office, stored, write};
 use super::definition::{read_plan, unpack};
 use super::round::{Round, passphrase, read, read_text, render_output};
-use super::{Card, Step};
+use super::{Card, Status, Step};
 use maud::{Markup, html};
-use std::net::{Ipv4Addr, SocketAddr};
 use tamga_commission::service::{Party, issue_access_file};
-use tamga_keys::grouped;
+use tamga_keys::{NodeCard, grouped};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_web::{FormData, FormField, url};
 use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
-use tamga_workflows::support::programs::{Program, Readiness};
+use tamga_workflows::support::programs::{ProcessState, Program, Readiness};
 
 pub(super) static CREATE_NODE: Step =
     Step { id: "node", title: |language| language.say("Create the node"), show: show_creation, take: create_node };
@@ -28,19 +28,34 @@ pub(super) static ENROLMENT: Step = Step {
     take: start_enrolment,
 };
 
+/// The file that exists while a lost node is being replaced.
+pub(super) const REPLACING_FILE: &str = "replacing";
 /// The number of hexadecimal digits in a node's code.
 const CODE_DIGITS: usize = 24;
 /// The file with the address of the round's public site, to which printed protocols link.
 const SITE_FILE: &str = "site.txt";
 
 /// Returns the code by which an organisation recognises its own node's key card.
-pub(super) fn node_code(card: &[u8]) -> String {
+fn node_code(card: &[u8]) -> String {
     grouped(&digest_of(card).to_string()[..CODE_DIGITS])
+}
+
+/// Returns the card that a server has published, and its bytes.
+pub(super) fn read_node_card(round: &Round<'_>, server: &Role) -> Option<(NodeCard, Vec<u8>)> {
+    let bytes = read(&round.shared(server, Item::NodeCard)?.path).ok()?;
+    Some((serde_json::from_slice(&bytes).ok()?, bytes))
+}
+
+/// Returns whether the election was founded, and this server has no node in it.
+pub(super) fn lacks_node(round: &Round<'_>) -> bool {
+    let is_complete = round.path("node").join("node.toml").is_file() && !round.path(REPLACING_FILE).exists();
+    round.of_commission(Item::Genesis).is_some() && !is_complete
 }
 
 fn show_creation(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     match read(&round.own(Item::NodeCard)) {
+        _ if lacks_node(round) => Card::waiting(""),
         Ok(card) => Card::done(html! {
             p { (language.say("Node's code")) ": " code.large { (node_code(&card)) } }
             p.hint { (language.say("Tell it to the people who hold your organisation's keys.")) }
@@ -54,10 +69,15 @@ fn show_creation(round: &Round<'_>, form: &FormData) -> Card {
 
 fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
     round.check_new_passphrase("passphrase", form);
-    let Role::Server { organisation, node } = round.role() else { return Ok(()) };
-    if form.has_errors() {
-        return Ok(());
+    match round.role() {
+        Role::Server { node, .. } if !form.has_errors() => set_up_node(round, *node, form),
+        _ => Ok(()),
     }
+}
+
+/// Creates the node's folder unless it exists, and publishes its address and its card.
+pub(super) fn set_up_node(round: &Round<'_>, node: u32, form: &FormData) -> CliResult {
+    let organisation = round.role().organisation().unwrap_or_default();
     let host = round.host()?;
     let port = |port| host.port(round.number, port);
     let folder = round.path("node");
@@ -66,37 +86,39 @@ fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
         let program = program.option("node", node.to_string()).option("organisation", organisation);
         let program = program.option("address", host.address(port(Port::Peers)));
         let program = program.option("public", host.listener(port(Port::Public)).to_string());
-        let admin = SocketAddr::from((Ipv4Addr::LOCALHOST, port(Port::Admin)));
-        program.option("admin", admin.to_string()).passphrase(passphrase(form)).run()?;
+        program.option("admin", host.admin_address(round.number, Port::Admin)).passphrase(passphrase(form)).run()?;
     }
     round.publish(Item::NodeAddress, ["https://", &host.address(port(Port::Public))].concat())?;
     round.publish(Item::NodeCard, read(&folder.join(["node-", &node.to_string(), ".card.json"].concat()))?)
 }
 
 /// Returns the card of a service that needs passphrases to start. If it has stopped, the card shows why.
-pub(super) fn show_service(round: &Round<'_>, log: &str, address: &str, fields: &Markup) -> Card {
+pub(super) fn show_service(round: &Round<'_>, names: &[&'static str], address: &str, fields: &Markup) -> Card {
     let language = round.language;
-    let log = round.path(log);
-    if round.office.services.find(&log).is_some() {
+    let mut states = names.iter().map(|name| round.service(name).state());
+    let Some(state) = states.find(|state| !matches!(state, Some(ProcessState::Running(_)))) else {
         return Card::done(html! { p { (language.say("Running at")) " " code { (address) } } });
-    }
-    Card::due(html! {
-        @if let Some(tail) = round.office.services.explain_stop(&log) {
+    };
+    let card = Card::due(html! { (fields) button { (language.say_as("service", "Start")) } });
+    let Some(state) = state else { return card };
+    let is_lost = matches!(state, ProcessState::Ended { code: Some(NODE_LOST), .. });
+    let text = html! {
+        @if let ProcessState::Ended { reason, .. } = &state {
             p.notice.bad { (language.say("It has stopped. This is the end of its log:")) }
-            (render_output(&tail))
+            (render_output(reason))
         }
-        (fields)
-        button { (language.say_as("service", "Start")) }
-    })
+        @if !is_lost { p.hint { (language.say("It restarts by itself.")) } }
+    };
+    Card { status: if is_lost { Status::Optional } else { Status::Running }, text, ..card }
 }
 
 fn show_start(round: &Round<'_>, form: &FormData) -> Card {
-    if round.id().is_none() || !round.own(Item::NodeCard).is_file() {
+    if round.id().is_none() || !round.own(Item::NodeCard).is_file() || lacks_node(round) {
         return Card::waiting("");
     }
     show_service(
         round,
-        "node.log",
+        &["node"],
         &read_text(&round.own(Item::NodeAddress)),
         &round.render_passphrase(START_NODE.id, form),
     )
@@ -109,20 +131,22 @@ fn start_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
     };
     if !round.path("joined").is_file() {
         let id = round.id().map(|id| id.to_string()).unwrap_or_default();
-        let cards = round.listing.organisations().filter_map(|party| round.shared(party, Item::Card));
+        // The organisation's own card may name a node that this one replaces.
+        let others = round.listing.organisations().filter(|party| party.organisation() != round.role().organisation());
+        let cards = others.filter_map(|party| round.shared(party, Item::Card));
         let join = node("join").argument(round.path("genesis.cbor")).option("id", id);
         cards.fold(join, |join, card| join.option("card", card.path)).run()?;
         write(&round.path("joined"), "")?;
     }
     let host = round.host()?;
     let readiness = Readiness::Listens(host.own_address(host.port(round.number, Port::Public)));
-    round.office.services.start(&round.path("node.log"), node("run"), readiness, String::new()).map(drop)
+    round.service("node").start(node("run"), readiness, String::new())
 }
 
 /// Returns the enrolment service's changing options, one per line: the operator's own, the site and the registry.
 fn list_enrolment_options(round: &Round<'_>) -> String {
     let registry = round.shared(&Role::Registry, Item::RegistryAddress).map(|file| read_text(&file.path));
-    let registry = registry.map(|address| ["\n--registry=", address.lines().next().unwrap_or_default()].concat());
+    let registry = registry.map(|lines| lines.lines().flat_map(|line| ["\n--registry=", line]).collect::<String>());
     let site = Some(read_text(&round.path(SITE_FILE))).filter(|site| !site.is_empty());
     let site = site.map(|site| ["\n--site=", &site].concat());
     read_text(&round.path("enrolment.options")) + &site.unwrap_or_default() + &registry.unwrap_or_default()
@@ -146,7 +170,7 @@ fn show_enrolment(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     let is_defined = round.id().is_some() && round.of_commission(Item::Submitted).is_some();
     let Some(exchange) = round.office.exchange.as_ref().filter(|_| is_defined) else { return Card::waiting("") };
-    match round.office.services.find(&round.path("enrolment.log")) {
+    match round.service("enrolment").find() {
         Some((announcement, options))
             if options == list_enrolment_options(round) && list_without_access(round, exchange).is_empty() =>
         {
@@ -177,10 +201,8 @@ fn start_enrolment(round: &Round<'_>, form: &mut FormData) -> CliResult {
     }
     let Some(exchange) = &round.office.exchange else { return Ok(()) };
     let options = list_enrolment_options(round);
-    let running = round.office.services.find(&round.path("enrolment.log")).map(|(_, options)| options);
-    if running.as_ref() != Some(&options)
-        && let Err(failure) = serve_enrolment(round, options)
-    {
+    let running = round.service("enrolment").inputs();
+    if let Err(failure) = serve_enrolment(round, options) {
         // Stations keep the registry that they know, so a service with the earlier options is better than none.
         serve_enrolment(round, running.unwrap_or_default())?;
         return Err(failure);
@@ -205,8 +227,11 @@ fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
     if round.number == 2 {
         program = program.option("first-round", round.first().path("enrolment"));
     }
+    if !options.contains("--admin") {
+        program = program.option("admin", host.admin_address(round.number, Port::ENROLMENT_ADMIN));
+    }
     let program = options.lines().map(str::trim).filter(|line| !line.is_empty()).fold(program, Program::argument);
-    round.office.services.start(&round.path("enrolment.log"), program, Readiness::Announces, options).map(drop)
+    round.service("enrolment").start(program, Readiness::Announces, options)
 }
 
 /// Returns the territories of the first round's definition, as roles. The list is cached, because reading is slow.
@@ -233,6 +258,9 @@ fn list_uninvited(round: &Round<'_>, exchange: &Exchange) -> Vec<Role> {
     let holders = invited.iter().filter(|role| matches!(role, Role::Organisation(_)));
     let holders = holders.filter_map(|role| Some(Role::Holder(role.organisation()?.to_owned())));
     let all = [Role::Registry].into_iter().chain(holders).chain(list_districts(round).unwrap_or_default());
+    // A lost server's successor needs a new invitation.
+    let is_wanted = |server: &Role| invited.iter().any(|role| role.organisation() == server.organisation());
+    let all = all.chain(exchange.list_servers().into_iter().filter(is_wanted));
     all.filter(|role| invited.iter().all(|other| other.id() != role.id())).collect()
 }
 
@@ -266,7 +294,7 @@ pub(in super::super) fn render_invitations(
                 }
                 @if !uninvited.is_empty() {
                     form method="post" action=(action) {
-                        (FormField::select("party", language.say("Registry, holder or district"), uninvited))
+                        (FormField::select("party", language.say("Registry, holder, district or server"), uninvited))
                         button #invite-party name="invite" value="party" { (language.say("Invite")) }
                     }
                 }
@@ -309,4 +337,18 @@ pub(in super::super) fn change_invitations(
     if let Err(failure) = changed {
         form.reject("", describe_failure(&failure, language));
     }
+}
+
+/// Returns whether the form has the code of this node's card, and rejects it otherwise.
+pub(super) fn check_node_code(round: &Round<'_>, card: &[u8], form: &mut FormData) -> bool {
+    let digits = |text: &str| text.split_whitespace().collect::<String>().to_lowercase();
+    if digits(form.text("code")) != digits(&node_code(card)) {
+        let error = round.language.say(
+            "This is not the code of the node that was sent. If you typed it correctly, stop and tell the other \
+             organisations.",
+        );
+        form.reject("code", error);
+        return false;
+    }
+    true
 }

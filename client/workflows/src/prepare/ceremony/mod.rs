@@ -139,7 +139,7 @@ fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -
 }
 
 /// Writes the genesis draft, and returns the election's id, the draft's summary and its path.
-fn write_draft(
+pub(crate) fn write_draft(
     arguments: &CeremonyDraftArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -162,18 +162,29 @@ fn write_draft(
 }
 
 fn print_review(output: &Output, review: &Review, next: &str, language: Language) {
-    output.print_verified(NAME, review, || {
-        let fingerprints: Vec<String> =
-            review.organisations.iter().map(|(name, fingerprint)| format!("  {fingerprint}  {name}")).collect();
-        format!(
-            "{}\n\n{}:\n{}\n\n{}:\n  {}\n\n{next}",
-            review.lines_in(language).join("\n"),
-            language.say("key cards; each organisation reads its own aloud"),
-            fingerprints.join("\n"),
-            language.say("THE ELECTION'S ID, to be read aloud by everyone"),
-            review.read_aloud
-        )
-    });
+    output.print_verified(NAME, review, || [&format_review(review, language), next].join("\n\n"));
+}
+
+/// Checks the draft in a ceremony folder, and returns what its founders must read.
+pub(crate) fn describe_draft(
+    files: &CeremonyFilesArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<String, Failure> {
+    Ok(format_review(&read_and_review(disk, files, output)?.1, output.language()))
+}
+
+fn format_review(review: &Review, language: Language) -> String {
+    let fingerprints: Vec<String> =
+        review.organisations.iter().map(|(name, fingerprint)| format!("  {fingerprint}  {name}")).collect();
+    format!(
+        "{}\n\n{}:\n{}\n\n{}:\n  {}",
+        review.lines_in(language).join("\n"),
+        language.say("key cards; each organisation reads its own aloud"),
+        fingerprints.join("\n"),
+        language.say("THE ELECTION'S ID, to be read aloud by everyone"),
+        review.read_aloud
+    )
 }
 
 /// Reads and reviews the genesis draft. Reports a verification failure if it does not match the user's own copies of

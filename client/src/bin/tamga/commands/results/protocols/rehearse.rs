@@ -7,7 +7,7 @@ use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::output::Output;
 use crate::support::pins::{Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
-use crate::support::programs::{Program, Readiness, Services};
+use crate::support::programs::{ProcessState, Program, Readiness, Services, wait_until_running};
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -51,7 +51,7 @@ pub(super) fn run(arguments: &ProtocolsRehearseArgs, disk: &Arc<dyn Disk>, outpu
     let nodes = Services::default();
     let served = start(arguments, plan, folder, &nodes, &runtime, disk, output)
         .and_then(|info| runtime.block_on(serve(&info, folder.path, &nodes, output)));
-    nodes.stop_all();
+    nodes.close();
     served
 }
 
@@ -136,7 +136,9 @@ fn start_nodes(
         let address = folder.read_address(name).map_err(workflow_error)?;
         let program =
             Program::new("tamga-node", "run", language).option("config", folder.path.join(name).join("node.toml"));
-        nodes.start(&log_path(folder.path, name), program, Readiness::Listens(address), String::new())?;
+        let log = log_path(folder.path, name);
+        nodes.start(&log, &program, Readiness::Listens(address))?;
+        wait_until_running(|| nodes.check(&log))?;
         servers.push(PinnedServer { node: Some(node), ..PinnedServer::new(format!("http://{address}")) });
     }
     Ok(servers)
@@ -179,7 +181,7 @@ async fn serve(info: &RehearsalInfo, folder: &Path, nodes: &Services, output: &O
     });
     while tokio::time::timeout(CHECK_NODES_EVERY, &mut stop).await.is_err() {
         for log in ORGANISATIONS.map(|name| log_path(folder, name)) {
-            if let Some(reason) = nodes.explain_stop(&log) {
+            if let ProcessState::Ended { reason, .. } = nodes.check(&log) {
                 return Err(invalid_file(&log, reason));
             }
         }

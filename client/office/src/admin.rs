@@ -1,18 +1,18 @@
-//! The admin port and the warnings of the enrolment service and the console.
+//! The admin port and the warnings of a long-running service.
 
-use super::error::{Failure, invalid_file, library_error, usage_error};
-use super::output::Output;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_commission::health::FolderWarning;
 use tamga_web::admin::{AdminPort, MonitoredService, bind_loopback};
+use tamga_workflows::support::error::{Failure, invalid_file, library_error, usage_error};
+use tamga_workflows::support::output::Output;
 
 const PRINT_WARNINGS_EVERY: Duration = Duration::from_millis(500);
 
 /// Opens the admin port, if the user asked for one, and returns it with its address. Dropping the port closes it.
-pub(crate) async fn open_admin_port(
+pub async fn open_admin_port(
     address: Option<SocketAddr>,
     service: Arc<impl MonitoredService>,
 ) -> Result<(Option<AdminPort>, Option<String>), Failure> {
@@ -30,18 +30,18 @@ pub(crate) async fn open_admin_port(
 }
 
 /// Returns the lines that name an admin port's URLs, or nothing if there is no port.
-pub(crate) fn describe_admin_port(address: Option<&str>) -> String {
+pub fn describe_admin_port(address: Option<&str>) -> String {
     address.map(|address| format!("\nhttp://{address}/readyz\nhttp://{address}/metrics")).unwrap_or_default()
 }
 
-pub(crate) fn print_warnings(warnings: &[FolderWarning], output: &Output) {
+pub fn print_warnings(warnings: &[FolderWarning], output: &Output) {
     for warning in warnings {
         output.print_notice(&warning.describe(output.language()));
     }
 }
 
 /// Calls `print` periodically, until the future is dropped.
-pub(crate) async fn keep_printing(mut print: impl FnMut()) -> Infallible {
+pub async fn keep_printing(mut print: impl FnMut()) -> Infallible {
     loop {
         tokio::time::sleep(PRINT_WARNINGS_EVERY).await;
         print();
