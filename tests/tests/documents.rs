@@ -20,10 +20,10 @@ use tamga_tests::program::{ProgramOutput, tamga_node};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
-/// Returns a JPEG container of 200 KB, so that it travels in several parts. `metadata` precedes its frame.
+/// Returns a JPEG image that is padded to 200 KB, so that it travels in several parts. `metadata` precedes its frame.
 pub(crate) fn photograph(metadata: &[u8], shade: u8) -> Vec<u8> {
-    let frame = b"\xff\xc0\0\x0b\x08\0\x10\0\x10\x01\x01\x11\0\xff\xda\0\x08\x01\x01\0\0\x3f\0";
-    [b"\xff\xd8", metadata, frame, &vec![shade; 200_000], b"\xff\xd9"].concat()
+    let image = tamga_pictures::samples::jpeg(&shade.to_string());
+    [b"\xff\xd8", metadata, &image[2..image.len() - 2], &vec![shade; 200_000], b"\xff\xd9"].concat()
 }
 
 fn digest_of(file: &[u8]) -> Digest {

@@ -8,6 +8,7 @@ mod evening;
 mod faulty_registry;
 mod interrupted;
 mod long_outage;
+mod piles;
 mod printed;
 mod recovery;
 mod registry;

@@ -19,7 +19,7 @@ use tempfile::TempDir;
 const SCAN: &str = "/en/finish/scan";
 
 /// Returns a station whose three members have signed nothing but the closing report. Its embargo has not ended.
-async fn closed_station(rules: u32) -> (Town, Arc<Desk>, Browser, TempDir) {
+pub(super) async fn closed_station(rules: u32) -> (Town, Arc<Desk>, Browser, TempDir) {
     let mut world = world(rules, false, LegalChoices::default(), Vec::new());
     let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
     world.register(&[third]);
@@ -103,4 +103,27 @@ async fn courier_file_has_no_counts_or_scan_before_the_embargo_ends() {
     let (records, documents) = read_courier_file(&town, &desk);
     let kinds: Vec<u16> = records.iter().map(|record| record.kind).collect();
     assert!(documents == 1 && kinds.ends_with(&secret), "{kinds:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs Chromium, Firefox and the npm packages"]
+async fn member_signs_the_previewed_bytes_in_every_browser() {
+    let (town, desk, browser, folder) = closed_station(5).await;
+    browser.protocol(FIGURES).await;
+    // The node's clock stands still. If the browsers outlasted the embargo, it would reject the protocol as early.
+    town.cut(true);
+    let (host, _keys) = serve_shared(Arc::clone(&desk), &["chair"]).await;
+    let path = std::env::var_os("PATH").unwrap();
+    let mut programs = std::env::split_paths(&path).flat_map(|one| [one.join("firefox-esr"), one.join("firefox")]);
+    let firefox = programs.find(|file| file.is_file()).expect("Firefox is installed");
+    let shown = folder.path().join("shown.jpg");
+    let mut node = tokio::process::Command::new("node");
+    node.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/scan.mjs"));
+    node.arg(tamga_test_election::tools::chromium()).arg(firefox).arg(format!("http://{host}/?start=browser"));
+    assert!(node.arg(&shown).status().await.unwrap().success());
+
+    set_time(&town, EMBARGO_MS + 60_000);
+    let file = CourierFile::from_bytes(&desk.write_courier_file().unwrap(), &town.election).unwrap();
+    let (_, packed) = file.decrypt(&key("cec/promise")).unwrap().documents.remove(0);
+    assert!(packed.ends_with(&std::fs::read(shown).unwrap()));
 }

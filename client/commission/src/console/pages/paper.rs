@@ -402,3 +402,46 @@ fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol)
 fn render_findings(findings: &[Finding]) -> Markup {
     html! { @for finding in findings { p.notice.bad { (finding.text) } } }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::open_page;
+    use super::*;
+    use tamga_test_election::version_4::Plan4;
+    use tamga_test_election::{World, unit};
+
+    #[test]
+    fn transcription_must_account_for_the_visitors_in_the_ledger() {
+        let mut plan = Plan4::new();
+        plan.extra.without_scanner = vec![unit(1)];
+        let mut world = World::open_4(&plan, &[1]);
+        let definition = world.state.definition();
+        let home = definition.stations().values().find(|station| station.constituency == 2).unwrap().number;
+        world.admit(1, home, 0..4);
+        world.close_4(1, [0, 4]);
+        let (mut page, _folder) = open_page(&world);
+        page.now_ms += 7 * 86_400_000;
+        // Returns the form as the next page gets it, and whether the piles are doubtful once both typings agree.
+        let submit = |earlier: &FormData, typed: &[(&str, &str)]| {
+            let mut form = earlier.clone();
+            form.set("place", "1-1");
+            (0..20).for_each(|place| form.set(&format!("line-{place}"), "0"));
+            (0..20).for_each(|place| form.set(&format!("votes-1-{place}"), "0"));
+            typed.iter().for_each(|(name, value)| form.set(name, *value));
+            let sheet = Sheet::choose(&page, &mut form).unwrap();
+            let is_doubtful =
+                sheet.compare_typings(&mut form).then(|| sheet.has_doubtful_piles(&sheet.read_agreed(&form)));
+            (form, is_doubtful)
+        };
+        let blank = FormData::default();
+        assert!(submit(&blank, &[]).0.error("also").is_some());
+        assert!(submit(&blank, &[("also", "2")]).0.error("pile-2").is_some());
+
+        let (first, _) = submit(&blank, &[("also", "2"), ("pile-2", "1=1 3=3")]);
+        assert_eq!(first.text("pile-2"), "", "the second typist must not see it");
+        assert_eq!(submit(&first, &[("pile-2", "3=3 1=1")]).1, Some(false));
+        let (differing, agreed) = submit(&first, &[("pile-2", "3=3")]);
+        assert!(agreed.is_none() && differing.error("pile-2").is_some());
+        assert_eq!(submit(&differing, &[("pile-2", "3=3")]).1, Some(true));
+    }
+}

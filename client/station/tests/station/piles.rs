@@ -1,0 +1,29 @@
+//! Remote ballots are typed pile by pile.
+
+use super::printed::closed_station;
+use super::{FIGURES, PROTOCOL};
+
+#[tokio::test]
+async fn pile_has_one_input_and_is_never_taken_for_zero_when_blank() {
+    let (_town, desk, browser, _folder) = closed_station(5).await;
+    let page = browser.get(PROTOCOL).await;
+    assert!(page.matches(r#"name="pile-"#).count() == 1 && !page.contains(r#"name="f2-"#), "{page}");
+    let own = FIGURES.replace("&f2-2=1", "");
+    let type_pile = async |pile: &str| browser.post(PROTOCOL, &format!("step=type&by=chair{own}&pile-2={pile}")).await;
+    for (pile, error) in [
+        ("", "or 0 if it has no ballots"),
+        ("3", "aria-invalid"),
+        ("3=1+2", "aria-invalid"),
+        ("3=99999999999", "aria-invalid"),
+        ("6=1", "This ballot has no number 6."),
+        ("3=1+3=1", "Number 3 is entered twice."),
+    ] {
+        assert!(type_pile(pile).await.contains(error) && desk.day().count.is_none(), "{pile}");
+    }
+    for (pile, votes) in [("3=1", [0, 0, 1, 0, 0]), ("5-2,+1+=+12;4*3", [12, 0, 0, 3, 2]), ("0", [0; 5])] {
+        type_pile(pile).await;
+        let typed = desk.day().count.unwrap().typed.remove(0).figures.into_iter();
+        assert_eq!(typed.filter(|(field, _)| field.constituency == 2).map(|(_, one)| one).collect::<Vec<_>>(), votes);
+        desk.type_again().unwrap();
+    }
+}
