@@ -27,10 +27,11 @@ install_programs() {
     # The node keeps its symbols for readable backtraces, but not its line tables, which make up most of its size.
     strip --strip-debug "$tree/usr/bin/tamga-node"
     strip "$tree/usr/bin"/{tamga,tamga-planted}
-    install -D -m 644 -t "$tree/usr/lib/systemd/system" packaging/*.service
+    install -D -m 644 -t "$tree/usr/lib/systemd/system" packaging/*.{service,mount}
     install -D -m 644 -t "$tree/usr/share/tamga/prometheus" packaging/prometheus/{tamga.rules,central,machine,web}.yml
     install -D -m 644 -t "$tree/usr/share/tamga/nginx" packaging/nginx/*.conf
     install -D -m 755 -t "$tree/usr/share/tamga" packaging/rehearsal.sh
+    install -m 755 packaging/certbot/tamga "$tree/usr/share/tamga/certbot-hook"
     # Include the independent Python checker, so that auditors need not trust the Rust implementation.
     cp -r client/data/elections tests/checker "$tree/usr/share/tamga/"
 }
@@ -102,7 +103,7 @@ Priority: optional
 Description: verifiable ledger for elections
  tamga-node runs one node of the ledger. tamga verifies receipts, results and
  whole copies without trusting any node, and creates a commission's records.
- After installation, run tamga-node init (see tamga-node(1)).
+ To set up a server, read /usr/share/doc/tamga/docs/guides/deployment.md.
 CONTROL
     chmod -R u=rwX,go=rX,a-s "$tree"
     find "$tree" -exec touch --date="@$SOURCE_DATE_EPOCH" {} +

@@ -388,3 +388,43 @@ tests:
             exp_annotations:
               summary: "The central Prometheus is running"
               description: "This alert always fires. Route it to a receiver that calls someone when it stops."
+  - interval: 5s
+    name: an office and an inbox get into trouble after a minute
+    input_series:
+      - {series: 'tamga_office_stopped_services{job="tamga-office",instance="a"}', values: "0x12 1x17"}
+      - {series: 'tamga_office_exchange_reachable{job="tamga-office",instance="a"}', values: "1x12 0x17"}
+      - {series: 'tamga_inbox_disk_low{job="tamga-inbox",instance="a"}', values: "0x12 1x17"}
+      - {series: 'tamga_inbox_filing_failed{job="tamga-inbox",instance="a"}', values: "0x12 1x17"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaOfficeServiceStopped, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaOfficeServiceStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-office, instance: a}
+            exp_annotations:
+              summary: "A service of the office at a is not running"
+              description: "The office's page says why. After a reboot, a registry needs both officers."
+      - {eval_time: 1m, alertname: TamgaExchangeUnreachable, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaExchangeUnreachable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: tamga-office, instance: a}
+            exp_annotations:
+              summary: "The office at a is down or cannot exchange files"
+              description: "Check tamga-office here and on the commission's server. Voting continues without it."
+      - {eval_time: 1m, alertname: TamgaInboxNotReady, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaInboxNotReady
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-inbox, instance: a}
+            exp_annotations:
+              summary: "The inbox at a is down or short of disk space"
+              description: "/readyz or its log gives the reason."
+      - {eval_time: 1m, alertname: TamgaInboxNeedsCoordinator, exp_alerts: []}
+      - eval_time: 110s
+        alertname: TamgaInboxNeedsCoordinator
+        exp_alerts:
+          - exp_labels: {severity: critical, job: tamga-inbox, instance: a}
+            exp_annotations:
+              summary: "The inbox at a needs its coordinator"
+              description: "A volunteer asks for help, filing has failed, or the ledger has records that this inbox did not file."

@@ -1,22 +1,23 @@
 # Alerts for Tamga's services (docs/guides/runbook.md). The delays assume a scrape every 5 seconds, as in central.yml:
 # a fault that affects voters then raises its alert within a minute.
 #
-# A scrape job's name must begin with tamga-registry, tamga-enrolment, tamga-console or tamga-machine (another
-# Prometheus). Any other name that begins with "tamga" is a node. Other jobs raise no alert when they stop answering.
+# A scrape job's name must begin with tamga-registry, tamga-enrolment, tamga-console, tamga-office, tamga-inbox or
+# tamga-machine (another Prometheus). Any other name that begins with "tamga" is a node. Other jobs raise no alert when
+# they stop answering.
 groups:
   - name: tamga
     interval: 5s
     rules:
       - alert: TamgaNodeNotReady
         # One alert covers both conditions, because a node in a crash loop answers some scrapes and misses others.
-        expr: tamga_ready == 0 or up{job=~"tamga.*", job!~"tamga-(registry|enrolment|console|machine).*"} == 0
+        expr: tamga_ready == 0 or up{job=~"tamga.*", job!~"tamga-(registry|enrolment|console|office|inbox|machine).*"} == 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not accepting records"
           description: "Run `tamga-node doctor` on it. /readyz or its log gives the reason."
       - alert: TamgaNodeSilent
-        expr: up{job=~"tamga.*", job!~"tamga-(registry|enrolment|console|machine).*"} == 0
+        expr: up{job=~"tamga.*", job!~"tamga-(registry|enrolment|console|office|inbox|machine).*"} == 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -206,6 +207,34 @@ groups:
   - name: tamga-monitoring
     interval: 5s
     rules:
+      - alert: TamgaOfficeServiceStopped
+        expr: tamga_office_stopped_services > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "A service of the office at {{ $labels.instance }} is not running"
+          description: "The office's page says why. After a reboot, a registry needs both officers."
+      - alert: TamgaExchangeUnreachable
+        expr: tamga_office_exchange_reachable == 0 or up{job=~"tamga-office.*"} == 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The office at {{ $labels.instance }} is down or cannot exchange files"
+          description: "Check tamga-office here and on the commission's server. Voting continues without it."
+      - alert: TamgaInboxNotReady
+        expr: tamga_inbox_disk_low > 0 or up{job=~"tamga-inbox.*"} == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The inbox at {{ $labels.instance }} is down or short of disk space"
+          description: "/readyz or its log gives the reason."
+      - alert: TamgaInboxNeedsCoordinator
+        expr: tamga_inbox_filing_failed > 0 or tamga_inbox_help_requests_unseen > 0 or tamga_inbox_unknown_records > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The inbox at {{ $labels.instance }} needs its coordinator"
+          description: "A volunteer asks for help, filing has failed, or the ledger has records that this inbox did not file."
       - alert: TamgaMachineSilent
         expr: up{job=~"tamga-machine.*"} == 0
         for: 30s

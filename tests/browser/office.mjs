@@ -1,6 +1,6 @@
 // @ts-check
 // A real presidential election and its second round, from empty machines to the archive, by the route of
-// docs/guides/commission.md. It counts the commands that people type and the things that they carry.
+// docs/guides/deployment.md and commission.md. It counts the commands that people type and the things that they carry.
 //
 //   node office.mjs TAMGA CHROMIUM OUT
 //
@@ -9,6 +9,7 @@
 import { mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
+import { INSTALLED, SERVER_PORTS, Server, runDrill } from "./deployment.mjs";
 import { GALLERY, screenshot } from "./gallery.mjs";
 import { checkAccessibility, expect } from "./keyboard.mjs";
 import { Pages, carry, effort, findPorts, locateKeys, now, passphraseOf, root, start, textOf } from "./machines.mjs";
@@ -64,6 +65,7 @@ context.setDefaultTimeout(120000);
 context.on("weberror", (error) => { faults.push(String(error.error())); });
 /** Checks that a page is accessible and fits a phone. The gallery has it in every language. @param {Pages} pages @param {string} path @param {string} name */
 async function inspect(pages, path, name) {
+  if (INSTALLED && !GALLERY) return;
   const page = await context.newPage();
   await page.goto(pages.address);
   for (const language of GALLERY ? ["en", "ky", "ru"] : ["ru"]) {
@@ -79,9 +81,11 @@ async function inspect(pages, path, name) {
 }
 
 step("the commission's server invites the others");
-let port = await findPorts(55);
-const nextPorts = () => ({ host: "127.0.0.1", port: (port += 11) - 11 });
-const host = await start(tamga, "server-cec", "office", "--no-browser");
+let port = await findPorts(7 * SERVER_PORTS);
+const nextPorts = () => ({ host: "127.0.0.1", port: (port += SERVER_PORTS) - SERVER_PORTS });
+/** @param {string} machine @param {number} [first] a server's first port */
+const startOffice = (machine, first) => (INSTALLED && first ? new Server(machine, first).enable() : start(tamga, machine, "office", "--no-browser"));
+const host = await startOffice("server-cec", port);
 await inspect(host, "", "setup");
 await host.post("", { commission: "cec", ...nextPorts() });
 for (const organisation of ORGANISATIONS.slice(1)) await host.post("", { invite: "organisation", organisation });
@@ -89,8 +93,8 @@ for (const organisation of ORGANISATIONS.slice(1)) await host.post("", { invite:
 async function admit(party) {
   if (!/^(server|office)/.test(party)) await host.post("", { invite: "party", party });
   const [, invitation = ""] = await host.until("", new RegExp(`data-party="${party}"[^]*?<code class="large">([^<]*)`));
-  const office = await start(tamga, party, "office", "--no-browser");
-  const ports = /^(server|registry)/.test(party) ? nextPorts() : {};
+  const ports = /^(server|registry)/.test(party) ? nextPorts() : undefined;
+  const office = await startOffice(party, ports?.port);
   const { html } = await office.post("", { invitation: carry("server-cec", "invitation", invitation), ...ports });
   expect(html.includes("First round"), `${party} has not joined: ${textOf(html)}`);
   return office;
@@ -103,7 +107,7 @@ await inspect(commission, "", "define");
 const [, rules = ""] = await commission.until("", /name="rules"[^>]*>([^<]*)/);
 await take(commission, "define", {
   ...pastHours(), ky: "Президентти шайлоо", ru: "Выборы Президента", en: "Election of the President", origin: "president.example.org", seats: 3,
-  rules: rules.replaceAll("&quot;", '"').replace("checkpoint_interval_ms = 1000", "checkpoint_interval_ms = 200"),
+  rules: rules.replaceAll("&quot;", '"').replace("checkpoint_interval_ms = 1000", `checkpoint_interval_ms = ${INSTALLED ? 1000 : 200}`),
   candidates: file("ФИО;Пол;Очередность регистрации", "Асанов Азамат;м;2", "Бекова Айгуль;ж;3", "Исаков Данияр;м;1"),
   stations: file("УИК;Адрес;Область;ТИК;АСУ;Вид;Часовой пояс", "1001;Бишкек, школа № 5;Город Бишкек;Ленинская;нет;;", "1002;Бишкек, лицей № 9;Город Бишкек;Ленинская;нет;;",
     "5001;Сары-Таш, школа;Ошская область;Алайская;нет;;", "5002;Гульча, школа;Ошская область;Алайская;нет;;",
@@ -155,6 +159,12 @@ async function prepare() {
   }));
   const voters = STATIONS.flatMap((station) => [...Array(12).keys()].map((index) => `${personalNumber(station, index)};${station};Абдиев Азамат`));
   const second = { second: passphraseOf("the second officer"), "second-again": passphraseOf("the second officer") };
+  if (now.round === 1) {
+    // A roll that leaves a station empty is not submitted unasked.
+    await take(registry, "import", { ...second, pin: "ПИН", station: "УИК", table: file("ПИН;УИК;ФИО", ...voters.slice(12)) });
+    reads(await attempt(registry, "roll", {}), "empty roll: 1 (1001)", "I understand: continue");
+    await inspect(registry, "", "question");
+  }
   await take(registry, "import", { ...second, pin: "ПИН", station: "УИК", ...(now.round === 1 ? { table: file("ПИН;УИК;ФИО", ...voters) } : {}) });
   await take(registry, "roll");
   await take(registry, "serve", second);
@@ -167,6 +177,8 @@ async function prepare() {
 /** Takes a round from the Roll seal to its summary tables. @param {Awaited<ReturnType<typeof prepare>>} consoles */
 async function vote({ central, university, lenin, alay, holders }) {
   reads(await seal([central], "roll"), "Voters: 60. Stations: 5.");
+  /** @type {{ number: number, device: (path: string, body: object) => Promise<string> }[]} */
+  const devices = [];
   const act = { date: bishkek(0).day, issuer: 4, final: "yes", text: "Decision" };
   const { day, time } = bishkek(120);
   reads(await record([central], "/acts/new/extend", { ...act, number: "1", territory: "all", until: `${day} ${time}` }), "Stations: 5", "Ленинская: 2 of 2");
@@ -177,6 +189,7 @@ async function vote({ central, university, lenin, alay, holders }) {
     /** @param {string} path @param {object} body */
     const device = async (path, body) => (await fetch(`${station.pages.origin}/device/v1/${path}`,
       { method: "POST", headers: { authorization: `Bearer ${token}`, "content-type": "application/json" }, body: JSON.stringify(body) })).text();
+    if (INSTALLED) return devices.push({ number: station.number, device });
     for (let voter = 0; voter < sum(votesAt(index)); voter += 1) {
       const request = { personal_number: personalNumber(station.number, voter), method: "fingerprint" };
       let response = { ballot: false, answer: "" };
@@ -187,6 +200,24 @@ async function vote({ central, university, lenin, alay, holders }) {
       await device("ballot", { handed_out: true });
     }
   }));
+  if (INSTALLED) {
+    let admitted = 0;
+    // Each voter must be attested by the registry, judged by the nodes, and counted in a published checkpoint.
+    const admitVoter = async () => {
+      const { number, device } = /** @type {(typeof devices)[0]} */ (devices[admitted % devices.length]);
+      const request = { personal_number: personalNumber(number, Math.floor(admitted / devices.length)), method: "fingerprint" };
+      let response = { ballot: false, answer: "" };
+      for (let tries = 0; tries < 10 && !response.ballot; tries += 1) response = JSON.parse(await device("identify", request));
+      expect(response.ballot, `station ${number}: ${response.answer}`);
+      if (!mayBeOffline && !(before > 0 && await allowance() === before)) faults.push(`voter ${admitted + 1} was admitted offline (allowance: ${before})`);
+      await device("ballot", { handed_out: true });
+      await central.until("/overview", new RegExp(`\\b${admitted += 1} of 60`));
+    };
+    await runDrill({ admitVoter, offices, id: firstId, sparePort: port, step });
+    await browser.close();
+    step("done");
+    process.exit(faults.length === 0 ? 0 : 1);
+  }
   const [, extension = ""] = await central.until("/acts/new/cancel", /value="(whole-\w+)"/);
   await record([central], "/acts/new/cancel", { ...act, number: "2", act: extension });
   await Promise.all(stations.map(async (station, index) => {

@@ -118,6 +118,8 @@ async fn a_central_prometheus_sees_every_service_over_mutual_tls_and_notices_a_s
         ("127.0.0.1:9443", unused),
         ("127.0.0.1:9444", enrolment),
         ("127.0.0.1:9445", console),
+        ("127.0.0.1:9446", unused),
+        ("127.0.0.1:9449", unused),
         ("127.0.0.1:9093", unused),
         ("node-1.example:9090", machine),
         ("registry-1.example:9090", unused),
