@@ -219,7 +219,13 @@ impl CourtBundle {
             let id = entry.record_id();
             let record = authentic.as_ref().map(Authentic::record);
             let about = match record {
-                Some(record) => concerns(&self.subject, record, &id, &definition),
+                Some(record) if item.asked => concerns(&self.subject, record, &id, &definition),
+                // Earlier releases assigned no constituency to a station abroad, even if the totals count it. Their
+                // bundles may have its keys and equipment as supporting records.
+                Some(record) => {
+                    let listed = |number| definition.station(number).map(|station| station.constituency);
+                    concerns_with_homes(&self.subject, record, &id, listed)
+                }
                 // A stub does not reveal the refused record's scope, so it can only be matched by id.
                 None => self.subject.names(&id),
             };
@@ -298,19 +304,26 @@ fn authenticate_item(
 }
 
 /// Returns whether a record concerns a court bundle's subject. A legal act or a case (such as a complaint) about a
-/// constituency also concerns that constituency's stations.
+/// constituency also concerns that constituency's stations. A station belongs to the constituency whose totals include
+/// its shown counts, as those abroad do in a presidential election.
 #[must_use]
 pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &Definition) -> bool {
+    let home = |number| definition.station(number).map(|_| definition.shown_constituency(number));
+    concerns_with_homes(subject, record, id, home)
+}
+
+/// Like [`concerns`], where `home` returns a station's constituency.
+fn concerns_with_homes(subject: &Subject, record: &Record, id: &RecordId, home: impl Fn(u32) -> Option<u32>) -> bool {
     let station = |number: u32| match subject {
         Subject::Station(asked) => number == *asked,
-        Subject::Constituency(asked) => definition.station(number).map(|station| station.constituency) == Some(*asked),
+        Subject::Constituency(asked) => home(number) == Some(*asked),
         Subject::Records(_) => false,
     };
     let constituency = |number: u32| match subject {
         Subject::Constituency(asked) => number == *asked,
         Subject::Station(asked) => {
             let reaches = RecordKind::from_number(record.kind).is_some_and(reaches_stations);
-            reaches && definition.station(*asked).map(|station| station.constituency) == Some(number)
+            reaches && home(*asked) == Some(number)
         }
         Subject::Records(_) => false,
     };

@@ -5,6 +5,7 @@ from .class_s import CELL_PROOF
 from .crypto import key_id
 from .history import Trust
 from .record import Entry, admit_parts, shaped
+from .rules4.choices import JOINED, Choices
 from .rules4.keys import list_other_keys
 from .trees import BOTH, verify_consistency
 
@@ -80,6 +81,7 @@ def several(tree, leaves, size, hashes):
 def read(trust, subject, order, items, pinned):
     keys = {key_id(key): key for key in trust.author_keys()}
     homes, there, asked = {}, set(), []
+    joined_homes, is_joined = {}, False
     for leaf, said, data, body in items:
         entry = Entry(data)
         if body and not order:
@@ -97,10 +99,13 @@ def read(trust, subject, order, items, pinned):
             if not entry.code and record.kind == 2 and record.body[0] == 2:
                 stations = shaped(record.body[2], shapes.PARTS[2], "body-invalid")
                 homes.update({station[0]: station[2] for station in stations})
+                joined_homes.update({station[0]: 1 for station in stations})
+            if not entry.code and record.kind == 2 and record.body[0] == 6:
+                is_joined = Choices(*shaped(record.body[2], shapes.PARTS_4[6], "body-invalid")).visitor_counts == JOINED
         elif body:
             raise Fault("a body of a stub")
         there.add(entry.record_id)
-        if concerns(subject, record, entry.record_id, homes) != (said == 1):
+        if concerns(subject, record, entry.record_id, joined_homes if is_joined and said else homes) != (said == 1):
             raise Fault("asked for, and not about the subject, or the other way round")
         if said:
             asked.append(leaf)

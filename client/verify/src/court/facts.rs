@@ -256,9 +256,7 @@ fn read_bundle(verified: &VerifiedCourt) -> (Vec<RecordedAct>, Vec<CountEntry>) 
 pub(super) fn subject_units(subject: &Subject, definition: &Definition) -> Vec<UnitId> {
     let belongs = |unit: &UnitId| match subject {
         Subject::Station(number) => unit.station == *number,
-        Subject::Constituency(number) => {
-            definition.station(unit.station).is_some_and(|station| station.constituency == *number)
-        }
+        Subject::Constituency(number) => definition.shown_constituency(unit.station) == *number,
         Subject::Records(_) => false,
     };
     definition.units().filter(belongs).collect()

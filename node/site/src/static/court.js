@@ -8,8 +8,10 @@ var Court = (() => {
   const BYTES_MAX = 256 * 2 ** 20;
   const [LINKS_MAX, PATH_MAX] = [256, 64];
   const [DEFINITION_PART, STATIONS, LEGAL_ACT, CASE, REFUSED] = [2, 2, 16, 17, 2];
-  // What may stand beside the subject: definition, keys, revocations, custody, decisions of the organisations, seals.
-  const CONTEXT = [2, 3, 4, 18, 20, 21];
+  // What may stand beside the subject: definition, keys, revocations, custody, decisions of the organisations, seals,
+  // holders, tables of admissions and replaced keys.
+  const CONTEXT = [2, 3, 4, 18, 20, 21, 25, 33, 35];
+  const [LEGAL_CHOICES, JOINED] = [6, 2];
   const ANNUL = 1;
   const [STATION, CONSTITUENCY, RECORDS] = [1, 2, 3];
 
@@ -91,14 +93,18 @@ var Court = (() => {
   // What each entry says of itself, and that exactly those are marked which are about the bundle's subject.
   function read(bundle) {
     const homes = new Map();
+    // If visitors' counts are joined, the stations abroad belong to the only constituency too.
+    const joinedHomes = { get: (station) => (homes.has(station) ? 1 : undefined) };
+    let isJoined = false;
     const found = bundle.items.map(({ leaf, asked, entry, body }) => {
       const parsed = Tamga.parseEntry(entry);
       if (body.length > 0 && bundle.order === "") refute("courtBody", leaf);
       if (parsed.record && parsed.kind === DEFINITION_PART && parsed.verdict !== REFUSED) {
         const part = Tamga.cbor(parsed.body);
         if (part[0] === STATIONS) for (const station of Tamga.cbor(part[2])) homes.set(station[0], station[2]);
+        if (part[0] === LEGAL_CHOICES) isJoined = Tamga.cbor(part[2])[1] === JOINED;
       }
-      if (concerns(bundle, parsed, homes) !== asked) refute("courtSubject", leaf);
+      if (concerns(bundle, parsed, isJoined && asked ? joinedHomes : homes) !== asked) refute("courtSubject", leaf);
       if (!asked && (body.length > 0 || (leaf > 0 && !CONTEXT.includes(parsed.kind)))) refute("courtPlace", leaf);
       return { leaf, asked, parsed };
     });
