@@ -148,8 +148,8 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn reason_to_turn_away(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
-        let refusal = self.exposes_counts(time_ms, authentic).or_else(|| self.admission_refusal(time_ms, authentic));
-        refusal.map(RefusalKind::from).or_else(|| {
+        let refusal = self.exposes_counts(time_ms, authentic).map(RefusalKind::from);
+        refusal.or_else(|| self.exact_admission_refusal(time_ms, authentic)).or_else(|| {
             // A claim that looks outdated is left to the verdict, because this node may be behind.
             let is_stated = self.has_rules_6() && authentic.content().states_outcome();
             let is_accepted = is_stated && self.review(time_ms, authentic)?.is_accepted();

@@ -36,6 +36,7 @@ pub use crate::rules::protocols::{
 };
 pub use crate::rules::publication::remote_totals::RemoteTotal;
 pub use crate::rules::publication::scans::ProtocolScan;
+pub use crate::rules::recounts::OrderedRecount;
 pub use crate::rules::refusals::{REFUSAL_CODE_BYTES_MAX, REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
 pub use crate::rules::remote::{CellProof, Holder, Holders, Release, ReleaseItem, ReleaseStep, ShareComplaint};
 pub use crate::rules::rolls::{

@@ -79,6 +79,13 @@ impl Body for Election {
 }
 
 impl Election {
+    /// Returns whether a recount names its order, and stays in force only as long as that order does.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn names_recount_orders(&self) -> bool {
+        self.rules_version >= 6
+    }
+
     /// Returns whether Results seals, declarations and audit plans name the method that computed their outcome.
     #[doc(hidden)]
     #[must_use]

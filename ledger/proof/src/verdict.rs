@@ -190,6 +190,9 @@ growing_codes! {
         OutcomeFalse = 302, "outcome-false", "The stated outcome does not follow from the protocols and acts in force.";
         RevisionUnknown = 303, "revision-unknown", "This software does not know the revision of the method that the record names, so it cannot check the outcome.";
         RuleNotAuditable = 304, "rule-not-auditable", "Paper audits do not support this constituency's counting rule.";
+        OrderNotNamed = 305, "order-not-named", "The protocol must be a recount under the unit's latest recount order in force. Draft it again.";
+        ProtocolConfirmed = 306, "protocol-confirmed", "Two organisations have confirmed the unit's protocol, so its members can replace it only after a new recount order.";
+        BoxUnused = 307, "box-unused", "The mobile box was declared unused, so a majority of the station's own members must sign.";
         KindNotTaken = 310, "kind-not-taken", "This type of ledger does not take such records.";
     }
 }
@@ -200,6 +203,8 @@ impl RefusalKind {
     pub fn general(self) -> Refusal {
         match self {
             Self::OutcomeOutdated => Refusal::Expired,
+            Self::OrderNotNamed | Self::ProtocolConfirmed => Refusal::SupersedesInvalid,
+            Self::BoxUnused => Refusal::QuorumMissing,
             Self::KindNotTaken => Refusal::KeyNotAuthorised,
             _ => Refusal::from_number(self.number()).unwrap_or(Refusal::ContentInvalid),
         }

@@ -1,4 +1,4 @@
-//! The documents that accepted records name, and the files that a quorum has taken down.
+//! The documents that accepted records name, and the files that have been taken down.
 //!
 //! The register is part of the state, so that nodes, mirrors and auditors agree on it. No verdict depends on it.
 
@@ -55,7 +55,7 @@ pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
 #[must_use]
 pub fn named_digest(record: &Record) -> Option<Digest> {
     match RecordKind::from_number(record.kind)? {
-        RecordKind::Protocol => Protocol::from_bytes(&record.body).ok()?.scan.0,
+        RecordKind::Protocol => Protocol::from_record(record).ok()?.scan.0,
         RecordKind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
         RecordKind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
         RecordKind::LegalAct => LegalAct::from_record(record).ok().map(|act| act.document),
@@ -134,6 +134,10 @@ pub(crate) struct DocumentRegister {
     /// Each file that was taken down, with the leaf of the deciding vote.
     #[n(6)]
     taken_down: BTreeMap<Digest, u64>,
+    /// Each photograph that its own organisation took down, with that record's leaf (rules version 6). This affects
+    /// only copies, because anyone can name the digest of an official page as their photograph.
+    #[n(7)]
+    withdrawn: Option<BTreeMap<Digest, u64>>,
 }
 
 impl DocumentRegister {
@@ -299,7 +303,11 @@ impl State {
         let Some((digest, author)) = file.zip(record.author_key()) else { return };
         let documents_max = self.documents_max(&author);
         let is_record_key = self.nodes.organisations().any(|(_, organisation)| organisation.record_key.id() == author);
+        let is_own = self.may_take_down_alone(&author, &digest);
         let register = self.document_register.get_or_insert_default();
+        if is_own {
+            register.withdrawn.get_or_insert_default().entry(digest).or_insert(leaf);
+        }
         if !is_record_key || register.taken_down.contains_key(&digest) || !register.charge(author, documents_max) {
             return;
         }
@@ -375,7 +383,32 @@ impl State {
         self.document_register.as_ref()?.taken_down.get(digest).copied()
     }
 
-    /// Iterates over the digests of the files that have been taken down.
+    /// Returns the leaf of the record that took a document down, by a quorum or as its organisation's own photograph.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn document_takedown(&self, named: &NamedDocument) -> Option<u64> {
+        let withdrawn = || self.document_register.as_ref()?.withdrawn.as_ref()?.get(&named.digest).copied();
+        self.takedown(&named.digest).or_else(|| withdrawn().filter(|_| named.kind == RecordKind::Countersign))
+    }
+
+    /// Returns whether the organisation of `key` was the first to name `root`, did so with a copy, and can therefore
+    /// take it down without a quorum.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_take_down_alone(&self, key: &KeyId, root: &Digest) -> bool {
+        let first = self.documents_with_root(*root).next().filter(|named| named.kind == RecordKind::Countersign);
+        let filer = first.and_then(|named| self.organisation_of(&named.author));
+        self.has_rules_6() && filer.is_some() && filer == self.organisation_of(key)
+    }
+
+    /// Iterates over the roots of the photographs that their own organisations have taken down. Another document may
+    /// still need such a file.
+    #[doc(hidden)]
+    pub fn withdrawn_photographs(&self) -> impl Iterator<Item = Digest> {
+        self.document_register.iter().flat_map(|register| &register.withdrawn).flat_map(BTreeMap::keys).copied()
+    }
+
+    /// Iterates over the digests of the files that a quorum has taken down.
     #[doc(hidden)]
     pub fn takedowns(&self) -> impl Iterator<Item = Digest> {
         self.document_register.iter().flat_map(|register| register.taken_down.keys().copied())
@@ -419,7 +452,8 @@ impl State {
                 _ if !has_secrets => false,
                 Subject::PaperWithCounts => false,
                 Subject::MachineProtocol => !shows_scanner_counts,
-                _ => in_force.own || pictured.own,
+                // A paper whose counts were left out may be one for the whole station.
+                _ => in_force.own || pictured.own || self.has_hidden_box(id.station),
             },
             hides_remote_counts: has_secrets && has_remote_ballots,
             withholds_scanner_counts: has_secrets && !shows_scanner_counts,
@@ -432,7 +466,7 @@ impl State {
     /// Returns the reason why the page is withheld, which may be a takedown.
     #[doc(hidden)]
     pub fn check_page(&self, named: &NamedDocument, page: &Page) -> Result<(), Withheld> {
-        if self.takedown(&named.digest).or_else(|| self.takedown(&page.digest)).is_some() {
+        if self.document_takedown(named).or_else(|| self.takedown(&page.digest)).is_some() {
             return Err(Withheld::TakenDown);
         }
         self.document_secrecy(named).check(page)

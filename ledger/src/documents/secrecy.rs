@@ -116,7 +116,7 @@ impl Secrecy {
             Kind::LegalAct => Some(Self::Public),
             Kind::Case => Case::from_bytes(&record.body).ok().map(|case| Self::from_case(&case)),
             Kind::Protocol => {
-                let body = Protocol::from_bytes(&record.body).ok()?;
+                let body = Protocol::from_record(record).ok()?;
                 // The ledger accepts no counts before the embargo ends, and shown counts have no cell.
                 (body.basis != ProtocolBasis::Machine as u8).then_some(Self::Unit(UnitSecrecy {
                     is_embargoed: false,

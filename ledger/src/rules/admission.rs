@@ -5,11 +5,13 @@
 
 use super::Content;
 use super::acts::RecordedAct;
+use super::protocols::ProtocolBasis;
 use super::seals::Stage;
 use super::versions::Guard;
+use crate::record::{Record, Scope};
 use crate::state::State;
 use crate::submission::{Authentic, parse_unsigned};
-use crate::verdict::Refusal;
+use crate::verdict::{Refusal, RefusalKind};
 use std::collections::BTreeSet;
 
 impl State {
@@ -17,6 +19,10 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
+        self.exact_admission_refusal(time_ms, authentic).map(RefusalKind::general)
+    }
+
+    pub(crate) fn exact_admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let content = authentic.content();
         let record = authentic.record();
         let is_older = self.enforces(Guard::Admission) && !self.has_rules_5();
@@ -24,13 +30,32 @@ impl State {
             // A quorum could cancel the acts, and must be able to end an election whose list of acts is full.
             Content::Seal(seal) if seal.stage == Stage::Archive as u8 && self.enforces(Guard::PendingActs) => {
                 let is_early = !self.pending_acts(self.sequenced_ms(time_ms)).is_empty();
-                (is_early && self.check_quorum(record).is_err()).then_some(Refusal::SealPremature)?
+                (is_early && self.check_quorum(record).is_err()).then_some(RefusalKind::SealPremature)?
             }
-            _ if is_older && self.takes_reserved_room(content, record) => Refusal::TooManyActs,
-            _ if is_older && self.exposes_unscanned_ballots(content, record) => Refusal::SmallCell,
+            _ if is_older && self.takes_reserved_room(content, record) => RefusalKind::TooManyActs,
+            _ if is_older && self.exposes_unscanned_ballots(content, record) => RefusalKind::SmallCell,
+            _ if self.enforces(Guard::Admission) && !self.has_rules_6() => {
+                self.version_6_refusal(content, record, self.sequenced_ms(time_ms))?
+            }
             _ => return None,
         };
         self.review(time_ms, authentic)?.is_accepted().then_some(refusal)
+    }
+
+    /// Returns why rules version 6 would reject a record of an older ledger, whose recounts cannot name their orders.
+    fn version_6_refusal(&self, content: &Content, record: &Record, time_ms: u64) -> Option<RefusalKind> {
+        if let (Content::Protocol(body), Scope::Unit(unit)) = (content, record.scope) {
+            if body.basis == ProtocolBasis::Hand as u8 && self.awaits_recount(unit, &self.legal_at(time_ms)) {
+                return Some(RefusalKind::OrderNotNamed);
+            }
+            if self.undoes_confirmation(body.basis, unit, time_ms) {
+                return Some(RefusalKind::ProtocolConfirmed);
+            }
+        }
+        if self.exposes_small_box(content, record) {
+            return Some(RefusalKind::SmallCell);
+        }
+        self.takes_over_unused_box(content, record).then_some(RefusalKind::BoxUnused)
     }
 
     /// Like [`admission_refusal`](Self::admission_refusal), for a record that is not signed yet.

@@ -29,6 +29,7 @@ pub(crate) mod acts;
 mod admission;
 pub(crate) mod admissions;
 pub(crate) mod ballots;
+mod box_gap;
 pub(crate) mod capacity;
 pub(crate) mod cases;
 pub(crate) mod claims;
@@ -52,6 +53,7 @@ pub(crate) mod phases;
 pub(crate) mod policies;
 pub(crate) mod protocols;
 pub(crate) mod publication;
+pub(crate) mod recounts;
 pub(crate) mod refusals;
 pub mod remote;
 pub(crate) mod rolls;
@@ -71,7 +73,7 @@ use crate::codec::CodecError;
 use crate::ids::RecordId;
 use crate::record::{Body, Kind, Record, RecordKind};
 use crate::state::State;
-use crate::verdict::{Flag, Refusal};
+use crate::verdict::{Flag, RefusalKind};
 use acts::LegalAct;
 use admissions::AdmissionTable;
 use ballots::{BallotBatch, TotalOpening};
@@ -238,6 +240,7 @@ macro_rules! kinds {
         pub(crate) fn read(kind: RecordKind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
                 $((RecordKind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
+                (RecordKind::Protocol, 2) => Some(Protocol::from_record(record).map(Content::Protocol)),
                 _ => claims::read(record).map(|stated| stated.map(|(content, _)| content)),
             }
         }
@@ -375,16 +378,22 @@ impl KindProperties {
     }
 }
 
-/// Applies the checks of rules version 5 that several kinds share, after the record has passed those of its own kind.
-pub(crate) fn check_shared(state: &State, content: &Content, record: &Record) -> Result<(), Refusal> {
+/// Applies the checks that several kinds share (since rules version 5), after those of the record's own kind.
+pub(crate) fn check_shared(state: &State, content: &Content, record: &Record) -> Result<(), RefusalKind> {
     if state.enforces(Guard::OneKeyEach) && state.repeats_an_organisation(record) {
-        return Err(Refusal::SecondSignatureMissing);
+        return Err(RefusalKind::SecondSignatureMissing);
     }
     if state.takes_reserved_room(content, record) && state.enforces(Guard::ReservedRoom) {
-        return Err(Refusal::TooManyActs);
+        return Err(RefusalKind::TooManyActs);
     }
     if state.exposes_unscanned_ballots(content, record) && state.enforces(Guard::ScannerGap) {
-        return Err(Refusal::SmallCell);
+        return Err(RefusalKind::SmallCell);
+    }
+    if state.exposes_small_box(content, record) && state.enforces(Guard::BoxGap) {
+        return Err(RefusalKind::SmallCell);
+    }
+    if state.takes_over_unused_box(content, record) && state.enforces(Guard::UnusedBoxes) {
+        return Err(RefusalKind::BoxUnused);
     }
     Ok(())
 }

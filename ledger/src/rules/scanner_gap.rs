@@ -22,18 +22,23 @@ impl State {
             }
             _ => return false,
         };
-        !counts.is_empty() && self.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add))
+        !counts.is_empty() && self.lacks_few_ballots(unit, counts.iter().copied().fold(0, u64::saturating_add))
     }
 
     /// Returns whether a unit's scanner counts must stay hidden for now. `scanned` is the number of ballots in them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn withholds_scanner_counts(&self, id: UnitId, scanned: u64) -> bool {
+        self.lacks_few_ballots(id, scanned) || self.reveals_small_box(id, scanned)
+    }
+
+    /// Returns whether a scanner's counts of `scanned` ballots may lack a few of the unit's ballots.
     ///
     /// Once a usable hand protocol is in force, they may be shown unless they lack a small group of its ballots. Until
     /// then, the size of that group is estimated from the voters. Version 5 waits for the hand protocol unless every
     /// figure shows that the scanner has all the ballots, because voters who took their ballot away can make a small
     /// group look large.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn withholds_scanner_counts(&self, id: UnitId, scanned: u64) -> bool {
+    fn lacks_few_ballots(&self, id: UnitId, scanned: u64) -> bool {
         // A ledger of protocols does not show who voted when, so it ties no difference to any voter.
         if self.definition.is_protocols_only() {
             return false;

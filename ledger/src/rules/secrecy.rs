@@ -132,6 +132,7 @@ impl State {
             // Only an accepted total is known to be safe. Any other may differ from it by a single ballot.
             _ => false,
         };
+        let is_publishable = is_publishable && !self.exposes_small_box(authentic.content(), authentic.record());
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 

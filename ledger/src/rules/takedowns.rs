@@ -9,7 +9,10 @@ use crate::state::State;
 use minicbor::{Decode, Encode};
 
 /// An organisation's vote to take a file down, which happens once a quorum has voted. Scope: the election; signed by
-/// the organisation's record key alone. It is still accepted after the Archive seal.
+/// one key of the organisation. It is still accepted after the Archive seal.
+///
+/// No quorum is needed for a photograph that the organisation was the first to file with a copy. That is all that a
+/// delegated key can take down.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -33,7 +36,6 @@ impl Takedown {
 }
 
 pub(super) fn decide(state: &State, takedown: &Takedown, context: &Context<'_>) -> Decision {
-    // This kind cannot be delegated, so the key is a record key.
     state.check_single(context.record, HolderClass::Organisation)?;
     require(is_short_text(&takedown.reason), "reason")?;
     accept(Vec::new(), |_, _| {})

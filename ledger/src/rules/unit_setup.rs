@@ -3,8 +3,10 @@
 use super::ballots::Basis;
 use super::denial::Denial;
 use super::keys::{Majority, unit_of};
-use super::{Context, Decision, accept};
-use crate::record::UnitId;
+use super::phases::Phase;
+use super::protocols::ProtocolBasis;
+use super::{Content, Context, Decision, accept};
+use crate::record::{Record, Scope, UnitId};
 use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
@@ -68,6 +70,18 @@ impl State {
     #[must_use]
     pub fn is_unused(&self, unit: UnitId) -> bool {
         self.details(unit).is_some_and(|details| details.is_unused)
+    }
+
+    /// Returns whether the record opens or counts an unused box without its station's majority. A box's first keys are
+    /// trusted, so the commission could otherwise enrol members of its own and let absent voters "vote".
+    pub(super) fn takes_over_unused_box(&self, content: &Content, record: &Record) -> bool {
+        let Scope::Unit(unit) = record.scope else { return false };
+        let uses_box = match content {
+            Content::StationPhase(report) => report.phase == Phase::Open as u8,
+            Content::Protocol(body) => ProtocolBasis::from_number(body.basis).is_some_and(ProtocolBasis::is_by_members),
+            _ => false,
+        };
+        uses_box && self.has_rules_5() && self.is_unused(unit) && !self.has_station_majority(record, unit)
     }
 
     /// Checks that the unit has a working scanner. The partial count of a failed scanner must stay hidden, because

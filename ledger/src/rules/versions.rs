@@ -6,7 +6,7 @@
 //! | 3 | quotas for each author; own ballots stay in or out of an opened total | [`State::has_rules_3`] |
 //! | 4 | proven cells, holders, capacities, territories and the paper audit | [`State::has_rules_4`] |
 //! | 5 | the [`Guard`]s below that start at version 5 | [`State::enforces`] |
-//! | 6 | stated outcomes, ledgers of protocols, counting rules | [`State::has_rules_6`] |
+//! | 6 | stated outcomes, ledgers of protocols, counting rules, more guards | [`State::has_rules_6`] |
 //!
 //! The election simulator (`simulations/elections`) turns each guard off in turn, and must then find a failure. A guard
 //! can only be turned off in a build with the feature `planted-bugs`.
@@ -89,6 +89,16 @@ guards! {
     LateOpenings = "late-openings", since 5;
     /// A recount that obeys an order is not flagged as a correction.
     OrderedRecounts = "ordered-recounts", since 5;
+    /// Only a protocol that names a recount order answers it.
+    NamedOrders = "named-orders", since 6;
+    /// Members replace a confirmed protocol only after a new recount order.
+    ConfirmedProtocols = "confirmed-protocols", since 6;
+    /// Setting a recount order aside puts the earlier protocol back in force.
+    RestoredFigures = "restored-figures", since 6;
+    /// A box that was declared unused opens or files a protocol only with its station's majority.
+    UnusedBoxes = "unused-boxes", since 6;
+    /// A scanner's counts and copies stay hidden while they may include a small mobile box.
+    BoxGap = "box-gap", since 6;
 
     // The guards of a parallel count.
 
@@ -104,7 +114,8 @@ guards! {
     RemoteBallots = "remote-ballots", since 5;
     /// A photograph is public only if its own record shows the counts, whatever other copies claim.
     CopyPhotographs = "copy-photographs", since 5;
-    /// Official figures are withheld if they differ from the station's other figures by only a few ballots.
+    /// Official figures are withheld if they differ from the station's other figures by only a few ballots. Version
+    /// 6 drops this, because the commission has already published them.
     OfficialGap = "official-gap", since 5;
     /// A sample gives an estimate only if it was fixed before any station closed.
     SampleInAdvance = "sample-in-advance", since 5;
@@ -125,7 +136,7 @@ guards! {
     HiddenLabels = "hidden-labels", since 1;
     /// A result of an earlier version lists the doubts that would leave it undecided under version 5.
     Doubts = "doubts", since 1;
-    /// Nodes reserve room in the limited lists, and withhold scanners' counts, under the earlier versions too.
+    /// Under earlier versions, nodes turn away the records that later guards would reject, as far as they can.
     Admission = "admission", since 1;
     /// Holders refuse a first release that annulments have narrowed, even if the annulled units never filed.
     NarrowedRelease = "narrowed-release", since 1;

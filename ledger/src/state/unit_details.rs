@@ -65,6 +65,9 @@ pub(crate) struct UnitRegisterEntry {
     /// The id and sequence number of each accepted hand protocol, oldest first (rules version 5).
     #[n(14)]
     pub(crate) hand_versions: Option<Vec<(RecordId, u64)>>,
+    /// The protocols that an act about a recount order can put back in force (rules version 6).
+    #[n(15)]
+    pub(crate) recounts: Option<crate::rules::recounts::Recounts>,
 }
 
 impl State {

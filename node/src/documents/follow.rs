@@ -63,7 +63,7 @@ impl Documents {
     /// Returns the numbers of named documents and of takedowns.
     fn count_register(&self) -> (usize, usize) {
         let state = self.ledger.state.read();
-        (state.documents().len(), state.takedowns().count())
+        (state.documents().len(), state.takedowns().chain(state.withdrawn_photographs()).count())
     }
 
     /// Applies takedowns, and fetches the missing files that any peer has. Returns whether it fetched one.
@@ -88,14 +88,17 @@ impl Documents {
 
     /// Removes the files that were taken down, and their pages unless another document also has them. Blocks.
     fn remove_taken_down(&self, files: &FileStore) -> std::io::Result<()> {
-        let taken_down: Vec<Digest> = self.ledger.state.read().takedowns().filter(|digest| files.has(digest)).collect();
         let is_in_use = |root: Digest| {
             let state = self.ledger.state.read();
-            state.takedown(&root).is_none() && state.documents_with_root(root).next().is_some()
+            state.documents_with_root(root).any(|named| state.document_takedown(named).is_none())
         };
-        for digest in taken_down {
+        let is_needed = |file: Digest| files.roots_of(file).into_iter().any(is_in_use);
+        let mut taken_down: Vec<Digest> = self.ledger.state.read().withdrawn_photographs().collect();
+        taken_down.retain(|digest| !is_needed(*digest));
+        taken_down.extend(self.ledger.state.read().takedowns());
+        for digest in taken_down.into_iter().filter(|digest| files.has(digest)) {
             for page in files.pages(&digest) {
-                if !files.roots_of(page.digest).into_iter().any(is_in_use) {
+                if !is_needed(page.digest) {
                     files.remove(&page.digest)?;
                 }
             }

@@ -50,7 +50,8 @@ impl Documents {
         if state.takedown(&digest).is_some() {
             return Err(ReadRefusal::Withheld(Withheld::TakenDown));
         }
-        let mut refusal = ReadRefusal::Missing;
+        let is_withdrawn = state.documents_with_root(digest).any(|named| state.document_takedown(named).is_some());
+        let mut refusal = if is_withdrawn { ReadRefusal::Withheld(Withheld::TakenDown) } else { ReadRefusal::Missing };
         for root in files.roots_of(digest) {
             let mut pages = files.pages(&root);
             // A page list may be served as soon as one of its pages may.

@@ -275,6 +275,7 @@ impl World {
         let side = ProtocolBasis::from_number(body.basis).unwrap().side();
         let in_force = self.state.unit(unit).and_then(|unit| unit.protocol(side)).map(|protocol| protocol.id);
         let record = Record { supersedes: Maybe(in_force), ..self.draft(Scope::Unit(unit), &keys, body) };
+        let record = self.state.name_recount_order(record, self.time_ms);
         self.submit(&Submission::public(record.sign(&keys).unwrap()))
     }
 }

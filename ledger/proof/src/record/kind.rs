@@ -193,7 +193,7 @@ impl Kind {
             (Self::ProtocolNotice | Self::UnitSetup | Self::AdmissionTable, 1) => Some(4),
             (Self::AuditPlan | Self::AuditSeed | Self::AuditCount | Self::KeyReplacement, 1) => Some(4),
             (Self::Key | Self::Countersign | Self::AuditPlan | Self::AuditCount, 2) => Some(5),
-            (Self::LegalAct, 2) | (Self::Seal | Self::AuditPlan, 3) => Some(6),
+            (Self::Protocol | Self::LegalAct, 2) | (Self::Seal | Self::AuditPlan, 3) => Some(6),
             (_, 1) => Some(1),
             _ => None,
         }

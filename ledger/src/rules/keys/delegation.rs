@@ -28,7 +28,7 @@ pub const DELEGATED_UNITS_MAX: usize = 256;
 
 /// The kinds of record that a daily key can be allowed to sign, in ascending order. Seals, holders and decisions about
 /// nodes always need the record key.
-const DAILY_KINDS: [RecordKind; 16] = [
+const DAILY_KINDS: [RecordKind; 17] = [
     RecordKind::Key,
     RecordKind::KeyRevocation,
     RecordKind::Protocol,
@@ -45,6 +45,7 @@ const DAILY_KINDS: [RecordKind; 16] = [
     RecordKind::RemoteTotal,
     RecordKind::ProtocolScan,
     RecordKind::OfficialFigures,
+    RecordKind::Takedown,
 ];
 
 /// A record in which an organisation registers delegated keys, or changes what they may sign. It is encoded as a Key

@@ -82,6 +82,17 @@ impl State {
         self.seats_of(unit.station) - self.seated_groups(unit)[usize::from(is_new_box)].len()
     }
 
+    /// Returns whether the appointed members of a box's station signed the record with a majority. The box's own
+    /// members stand in for them only if too few of the station's keys may sign for the box.
+    pub(in crate::rules) fn has_station_majority(&self, record: &Record, unit: UnitId) -> bool {
+        let is_majority = |keys: usize| 2 * keys > self.seats_of(unit.station);
+        let [of_room, _] = self.seated_groups(UnitId { unit: 1, ..unit });
+        let [_, of_box] = self.seated_groups(unit);
+        let covers_box = |id: &&KeyId| self.keys.get(id).is_some_and(|key| key.scope.covers(&Scope::Unit(unit)));
+        let seated = if is_majority(of_room.iter().filter(covers_box).count()) { of_room } else { of_box };
+        is_majority(seated.iter().filter(|key| record.signers.contains(key) && !self.is_imposed(key)).count())
+    }
+
     /// Checks that members signed the record, and under version 5 that they hold a majority of the seats. A record
     /// about a whole station is measured against the seats of its first unit.
     pub(in crate::rules) fn check_member_majority(&self, record: &Record) -> Result<Majority, Refusal> {

@@ -5,7 +5,7 @@
 
 use super::{FiledCopy, count_ballots};
 use crate::kinds::Constituency;
-use crate::record::{Body, Kind, Record};
+use crate::record::{Body, Kind, Record, RecordKind};
 use crate::rules::denial::require;
 use crate::rules::keys::unit_of;
 use crate::rules::versions::Guard;
@@ -138,7 +138,8 @@ impl State {
     #[must_use]
     pub fn inbox_kinds(&self) -> Vec<u16> {
         let official = self.takes_official_counts().then_some(OfficialCounts::RECORD_KIND as u16);
-        std::iter::once(Kind::Countersign as u16).chain(official).collect()
+        let takedown = self.has_rules_6().then_some(RecordKind::Takedown as u16);
+        std::iter::once(Kind::Countersign as u16).chain(official).chain(takedown).collect()
     }
 
     /// Returns the body for one station's official figures. The counts are left out if the rules would not show them
@@ -159,7 +160,8 @@ impl State {
     }
 
     /// Returns whether `counts` reveal too few ballots, by themselves or when compared with the station's other
-    /// figures. The latter happens if a preliminary version lacks a few ballots that the final protocol has.
+    /// figures. The latter happens if a preliminary version lacks a few ballots that the final protocol has. Since
+    /// rules version 6 they are not compared, because withholding published figures only hides a small falsification.
     fn reveals_few_ballots(&self, station: u32, counts: &[u64]) -> bool {
         let copies = self.copies(station).into_iter().map(|copy| &copy.counts[..]);
         let rows = self.official_versions().iter().filter_map(|version| version.stations.get(&station));
@@ -170,7 +172,7 @@ impl State {
         };
         let has_gap = public.iter().any(|other| adds_few(counts, other) || adds_few(other, counts));
         !self.may_show(count_ballots(counts))
-            || (has_gap && !public.contains(&counts) && self.enforces(Guard::OfficialGap))
+            || (has_gap && !self.has_rules_6() && !public.contains(&counts) && self.enforces(Guard::OfficialGap))
     }
 }
 
