@@ -124,7 +124,10 @@ fn body(bytes: &[u8]) {
         RecordKind::IdentificationVoid => check::<kinds::IdentificationVoid>(bytes),
         RecordKind::BallotBatch => check::<kinds::BallotBatch>(bytes),
         RecordKind::TotalOpening => check::<kinds::TotalOpening>(bytes),
-        RecordKind::Protocol => check::<kinds::Protocol>(bytes),
+        RecordKind::Protocol => {
+            check::<kinds::Protocol>(bytes);
+            check::<kinds::OrderedRecount>(bytes);
+        }
         RecordKind::LegalAct => {
             check::<kinds::LegalAct>(bytes);
             check::<kinds::ClaimedBody<kinds::LegalAct>>(bytes);

@@ -24,6 +24,7 @@ mod rules;
 mod rules_v2;
 mod rules_v4;
 mod rules_v5;
+mod rules_v6;
 mod saved;
 mod stated_outcomes;
 mod stations;

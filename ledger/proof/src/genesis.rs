@@ -202,6 +202,13 @@ pub struct NodeKeys {
     pub tls_spki_sha256: Digest,
 }
 
+/// Returns whether `name` can be an organisation's short name.
+#[doc(hidden)]
+#[must_use]
+pub fn is_organisation_name(name: &str) -> bool {
+    (1..=64).contains(&name.len()) && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-')
+}
+
 /// A node's public keys and the name of the organisation that runs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeRegistration {
@@ -305,9 +312,8 @@ fn check_organisations(organisations: &[Organisation]) -> Result<(), GenesisErro
     let mut keys = BTreeSet::new();
     let mut ids = BTreeSet::new();
     for organisation in organisations {
-        let simple = |c: char| c.is_ascii_alphanumeric() || c == '-';
         let name = &organisation.name;
-        if name.is_empty() || name.len() > 64 || !name.chars().all(simple) || !names.insert(name) {
+        if !is_organisation_name(name) || !names.insert(name) {
             return Err(GenesisError::Name(name.clone()));
         }
         let nodes = organisation.nodes.iter();

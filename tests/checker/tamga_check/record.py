@@ -13,6 +13,8 @@ class Record:
     """A record's header and decoded body, its signatures verified."""
 
     body: Any
+    # The order that a recount names, once `rules4.recounts` has unwrapped its body.
+    order: bytes = b""
 
     def __init__(self, data, signatures, confidential, fields):
         self.bytes, self.signatures, self.confidential = data, signatures, confidential
@@ -97,7 +99,8 @@ def check_confidential(record, withheld):
 
 def body_of(kind, data, shape):
     body = shaped(data, shape, "body-invalid")
-    cells = body[1] if kind == 10 else body[5] if kind == 12 else body[3][0] if kind == 26 else []
+    protocol = body[0] if kind == 12 and len(body) == 2 else body
+    cells = body[1] if kind == 10 else protocol[5] if kind == 12 else body[3][0] if kind == 26 else []
     for _, _, commitment, *_ in cells:
         from . import ristretto
 

@@ -37,7 +37,7 @@ pub fn publish(trust: &Trust, world: &World, cosigners: u32) -> String {
 pub fn audited(election: &Election, world: &World, with_bodies: bool) -> Report {
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let mut auditor = Auditor::new(trust.clone());
-    auditor.checkpoint(publish(&trust, world, 3).as_bytes());
+    auditor.checkpoint(publish(&trust, world, election.organisations.len().min(3) as u32).as_bytes());
     for leaves in world.leaves.chunks(7) {
         let entries: Vec<_> = leaves.iter().map(|leaf| leaf.entry.clone()).collect();
         let bodies: Vec<_> = leaves.iter().map(|leaf| leaf.confidential.clone()).collect();

@@ -29,6 +29,8 @@ mod delegation;
 pub mod disk_index;
 pub mod doubts;
 pub mod founding;
+#[doc(hidden)]
+pub mod mobile_box;
 pub mod parallel;
 #[doc(hidden)]
 pub mod protocols;

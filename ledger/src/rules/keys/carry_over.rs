@@ -41,7 +41,8 @@ impl State {
     /// Returns the keys to carry over from this ledger, at its current size, into the election `second_round`.
     ///
     /// A key is carried over if a Key record registered it, it is currently valid, and its scope exists in the second
-    /// round. A constituency or territory must have the same number and name in both rounds.
+    /// round. A constituency or territory must have the same number and name in both rounds. Since rules version 6, a
+    /// member's key must also hold a seat and not be imposed, because the second round trusts it like a first key.
     #[must_use]
     pub fn keys_to_carry(&self, second_round: &Definition) -> CarriedKeys {
         let root = Digest(*self.head().roots.blake3.as_bytes());
@@ -51,12 +52,18 @@ impl State {
                 carried.revoked.push(*id);
             } else if (entry.valid_from_ms..=entry.valid_until_ms).contains(&self.time_ms)
                 && self.keeps_scope(entry, second_round)
+                && (entry.class != HolderClass::Member || !self.has_rules_6() || self.is_appointed(id, entry))
             {
                 carried.keys.push(CarriedKey::new(entry.key, entry.class, entry.scope, entry.kinds.clone()));
             }
         }
         carried.keys.sort_unstable_by_key(|key| key.key);
         carried
+    }
+
+    fn is_appointed(&self, id: &KeyId, member: &KeyEntry) -> bool {
+        !self.is_imposed(id)
+            && self.units_of(member.scope).first().is_some_and(|unit| self.seated_keys(*unit).contains(id))
     }
 
     fn keeps_scope(&self, entry: &KeyEntry, second_round: &Definition) -> bool {

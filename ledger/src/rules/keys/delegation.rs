@@ -19,6 +19,7 @@ use crate::verdict::Refusal;
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
+use tamga_proof::genesis::is_organisation_name;
 
 /// The most keys that one record key can delegate, including revoked ones. Every node stores them all.
 pub const DELEGATED_KEYS_MAX: usize = 4_096;
@@ -54,7 +55,8 @@ const DAILY_KINDS: [RecordKind; 17] = [
 #[cbor(array)]
 #[non_exhaustive]
 pub struct Delegation {
-    /// The name of the organisation that signs. With it, the record alone shows whose keys these are.
+    /// The name of the organisation that signs, or of a partner that it admits to its parallel count. With it, the
+    /// record alone shows whose keys these are.
     #[n(0)]
     pub organisation: String,
     /// Between 1 and 64 keys. If the organisation has delegated one of them before, its kinds and units are replaced.
@@ -169,6 +171,14 @@ impl State {
         self.keys.above_stations().filter_map(|(id, key)| Some((id, key, key.delegation()?)))
     }
 
+    /// Returns whether the founder of this parallel count can delegate keys to partners, which need no node. Only a
+    /// sole founder can, because it could outvote co-founders with invented partners.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn admits_partners(&self) -> bool {
+        self.has_rules_6() && self.definition.is_parallel() && self.nodes.organisations().count() == 1
+    }
+
     pub(super) fn keys_delegated_by(&self, delegator: KeyId) -> impl Iterator<Item = KeyId> {
         self.delegated_keys().filter(move |(_, _, rights)| rights.delegator == delegator).map(|(id, ..)| *id)
     }
@@ -230,8 +240,15 @@ pub(in crate::rules) fn decide_delegation(
     if !state.is_defined() {
         return Err(Refusal::NotReady.into());
     }
-    let delegator = state.record_key(&body.organisation).map(|key| key.id());
+    let own = state.record_key(&body.organisation).map(|key| key.id());
+    let founder = state.nodes.organisations().next().filter(|_| state.admits_partners());
+    let delegator = own.or_else(|| founder.map(|(_, founder)| founder.record_key.id()));
     let delegator = delegator.filter(|key| record.signers == [*key]).ok_or(Refusal::KeyNotAuthorised)?;
+    if own.is_none() {
+        require(is_organisation_name(&body.organisation), "organisation")?;
+        let allowed = state.inbox_kinds();
+        require(body.grants.iter().flat_map(|grant| &grant.kinds).all(|kind| allowed.contains(kind)), "kinds")?;
+    }
     let is_unique = body.grants.iter().map(|grant| grant.key).all_unique();
     require((1..=GRANTS_MAX).contains(&body.grants.len()) && is_unique, "grants")?;
     for grant in &body.grants {
@@ -260,7 +277,7 @@ pub(in crate::rules) fn decide_delegation(
 fn check_grant(state: &State, organisation: &str, delegator: KeyId, grant: &DelegatedGrant) -> Result<(), Denial> {
     let DelegatedGrant { key, kinds, units, possession } = grant;
     let earlier = state.keys.get(&key.id()).filter(|entry| entry.revoked.is_none()).and_then(KeyEntry::delegation);
-    if earlier.is_none_or(|rights| rights.delegator != delegator) {
+    if earlier.is_none_or(|rights| rights.delegator != delegator || rights.organisation != organisation) {
         check_unregistered(state, key)?;
     }
     if !sign::is_acceptable(key) {

@@ -163,6 +163,10 @@ impl State {
     /// figures. The latter happens if a preliminary version lacks a few ballots that the final protocol has. Since
     /// rules version 6 they are not compared, because withholding published figures only hides a small falsification.
     fn reveals_few_ballots(&self, station: u32, counts: &[u64]) -> bool {
+        if self.has_rules_6() {
+            // Zeros reveal no ballot, and show that a station's votes were removed.
+            return counts.iter().any(|count| *count > 0) && !self.may_show(count_ballots(counts));
+        }
         let copies = self.copies(station).into_iter().map(|copy| &copy.counts[..]);
         let rows = self.official_versions().iter().filter_map(|version| version.stations.get(&station));
         let public: Vec<&[u64]> = copies.chain(rows.map(|row| &row.counts[..])).filter(|one| !one.is_empty()).collect();
@@ -172,7 +176,7 @@ impl State {
         };
         let has_gap = public.iter().any(|other| adds_few(counts, other) || adds_few(other, counts));
         !self.may_show(count_ballots(counts))
-            || (has_gap && !self.has_rules_6() && !public.contains(&counts) && self.enforces(Guard::OfficialGap))
+            || (has_gap && !public.contains(&counts) && self.enforces(Guard::OfficialGap))
     }
 }
 
@@ -260,8 +264,8 @@ pub fn compare_station(state: &State, station: u32) -> Comparison<'_> {
     for rows in by_importer.values() {
         for copy in &copies {
             let Some(latest) = rows.last() else { continue };
-            // A copy hides its counts only below the minimum, and shown figures are never below it.
-            let has_more_ballots = copy.counts.is_empty() && !latest.counts.is_empty();
+            // A copy hides its counts only below the minimum, and shown figures are zero or never below it.
+            let has_more_ballots = copy.counts.is_empty() && count_ballots(&latest.counts) > 0;
             from_copies.push(latest.compare(copy.leaf, &copy.counts).or(has_more_ballots.then_some(1)));
         }
         // The first shown row differs from some other row exactly if any two rows are known to differ.

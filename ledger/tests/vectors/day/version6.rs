@@ -3,12 +3,13 @@
 //! The full election has the ballots of `version5`, so candidates 1 and 2 win in both constituencies.
 
 mod protocols;
+mod recounts;
 
 use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found, vote};
 use super::{Day, Due, clean, flagged, refused};
 use crate::kit::audited::audited;
 use crate::kit::version_4::{legal_act, protocol_4};
-use crate::kit::{EMBARGO_MS, World, parallel, record_key, unit};
+use crate::kit::{EMBARGO_MS, World, id, key, parallel, record_key, unit};
 use tamga_ledger::definition::{CountingRule, StationLabel};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
@@ -62,8 +63,45 @@ impl Day {
         day.organisations("official figures as a Countersign", &[2], place, &figures, &refused(100));
         day.organisations("official figures", &[2], place, &OfficialCounts::from(figures), &clean());
         let close = OfficialCounts::from(OfficialFigures::new(EMBARGO_MS, "", vec![23, 3, 1, 0, 0]));
-        day.organisations("figures that differ by one ballot", &[3], place, &close, &refused(171));
+        day.organisations("figures that differ by one ballot", &[3], place, &close, &clean());
+        let few = OfficialCounts::from(OfficialFigures::new(EMBARGO_MS, "", vec![5, 3, 1, 0, 0]));
+        day.organisations("figures of too few ballots", &[3], place, &few, &refused(171));
+        let zeros = OfficialCounts::from(OfficialFigures::new(EMBARGO_MS, "", vec![0; 5]));
+        day.organisations("figures without any votes", &[4], place, &zeros, &clean());
+        let partner = admit_partner(&day, 9);
+        day.organisations("one of several founders admits a partner", &[1], Scope::Election, &partner, &refused(100));
         day.organisations("a takedown", &[2], Scope::Election, &Takedown::new(FILE, "a face"), &clean());
+        day.finish(&[])
+    }
+
+    /// Builds a parallel count whose only founder admits a partner that has no node.
+    pub fn partners() -> Self {
+        let mut plan = parallel::plan();
+        plan.founding.rules = 6;
+        plan.founding.organisations = 1;
+        let mut day = Self::founded(plan.election());
+        day.routine("the definition", |world| *world = World::defined_4(&plan));
+        day.world.time_ms = EMBARGO_MS;
+        let valid = admit_partner(&day, 2);
+        let mut powerful = valid.clone();
+        powerful.grants[0].kinds = vec![Kind::KeyRevocation as u16];
+        for (what, body, due) in [
+            ("a partner's name with a space", Delegation::new("org 2".into(), valid.grants.clone()), refused(107)),
+            ("a partner that could revoke keys", powerful, refused(107)),
+            ("a partner", valid, clean()),
+            ("its key under another name", admit_partner(&day, 3), refused(120)),
+        ] {
+            day.organisations(what, &[1], Scope::Election, &body, &due);
+        }
+        let place = Scope::Unit(unit(1));
+        let copy = day.world.state.build_copy(1, Vec::new(), vec![24, 3, 1, 0, 0], Some(FILE));
+        day.record("the partner's copy", place, &[&key(920)], &copy, &clean());
+        day.organisations("the founder's copy", &[1], place, &copy, &clean());
+        assert_eq!(day.world.state.copies(1).len(), 2);
+        day.record("the partner's takedown", Scope::Election, &[&key(920)], &Takedown::new(FILE, "a face"), &clean());
+        let revocation = KeyRevocation { keys: vec![id(&key(920))], reason: 1 };
+        day.organisations("the founder revokes the key", &[1], Scope::Election, &revocation, &clean());
+        day.record("a copy after that", place, &[&key(920)], &copy, &refused(123));
         day.finish(&[])
     }
 
@@ -93,6 +131,12 @@ impl Day {
         };
         self.altered(what, FIRST, &[&record_key(1)], &legal_act("1", Issuer::Central, elect(&[1, 2])), alter, due)
     }
+}
+
+fn admit_partner(day: &Day, organisation: u32) -> Delegation {
+    let mut body = day.world.daily_delegation(organisation, &key(920));
+    body.grants[0].kinds = day.world.state.inbox_kinds();
+    body
 }
 
 fn elect(positions: &[u32]) -> ActEffect {

@@ -9,6 +9,7 @@ from ..rules.base import Refused, need
 from . import choices
 from .capacity import CONFIRM, RAISE_CAPACITY
 from .outcomes import find_outcome, is_certain_successor
+from .recounts import restore_protocols
 from .results import count_constituency
 from .state import MEMBER, OBSERVER, ORGANISATION, TERRITORIAL, Decision, Flags, State, unit_of
 
@@ -34,17 +35,34 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
             need(protocol is not None and protocol["id"] == effect[1][0], 107)
         else:
             legal.check_effect(state, effect, scope)
-        need(effective_ms == 0 or not must_apply_at_once(state, effect), 107)
+        need(effective_ms == 0 or not must_apply_at_once(state, record), 107)
 
-    decision: Decision = legal.judge_act(state, record, time, check_effect, find_effect_flags)
-    return decision
+    flags, record_act = legal.judge_act(state, record, time, check_effect, find_effect_flags)
+
+    def apply(leaf: int, time: int) -> None:
+        record_act(leaf, time)
+        if restores_protocols(state, record):
+            restore_protocols(state, find_origin(state, record)["scope"])
+
+    return flags, apply
 
 
-def must_apply_at_once(state: State, effect: list[Any]) -> bool:
-    """Whether the effect raises a capacity, confirms a protocol, or sets such an act aside through any chain."""
-    while effect[0] in (legal.CANCEL, legal.SUSPEND):
-        effect = legal.find(state, effect[1][0])["body"][4]
-    return effect[0] in (RAISE_CAPACITY, CONFIRM)
+def find_origin(state: State, record: Record) -> dict[str, Any]:
+    """Returns the act at the end of the record's chain of cancellations and suspensions, which may be its own."""
+    act = {"body": record.body, "scope": record.scope}
+    while act["body"][4][0] in (legal.CANCEL, legal.SUSPEND):
+        act = legal.find(state, act["body"][4][1][0])
+    return act
+
+
+def restores_protocols(state: State, record: Record) -> bool:
+    is_about_order = record.body[4][0] != legal.RECOUNT and find_origin(state, record)["body"][4][0] == legal.RECOUNT
+    return bool(state.rules >= 6 and is_about_order)
+
+
+def must_apply_at_once(state: State, record: Record) -> bool:
+    """Whether the act can change which protocol is in force, or whether it is blocked."""
+    return find_origin(state, record)["body"][4][0] in (RAISE_CAPACITY, CONFIRM) or restores_protocols(state, record)
 
 
 def find_effect_flags(state: State, issuer: int, effect: list[Any], scope: list[int], time: int) -> Flags:

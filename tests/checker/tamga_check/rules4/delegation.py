@@ -1,5 +1,7 @@
 """Key records with body version 2, in which an organisation delegates keys (RULES.md §6c)."""
 
+import re
+
 from .. import cbor
 from ..crypto import acceptable, key_id, verify
 from ..record import Record
@@ -9,20 +11,27 @@ from .choices import ascends
 from .state import ELECTION_SCOPE, ORGANISATION, Decision, DelegatedRights, State
 
 AUDIT_COUNT = 34
-DELEGABLE_KINDS = {3, 4, 12, 13, 15, 16, 17, 23, 26, 30, 31, 32, AUDIT_COUNT, 35, 36, 37, 38}
+DELEGABLE_KINDS = {3, 4, 12, 13, 15, 16, 17, 23, 26, 30, 31, 32, AUDIT_COUNT, 35, 36, 37, 38, 39}
+PARTNER_KINDS = {13, 38, 39}
 KEYS_MAX = 4096
 UNITS_MAX = 256
 
 
 def judge_delegation(state: State, record: Record) -> Decision:
     organisation, grants = record.body
-    need(state.signed_organisations(record) == [organisation] and len(record.signers) == 1, 100)
-    need(record.author not in state.delegations, 100)
+    founders = list(state.organisations)
+    is_partner = state.rules >= 6 and state.is_unofficial and len(founders) == 1 and organisation not in founders
+    need(state.signed_organisations(record) == (founders if is_partner else [organisation]), 100)
+    need(len(record.signers) == 1 and record.author not in state.delegations, 100)
+    if is_partner:
+        need(re.fullmatch("[A-Za-z0-9-]{1,64}", organisation), 107)
+        need(all(PARTNER_KINDS.issuperset(grant[1]) for grant in grants), 107)
     delegable = DELEGABLE_KINDS.intersection(state.keys[record.author].kinds)
     need(1 <= len(grants) <= 64 and len({grant[0] for grant in grants}) == len(grants), 107)
     delegated = {id_ for id_, rights in state.delegations.items() if rights.delegator == record.author}
     for key, kinds, units, possession in grants:
-        if key_id(key) not in delegated or state.keys[key_id(key)].revoked:
+        is_own = key_id(key) in delegated and state.get_organisation(key_id(key)) == organisation
+        if not is_own or state.keys[key_id(key)].revoked:
             need(not used(state, key), 120)
             need(key_id(key) not in state.definition.revoked_keys, 281)
         need(acceptable(key), 122)

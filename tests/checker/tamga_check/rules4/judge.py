@@ -7,6 +7,7 @@ from ..rules import stating
 from ..rules.base import need
 from . import (
     acts,
+    boxes,
     capacity,
     claims,
     definition,
@@ -19,6 +20,7 @@ from . import (
     proofs,
     protocols,
     publication,
+    recounts,
     releases,
     seals,
     stubs,
@@ -65,7 +67,7 @@ class Judge4(State):
     def decide(self, record: Record, time: int) -> Decision:
         parallel.check_kind(self, record)
         publication.check_kind(self, record)
-        record, claim = claims.split_claim(record)
+        record, claim = claims.split_claim(recounts.unwrap(record))
         if record.kind == 20 and record.body[0] == CLOCK_CORRECTION:
             return self._judge_clock_correction(record, time)
         decision: Decision
@@ -78,6 +80,8 @@ class Judge4(State):
             final_checks.check_reserved_room(self, record)
             final_checks.check_scanner_gap(self, record, time)
         if self.rules >= 6:
+            boxes.check_box_gap(self, record, time)
+            boxes.check_unused_box(self, record)
             claims.check_claim(self, record, claim, time)
             # No check follows, so the record is accepted.
             if claims.is_input(self, record):
@@ -85,7 +89,7 @@ class Judge4(State):
         return decision
 
     def becomes_stub(self, record: Record, code: int) -> bool:
-        return code != 0 and stubs.has_secret_content(self, record)
+        return code != 0 and stubs.has_secret_content(self, recounts.unwrap(record))
 
     def take(self, time: int, record: Record, stated: Entry | None = None) -> bytes:
         previous_time = self.time

@@ -127,8 +127,9 @@ def judge_official_figures(state: State, record: Record, time: int) -> Decision:
         need(home and len(counts) == state.count_positions(home) and max(counts) < 1 << 32, 107)
         rows = [version[station] for version in state.official.values() if station in version]
         public = [copy.counts for copy in list_copies(state, station)] + [row.counts for row in rows]
-        has_gap = any(is_small_gap(state, counts, other) for other in public if other)
-        need(state.may_show(sum(counts)) and (counts in public or not has_gap), 171)
+        has_gap = state.rules < 6 and any(is_small_gap(state, counts, other) for other in public if other)
+        is_zero = state.rules >= 6 and not any(counts)
+        need((is_zero or state.may_show(sum(counts))) and (counts in public or not has_gap), 171)
     versions = {date for date, name in state.official if name == organisation}
     need(len(versions | {as_of}) <= VERSIONS_MAX, 221)
 
@@ -157,7 +158,7 @@ def list_differences(state: State) -> list[dict[str, Any]]:
             if station in version:
                 histories.setdefault(organisation, []).append(version[station])
         pairs = [(rows[-1], copy) for rows in histories.values() for copy in list_copies(state, station)]
-        from_copy = any(differs(row, copy) or (row.counts and not copy.counts) for row, copy in pairs)
+        from_copy = any(differs(row, copy) or (any(row.counts) and not copy.counts) for row, copy in pairs)
         has_changed = any(differs(row, other) for rows in histories.values() for row, other in permutations(rows, 2))
         if from_copy or has_changed:
             found.append({"station": station, "differs_from_copy": from_copy, "has_changed": has_changed})

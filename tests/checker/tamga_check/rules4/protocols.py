@@ -9,8 +9,9 @@ from ..rules.base import need
 from ..rules.counting import RECOUNT, TRANSCRIBED, broken_relations, check_cells, check_contents, compared, rank_of
 from ..rules.coverage import HAND, MACHINE
 from ..rules.sealing import RESULTS, VOTING
-from . import publication
+from . import publication, recounts
 from .capacity import find_above_admitted, find_above_capacity, find_first, list_ballots
+from .recounts import awaits_recount
 from .seats import is_imposed_majority, require_majority
 from .state import Decision, Flags, Protocol, State, count_flags, unit_of
 
@@ -27,6 +28,8 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
     (publication.check_cells if state.is_protocols_only else check_cells)(state, record)
     if state.rules >= 5:
         need(not any(number == state.home(unit_id[0]) and state.may_show(size) for number, size, _ in cells), 160)
+    if state.rules >= 6:
+        recounts.check_protocol(state, record, time)
     unit = state.get_unit(unit_id)
     previous = unit.protocols.get(side)
     rank = check_correction(state, record, previous, time)
@@ -37,7 +40,6 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
     protocol = {
         "id": record.id,
         "rank": rank,
-        "sequence": record.sequence,
         "form": (form[0], form[1]),
         "lines": lines,
         "counts": counts,
@@ -67,6 +69,8 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
         facts.own_protocols += basis in (HAND, RECOUNT)
         if side == HAND:
             facts.hand_protocol_ids.add(record.id)
+            facts.last_hand_sequence = record.sequence
+            recounts.keep_protocol(state, record, state.unit(record.scope).protocols[side])
 
     return flags, effect
 
@@ -82,15 +86,10 @@ def check_signers(state: State, record: Record, basis: int) -> None:
         require_majority(state, record)
 
 
-def awaits_recount(state: State, unit_id: UnitId, time: int) -> bool:
-    protocol = state.get_hand_protocol(unit_id)
-    orders = (act["leaf"] for unit, act in legal.of_units(state, legal.RECOUNT, time) if unit == unit_id)
-    return any(protocol is None or order > protocol["leaf"] for order in orders)
-
-
 def check_correction(state: State, record: Record, previous: Protocol | None, time: int) -> int:
     """Checks that the protocol can replace the one in force, and returns its rank."""
     names_previous = record.supersedes == (previous["id"] if previous else b"")
+    names_previous |= recounts.corrects_set_aside_recount(state, record, previous)
     need(names_previous or corrects_unsent_protocol(state, record, previous), 109)
     recount_rank: int = rank_of(state, record.scope, RECOUNT, time)
     rank = recount_rank if record.body[2] in (RECOUNT, TRANSCRIBED) else 1
@@ -102,9 +101,10 @@ def corrects_unsent_protocol(state: State, record: Record, previous: Protocol | 
     """Tells whether members correct a protocol that the ledger lacks, with a version newer than the one in force."""
     if state.rules < 5 or state.is_protocols_only or record.body[2] not in (HAND, RECOUNT) or not record.supersedes:
         return False
-    if record.supersedes in state.facts[unit_of(record.scope)].hand_protocol_ids:
+    facts = state.facts[unit_of(record.scope)]
+    if record.supersedes in facts.hand_protocol_ids:
         return False
-    return previous is None or (not previous["transcribed"] and record.sequence > previous["sequence"])
+    return previous is None or (not previous["transcribed"] and record.sequence > facts.last_hand_sequence)
 
 
 def check_limits(state: State, record: Record) -> None:

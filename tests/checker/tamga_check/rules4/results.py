@@ -19,6 +19,7 @@ from .capacity import (
     list_ballots,
 )
 from .publication import add_lines
+from .recounts import is_answered
 from .state import Protocol, SetCell, State
 
 
@@ -62,9 +63,10 @@ def list_usable_protocols(state: State, units: list[UnitId], time: int) -> dict[
     """The hand protocols that are neither blocked nor awaiting a recount. Annulled units are included."""
     if state.is_unofficial:
         return parallel.list_counted_copies(state, units)
-    orders = {unit: act["leaf"] for unit, act in of_units(state, RECOUNT, time)}
+    orders = dict(of_units(state, RECOUNT, time))
+    awaited = {unit for unit, order in orders.items() if not is_answered(state, unit, order)}
     protocols = ((unit, get_unblocked_protocol(state, unit, time)) for unit in units)
-    return {unit: protocol for unit, protocol in protocols if protocol and protocol["leaf"] > orders.get(unit, 0)}
+    return {unit: protocol for unit, protocol in protocols if protocol and unit not in awaited}
 
 
 class Tally:

@@ -169,6 +169,9 @@ class UnitFacts:
     was_transcribed: bool = False
     own_protocols: int = 0
     hand_protocol_ids: set[bytes] = field(default_factory=set)
+    last_hand_sequence: int = 0
+    # The latest hand protocol under each recount order, by the order's id. An empty id stands for no order.
+    kept_protocols: dict[bytes, Protocol] = field(default_factory=dict)
     notices: set[bytes] = field(default_factory=set)
     # Visitors by constituency, as far as confidential bodies show them. Only code 264 may depend on this.
     seen_visitors: Counter[int] = field(default_factory=Counter)
