@@ -22,7 +22,7 @@ pub(crate) fn add_boards(seed: u64, scenario: &Scenario, moves: Vec<Move>) -> Ve
                 story.push(Move::PlanBettingAudit { constituency, method, covers_all: random.chance(60) });
                 for _ in 0..random.pick_weighted(&[5, 4, 1]) {
                     let unit = random.pick(&units);
-                    story.push(Move::Miscount(unit, choose_slip(&mut random)));
+                    story.push(Move::Miscount(unit, choose_slip(&mut random, scenario.candidates())));
                     suspect.push(unit);
                 }
                 if let Party::Board(unit) = scenario.party {
@@ -54,12 +54,12 @@ fn choose_method(random: &mut Random) -> AuditMethod {
 }
 
 /// Returns a typing error. About half of them give a figure that the unit cannot hold.
-fn choose_slip(random: &mut Random) -> Edit {
-    let position = random.index(3);
+fn choose_slip(random: &mut Random, candidates: usize) -> Edit {
+    let position = random.index(candidates);
     match random.pick_weighted(&[4, 2, 2, 1]) {
         0 => Edit::Set(position, 1_010),
         1 => Edit::Set(position, random.between(0, 7)),
-        2 => Edit::Swap(position, (position + 1) % 3),
+        2 => Edit::Swap(position, (position + 1) % candidates),
         _ => Edit::Line(random.pick(&[1, 2_727])),
     }
 }

@@ -3,6 +3,7 @@
 use crate::generate::generate;
 use crate::invariants::Watch;
 use crate::remedy::apply_remedy;
+use crate::story::Move;
 use crate::world::World;
 use serde_json::{Value, json};
 use tamga_ledger::kinds::Stage;
@@ -12,11 +13,12 @@ use tamga_test_election::{self as kit, audited::audited};
 
 /// Plays a seed with real signatures and limits. Returns the entries and confidential bodies in hex, the results and
 /// the paper audit at two sizes, and the number of findings of Tamga's own auditor with and without the bodies.
+/// A second round is left out.
 #[must_use]
 pub fn export_seed(rules: u32, seed: u64) -> Value {
-    let (scenario, moves) = generate(seed);
+    let (scenario, moves) = generate(seed, rules);
     let mut world = World::new(&scenario, rules, true);
-    moves.iter().for_each(|step| world.play(step));
+    moves.iter().take_while(|step| **step != Move::SecondRound).for_each(|step| world.play(step));
     let mut snapshots = vec![snapshot(world.state())];
     if !world.is_sealed(Stage::Archive) {
         apply_remedy(&mut world, &mut Watch::default());

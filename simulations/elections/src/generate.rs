@@ -3,6 +3,8 @@
 //! Nothing here aims at a known fault. The only bias is that a story's extra moves mostly concern one unit, and that
 //! some are followed up, as a recount order is by a protocol.
 
+mod complications;
+
 use crate::boards::add_boards;
 use crate::random::Random;
 use crate::scenario::{Party, ROLL, Scenario};
@@ -11,21 +13,46 @@ use itertools::Itertools as _;
 use tamga_ledger::kinds::{HolderClass, Phase, Setup, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 
-/// Returns the election and the story of a seed.
-pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
+/// Returns the election and the story of a seed. Odd seeds are small and quick to play, and even ones have
+/// complications.
+pub(crate) fn generate(seed: u64, rules: u32) -> (Scenario, Vec<Move>) {
     let mut random = Random::new(seed);
-    let scenario = Scenario::generate(&mut random);
+    let mut scenario = Scenario::generate(&mut random);
+    let is_complicated = seed.is_multiple_of(2);
+    if is_complicated {
+        scenario.vary(&mut random, rules);
+    }
+    let percent = if scenario.party == Party::Commission { 25 } else { 6 };
+    let has_second_round = is_complicated && rules >= 6 && scenario.majority.is_some() && random.chance(percent);
+    let purges = [Misuse::Revoke(1), Misuse::Replace { station: 1, keys: 2 }];
+    let purge = (has_second_round && scenario.party == Party::Commission).then(|| purges[random.index(2)].clone());
+    let mut moves = generate_round(seed, random, &scenario, is_complicated);
+    if has_second_round {
+        moves.extend(purge.map(|record| Move::Misuse { record, times: 1 }));
+        moves.push(Move::SecondRound);
+        moves.extend(generate_round(!seed, Random::new(!seed), &scenario.to_second_round(), true));
+    }
+    (scenario, moves)
+}
+
+fn generate_round(seed: u64, mut random: Random, scenario: &Scenario, is_complicated: bool) -> Vec<Move> {
     let units = scenario.units();
     let focus = match scenario.party {
         Party::Station(station) | Party::Minority(station) => UnitId { station, unit: 1 },
         Party::Board(unit) => unit,
         _ => random.pick(&units),
     };
-    let trouble = random.pick(&[1, 1, 2, 4]);
-    let mut generator = Generator { random, scenario: &scenario, units, focus, trouble, moves: Vec::new() };
+    let trouble = if scenario.is_large { 1 } else { random.pick(&[1, 1, 2, 4]) };
+    let mut generator = Generator { random, scenario, units, focus, trouble, moves: Vec::new() };
     generator.add_day();
     generator.add_evening();
+    if scenario.is_large {
+        generator.add_early_release();
+    }
     generator.add_aftermath();
+    if is_complicated {
+        generator.add_complications();
+    }
     for _ in 0..generator.random.between(0, 6) {
         generator.add_event();
     }
@@ -39,9 +66,9 @@ pub(crate) fn generate(seed: u64) -> (Scenario, Vec<Move>) {
         generator.add_recovery();
     }
     add_unsent_protocols(seed, &mut generator.moves);
-    let mut moves = add_boards(seed, &scenario, add_scans(seed, generator.moves));
+    let mut moves = add_boards(seed, scenario, add_scans(seed, generator.moves));
     add_late_opening(seed, &mut moves);
-    (scenario, moves)
+    moves
 }
 
 /// Sometimes delivers a lost opening report after the unit's protocol. It has a random stream of its own, so the rest
@@ -107,7 +134,7 @@ impl Generator<'_> {
                 continue;
             }
             self.add_usually(Move::Open(unit));
-            let tastes = [9, 9, 9, 2, 1].map(|most| self.random.between(1, most).pow(2));
+            let tastes = self.draw_counts(1, [9, 9, 9, 9, 9, 2, 1]).map(|taste| taste.pow(2));
             let mut own = Vec::new();
             if self.scenario.constituency_of(unit.station) != 0 {
                 for _ in 0..if unit.is_mobile() { 1 } else { 2 } {
@@ -115,7 +142,8 @@ impl Generator<'_> {
                     own.push(self.visit(unit, unit.station, voters, &tastes));
                 }
             }
-            for _ in 0..self.random.pick_weighted(if unit.is_mobile() { &[9, 1, 0] } else { &[2, 6, 2] }) {
+            let groups = if self.scenario.is_large { [0, 5, 5] } else { [2, 6, 2] };
+            for _ in 0..self.random.pick_weighted(if unit.is_mobile() { &[9, 1, 0] } else { &groups }) {
                 let home = self.other_station(unit.station);
                 let voters =
                     self.random.between(1, if self.scenario.constituency_of(unit.station) == 0 { 6 } else { 3 });
@@ -143,7 +171,7 @@ impl Generator<'_> {
     }
 
     fn visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Move {
-        let mut ballots = [0; 5];
+        let mut ballots = Counts::default();
         (0..voters).for_each(|_| ballots[self.random.pick_weighted(tastes)] += 1);
         let route =
             [Route::Online, Route::Offline, Route::Paper][self.random.pick_weighted(&[90, 6, 4 * self.trouble])];
@@ -224,7 +252,7 @@ impl Generator<'_> {
                 Move::Act { decision: self.decision(unit), delay_days: self.delay(), by_quorum: self.random.chance(50) }
             }
             1 => Move::File { unit, typos: if self.random.chance(60) { vec![self.typo()] } else { Vec::new() } },
-            2 => Move::Transcribe(unit),
+            2 => Move::Transcribe(unit, Vec::new()),
             3 => Move::Confirm(unit),
             4 => Move::RaiseCapacity(unit),
             5 => {
@@ -243,7 +271,7 @@ impl Generator<'_> {
                 vec![Move::File { unit, typos: vec![] }, Move::Prove(unit)]
             }
             Move::Act { .. } => vec![Move::Act { decision: Decision::Cancel(0), delay_days: 0, by_quorum: true }],
-            Move::File { .. } | Move::Transcribe(_) => vec![Move::Prove(unit), self.release()],
+            Move::File { .. } | Move::Transcribe(..) => vec![Move::Prove(unit), self.release()],
             Move::PlanAudit(_) => vec![Move::CountAudit],
             _ => Vec::new(),
         };
@@ -306,7 +334,11 @@ impl Generator<'_> {
             }
             Misuse::Admit { voters, .. } => {
                 let constituency = self.constituency();
-                let stuffing = Edit::Add { constituency, position: self.random.index(3), ballots: (*voters).into() };
+                let stuffing = Edit::Add {
+                    constituency,
+                    position: self.random.index(self.scenario.candidates()),
+                    ballots: (*voters).into(),
+                };
                 Some(Misuse::File(unit, vec![stuffing, Edit::LineOfBallots]))
             }
             Misuse::Register { class: HolderClass::Device, .. } => Some(self.admission(unit)),
@@ -362,14 +394,14 @@ impl Generator<'_> {
     fn decision(&mut self, unit: UnitId) -> Decision {
         let place = if self.random.chance(50) { Scope::Unit(unit) } else { Scope::Station(unit.station) };
         let constituency = self.constituency();
-        let candidate = self.random.between(1, 3) as u32;
+        let candidate = self.random.between(1, self.scenario.candidates() as u64) as u32;
         match self.random.pick_weighted(&[30, 1, 18, 16, 8, 4, 2, 10, 3]) {
             0 => Decision::Annul(place),
             1 => Decision::Annul(Scope::Constituency(constituency)),
             2 => Decision::Recount(place),
             3 => Decision::Strike { constituency, candidate },
             4 => Decision::Withdraw { constituency, candidate },
-            5 => Decision::Lot { constituency, order: self.random.order() },
+            5 => Decision::Lot { constituency, order: self.random.order(self.scenario.candidates()) },
             6 => Decision::Extend(unit.station),
             7 => Decision::Cancel(self.random.index(3)),
             _ => Decision::Suspend(self.random.index(3)),
@@ -381,7 +413,7 @@ impl Generator<'_> {
         match self.random.pick_weighted(&[4, 4, 2, 1]) {
             0 => Edit::Line(self.random.pick(&[0, 1, 2, 5, 9, 14, 30, 90])),
             1 => self.swap(),
-            2 => Edit::Set(self.random.index(5), self.random.pick(&[0, 1, 3, 7, 11, 40])),
+            2 => Edit::Set(self.random.pick(&self.scenario.positions()), self.random.pick(&[0, 1, 3, 7, 11, 40])),
             _ => Edit::WrongSum,
         }
     }
@@ -392,7 +424,7 @@ impl Generator<'_> {
             0 => generator.typo(),
             1 => Edit::Add {
                 constituency: generator.constituency(),
-                position: generator.random.index(4),
+                position: generator.random.pick(&generator.scenario.positions()[..=generator.scenario.candidates()]),
                 ballots: generator.random.pick(&[1, 2, 2, 5, 9, 13, 4_000_000_000]),
             },
             2 => generator.swap(),
@@ -403,12 +435,27 @@ impl Generator<'_> {
     }
 
     fn swap(&mut self) -> Edit {
-        let first = self.random.index(3);
-        Edit::Swap(first, (first + 1 + self.random.index(2)) % 3)
+        let (first, second) = self.pick_two_candidates();
+        Edit::Swap(first, second)
+    }
+
+    fn pick_two_candidates(&mut self) -> (usize, usize) {
+        let candidates = self.scenario.candidates();
+        let first = self.random.index(candidates);
+        (first, (first + 1 + self.random.index(candidates - 1)) % candidates)
     }
 
     fn counts(&mut self) -> Counts {
-        [6, 6, 6, 1, 1].map(|most| self.random.between(0, most))
+        self.draw_counts(0, [6, 6, 6, 6, 6, 1, 1])
+    }
+
+    /// Returns a number from `least` to `most` for each position on the ballot.
+    fn draw_counts(&mut self, least: u64, most: Counts) -> Counts {
+        let mut counts = Counts::default();
+        for position in self.scenario.positions() {
+            counts[position] = self.random.between(least, most[position]);
+        }
+        counts
     }
 
     fn release(&mut self) -> Move {

@@ -2,6 +2,7 @@
 
 use crate::oracle::{Lawful, Paper, find_outcomes};
 use crate::scenario::CELL_MIN;
+use crate::winners::{check_bound, check_winners};
 use crate::world::{Plan, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -10,8 +11,8 @@ use tamga_ledger::irregularities::{UnitNote, key_notes, notes_of};
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
-    CertainResult, ElectedCandidate, Outcome, UnitResult, UnitWithheld, certain_results, differences, results_digest,
-    unit_results,
+    CertainResult, ElectedCandidate, Outcome, Revision, UnitResult, UnitWithheld, certain_results_by, differences,
+    results_digest, unit_results,
 };
 use tamga_paper_audit::{Decision, status_from_certain};
 
@@ -21,6 +22,12 @@ use tamga_paper_audit::{Decision, status_from_certain};
 pub enum Symptom {
     /// The ledger names an outcome that is not the lawful one, without a warning.
     WrongWinner,
+    /// A wrong outcome is not disputed, although entries contradict it.
+    EvidenceIgnored,
+    /// The counts lack or wrongly include more ballots than their bound allows.
+    FalseBound,
+    /// A protocol is in force although a later, confirmed or ordered one takes precedence.
+    WrongProtocolInForce,
     /// A parallel count states a margin of error for a sample that was not drawn in advance.
     FalseMargin,
     /// A copy that differs from the protocol is reported as a match.
@@ -61,6 +68,8 @@ pub enum Symptom {
     StatementOvertaken,
     /// An admission that a recovery lost can only be reported as an irregularity.
     AdmissionNotRestored,
+    /// A true summary table is called wrong, or a true outcome is refuted without a false audit count.
+    FalseAlarm,
     /// A surplus key or a replacement is not reported.
     KeyUnreported,
 }
@@ -70,7 +79,11 @@ impl Symptom {
     #[must_use]
     pub const fn invariant(self) -> u8 {
         match self {
-            Self::WrongWinner | Self::FalseMargin => 1,
+            Self::WrongWinner
+            | Self::EvidenceIgnored
+            | Self::FalseBound
+            | Self::WrongProtocolInForce
+            | Self::FalseMargin => 1,
             Self::FalseMatch | Self::DifferenceUnreported | Self::FalseLabel => 2,
             Self::WrongOutcomeConfirmed => 3,
             Self::NoRemedy | Self::ChangedAfterArchive => 4,
@@ -79,6 +92,7 @@ impl Symptom {
             | Self::CorrectionRejected
             | Self::OpeningRejected
             | Self::ActRejected
+            | Self::FalseAlarm
             | Self::ActLost
             | Self::CopyRejected
             | Self::PlanRejected
@@ -166,38 +180,29 @@ impl Watch {
     }
 
     pub(crate) fn check(&mut self, world: &mut World<'_>) {
-        self.check_claim_inputs(world);
         if std::mem::replace(&mut self.size, world.state().size().get()) == self.size {
             return;
         }
+        self.check_claim_inputs(world);
         let mut found: Vec<(Symptom, String)> = Vec::new();
         found.extend(check_copies(world));
         found.extend(check_scanners(world));
         found.extend(world.check_scans());
         found.extend(check_keys(world));
-        let results = certain_results(world.state());
+        // This leaves out the doubts, which are only needed if an outcome is wrong.
+        let results = certain_results_by(world.state(), &world.state().legal(), Revision::for_ledger(world.state()));
         let claims: Vec<String> = results.iter().map(describe).collect();
         if let Some(archived) = &self.archived {
             let detail = || format!("the archive had {archived:?}, and now has {claims:?}");
             found.extend((*archived != claims).then(|| (Symptom::ChangedAfterArchive, detail())));
         } else {
             found.extend(results.iter().filter_map(|result| check_winners(world, result)));
+            found.extend(results.iter().filter_map(|result| check_bound(world, result)));
             found.extend(check_audits(world, &results));
             self.archived = world.is_sealed(Stage::Archive).then_some(claims);
         }
         found.into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
     }
-}
-
-fn check_winners(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
-    // Since version 5, a doubt is no excuse for a wrong winner.
-    let is_excused = world.state().rules() < 5 && !result.doubts.is_empty();
-    let lawful = find_contradiction(world, result, &true_papers(world, result)).filter(|_| !is_excused)?;
-    let cell = result.constituency as usize - 1;
-    let has_ceiling = world.state().rules() >= 5;
-    let excused = world.units.iter().map(|(unit, truth)| (*unit, truth.excused_paper(cell, has_ceiling))).collect();
-    find_contradiction(world, result, &excused)?;
-    Some((Symptom::WrongWinner, format!("the ledger says {}, and the paper says {lawful:?}", describe(result))))
 }
 
 fn check_copies(world: &World<'_>) -> Option<(Symptom, String)> {

@@ -7,19 +7,18 @@
 //! | `scenario` | the election, and its one dishonest party |
 //! | `story`, `generate`, `boards` | the moves, and the random stories that are made of them |
 //! | `world` | turns moves into signed records, and keeps the paper |
-//! | `oracle` | the lawful outcome; shares no code with the tally |
-//! | `invariants`, `secrecy`, `remedy` | the checks |
+//! | `oracle` | the lawful outcome, what excuses a wrong one, and what can be released; never asks the ledger |
+//! | `invariants`, `winners`, `secrecy`, `remedy` | the checks |
 //! | `parallel` | the stories and checks of parallel counts |
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
 //! | `export` | writes a story as a signed ledger, for other implementations |
-//! | `findings` | recognises the known faults of rules version 4 |
+//! | `self_test` | the events that a run must reach, and the planted bugs that it must find |
 #![cfg(feature = "planted-bugs")]
 #![doc(hidden)]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
 
 mod boards;
 mod export;
-mod findings;
 mod generate;
 mod invariants;
 mod oracle;
@@ -29,11 +28,13 @@ mod remedy;
 mod scenario;
 mod search;
 mod secrecy;
+mod self_test;
 mod story;
+mod winners;
 mod world;
 
 pub use export::export_seed;
-pub use findings::{FINDINGS, Finding, rediscover};
 pub use invariants::{Symptom, Violation};
 pub use parallel::{export_parallel_seed, play_parallel_seed, shrink_parallel};
 pub use search::{Coverage, Failure, Rules, play_seed, remove_each_guard, remove_each_parallel_guard, shrink};
+pub use self_test::{BUGS, FULL_RUN_SEEDS, find_bug};

@@ -1,14 +1,15 @@
 //! Computes the lawful outcome from paper ballots and decisions. It uses no code of the ledger, only its ids.
 
-use crate::scenario::{MajorityOf, Scenario};
-use crate::story::{Counts, Decision};
-use std::collections::BTreeMap;
-use tamga_ledger::record::{Scope, UnitId};
+pub(crate) mod excuses;
+pub(crate) mod releases;
 
-/// Every order of the three candidates.
-pub(crate) const ORDERS: [[u32; 3]; 6] = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
-/// The only woman on each ballot. A constituency's two seats cannot both go to men.
-const WOMAN: u32 = 2;
+use crate::scenario::{MajorityOf, Order, Scenario, WOMEN};
+use crate::story::{AGAINST_ALL, Counts, Decision, INVALID, add};
+use itertools::Itertools as _;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::record::{Scope, UnitId};
 
 /// One unit's paper for one constituency.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -22,6 +23,8 @@ pub(crate) struct Paper {
 pub(crate) struct Act {
     /// `None` for an act that only vouches for ballots.
     pub(crate) decision: Option<Decision>,
+    /// The protocol that the act confirms.
+    pub(crate) confirms: Option<RecordId>,
     /// The index of the earlier act that this one cancels or suspends.
     pub(crate) sets_aside: Option<usize>,
     pub(crate) effective_ms: u64,
@@ -38,30 +41,48 @@ pub(crate) fn find_in_force(acts: &[Act], time_ms: u64) -> Vec<bool> {
     in_force
 }
 
-/// The decisions in force, oldest first.
+/// The acts in force, by their index among all acts.
 #[derive(Debug, Clone)]
-pub(crate) struct Law(Vec<Decision>);
+pub(crate) struct Law(BTreeMap<usize, Act>);
 
 impl Law {
     pub(crate) fn new(acts: &[Act], time_ms: u64) -> Self {
-        let in_force = acts.iter().zip(find_in_force(acts, time_ms)).filter(|(_, is_in_force)| *is_in_force);
-        Self(in_force.filter_map(|(act, _)| act.decision).collect())
+        let in_force = find_in_force(acts, time_ms);
+        Self(acts.iter().copied().enumerate().filter(|(index, _)| in_force[*index]).collect())
+    }
+
+    fn has(&self, decision: Decision) -> bool {
+        self.0.values().any(|act| act.decision == Some(decision))
+    }
+
+    pub(crate) fn is_in_force(&self, index: usize) -> bool {
+        self.0.contains_key(&index)
+    }
+
+    pub(crate) fn confirms(&self, protocol: RecordId) -> bool {
+        self.0.values().any(|act| act.confirms == Some(protocol))
+    }
+
+    /// Returns the index of the latest act that orders a recount of the unit.
+    pub(crate) fn recount_order(&self, unit: UnitId) -> Option<usize> {
+        let orders = [Scope::Unit(unit), Scope::Station(unit.station)].map(|place| Some(Decision::Recount(place)));
+        self.0.iter().rfind(|(_, act)| orders.contains(&act.decision)).map(|(index, _)| *index)
     }
 
     pub(crate) fn annuls(&self, unit: UnitId) -> bool {
-        [Scope::Unit(unit), Scope::Station(unit.station)].iter().any(|place| self.0.contains(&Decision::Annul(*place)))
+        [Scope::Unit(unit), Scope::Station(unit.station)].iter().any(|place| self.has(Decision::Annul(*place)))
     }
 
     pub(crate) fn strikes(&self, constituency: u32, candidate: u32) -> bool {
-        self.0.contains(&Decision::Strike { constituency, candidate })
+        self.has(Decision::Strike { constituency, candidate })
     }
 
     pub(crate) fn excludes(&self, constituency: u32, candidate: u32) -> bool {
-        self.strikes(constituency, candidate) || self.0.contains(&Decision::Withdraw { constituency, candidate })
+        self.strikes(constituency, candidate) || self.has(Decision::Withdraw { constituency, candidate })
     }
 
-    fn latest_lot(&self, number: u32) -> Option<[u32; 3]> {
-        self.0.iter().rev().find_map(|decision| match decision {
+    fn latest_lot(&self, number: u32) -> Option<Order> {
+        self.0.values().rev().find_map(|act| match &act.decision? {
             Decision::Lot { constituency, order } if *constituency == number => Some(*order),
             _ => None,
         })
@@ -84,51 +105,59 @@ pub(crate) fn find_outcomes(
     constituency: u32,
     papers: &BTreeMap<UnitId, Paper>,
 ) -> Vec<Lawful> {
-    if law.0.contains(&Decision::Annul(Scope::Constituency(constituency))) {
+    if law.has(Decision::Annul(Scope::Constituency(constituency))) {
         return vec![Lawful::Annulled];
     }
-    let mut votes = [0; 5];
+    let mut votes = Counts::default();
     let mut signatures = 0;
     let mut annulled = 0;
     for (unit, paper) in papers {
         if law.annuls(*unit) {
             annulled += paper.ballots.iter().sum::<u64>();
         } else {
-            (0..5).for_each(|position| votes[position] += paper.ballots[position]);
+            votes = add(votes, paper.ballots);
             signatures += paper.signatures;
         }
     }
     let votes_of = |candidate: u32| votes[candidate as usize - 1];
     let all: u64 = votes.iter().sum();
-    let struck: u64 = (1..=3).filter(|candidate| law.strikes(constituency, *candidate)).map(votes_of).sum();
+    let struck: u64 = (1..=5).filter(|candidate| law.strikes(constituency, *candidate)).map(votes_of).sum();
     let is_running = |candidate: &u32| !law.excludes(constituency, *candidate) && votes_of(*candidate) > 0;
-    let lead = (1..=3).filter(is_running).map(votes_of).max().unwrap_or(0);
+    let lead = (1..=5).filter(is_running).map(votes_of).max().unwrap_or(0);
     let too_many_cancelled = scenario.limits_cancelled && 3 * (annulled + struck) > all + annulled;
-    if too_many_cancelled || (scenario.against_all_fails && votes[3] > lead) {
+    if too_many_cancelled || (scenario.against_all_fails && votes[AGAINST_ALL] > lead) {
         return vec![Lawful::Failed];
     }
 
-    let base = scenario.majority.map(|base| match base {
+    let base = scenario.majority.filter(|_| !scenario.is_second_round).map(|base| match base {
         MajorityOf::Signatures => signatures,
         MajorityOf::AllBallots => all,
-        MajorityOf::ValidBallots => all - votes[4] - struck,
+        MajorityOf::ValidBallots => all - votes[INVALID] - struck,
     });
-    let decide = |order: [u32; 3]| {
-        let mut ranking: Vec<u32> = order.into_iter().filter(is_running).collect();
-        ranking.sort_by_key(|candidate| std::cmp::Reverse(votes_of(*candidate)));
-        let has_majority = base.is_some_and(|base| 2 * lead > base);
-        let mut named: Vec<u32> = match base {
-            Some(_) => ranking.into_iter().take(if has_majority { 1 } else { 2 }).collect(),
-            None => {
-                let best_man = ranking.iter().copied().find(|candidate| *candidate != WOMAN);
-                ranking.into_iter().filter(|candidate| *candidate == WOMAN || Some(*candidate) == best_man).collect()
-            }
-        };
-        named.sort_unstable();
-        if base.is_none() || has_majority { Lawful::Elected(named) } else { Lawful::SecondRound(named) }
+    let decide = |ranking: Vec<u32>| match base {
+        Some(base) if 2 * lead <= base => Lawful::SecondRound(ranking.into_iter().take(2).sorted().collect()),
+        _ => Lawful::Elected(fill_seats(&ranking, scenario.mandates())),
     };
-    match scenario.filing_order.or_else(|| law.latest_lot(constituency)) {
-        Some(order) => vec![decide(order)],
-        None => ORDERS.map(decide).to_vec(),
+    let order = scenario.filing_order.or_else(|| law.latest_lot(constituency));
+    let mut ranking: Vec<u32> = order.unwrap_or([1, 2, 3, 4, 5]).into_iter().filter(is_running).collect();
+    ranking.sort_by_key(|candidate| Reverse(votes_of(*candidate)));
+    if order.is_some() || ranking.is_empty() {
+        return vec![decide(ranking)];
     }
+    let ties = ranking.chunk_by(|first, second| votes_of(*first) == votes_of(*second));
+    let draws = ties.map(|tied| tied.iter().copied().permutations(tied.len())).multi_cartesian_product();
+    draws.map(|groups| decide(groups.concat())).collect()
+}
+
+/// Gives out the seats in order of rank. If there are several, one sex cannot take them all.
+fn fill_seats(ranking: &[u32], seats: usize) -> Vec<u32> {
+    let mut elected: Vec<u32> = Vec::new();
+    for candidate in ranking {
+        let same_sex = elected.iter().filter(|other| WOMEN.contains(other) == WOMEN.contains(candidate)).count();
+        if elected.len() < seats && (seats == 1 || same_sex + 1 < seats) {
+            elected.push(*candidate);
+        }
+    }
+    elected.sort_unstable();
+    elected
 }

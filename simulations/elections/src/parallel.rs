@@ -9,7 +9,6 @@ use crate::invariants::{Symptom, Violation};
 use crate::random::Random;
 use crate::scenario::{CEILING, MajorityOf, Party, Scenario};
 use crate::search::{Coverage, Rules};
-use crate::story::Counts;
 use count::Count;
 use serde_json::{Value, json};
 use std::fmt;
@@ -30,6 +29,9 @@ pub(crate) const PARALLEL_GUARDS: [Guard; 8] = [
 ];
 
 const ORGANISATIONS: u32 = 4;
+
+/// Ballots by position: three candidates, "against all" and invalid.
+type Counts = [u64; 5];
 
 /// A parallel count's election and its true paper.
 struct Setting {
@@ -201,7 +203,7 @@ impl Setting {
 }
 
 fn play<'a>(rules: &Rules, setting: &'a Setting, moves: &[Move]) -> Count<'a> {
-    planted::choose_for_thread(rules.without.iter().map(|guard| guard.name()).collect());
+    planted::choose_for_thread(rules.list_switches());
     let mut count = Count::new(setting, rules.version.max(5));
     for step in moves {
         count.play(step);

@@ -1,5 +1,7 @@
 //! Seeded random choices.
 
+use crate::scenario::Order;
+use itertools::Itertools as _;
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
@@ -39,8 +41,11 @@ impl Random {
         weights.iter().position(is_drawn).unwrap()
     }
 
-    /// Returns the three candidates' positions in a random order.
-    pub(crate) fn order(&mut self) -> [u32; 3] {
-        self.pick(&crate::oracle::ORDERS)
+    /// Returns a random order of the first `candidates`.
+    pub(crate) fn order(&mut self, candidates: usize) -> Order {
+        let orders: Vec<Vec<u32>> = (1..=candidates as u32).permutations(candidates).collect();
+        let mut order = [1, 2, 3, 4, 5];
+        order[..candidates].copy_from_slice(&orders[self.index(orders.len())]);
+        order
     }
 }

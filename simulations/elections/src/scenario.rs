@@ -1,6 +1,7 @@
 //! The election of one seed: its law, its stations, and the party that is dishonest.
 
 use crate::random::Random;
+use crate::story::{AGAINST_ALL, Counts, INVALID};
 use std::fmt;
 use tamga_ledger::record::UnitId;
 
@@ -13,6 +14,11 @@ pub(crate) const ALLOWANCE: u32 = 2;
 /// The ceiling on the voters of one unit.
 pub(crate) const CEILING: u64 = 13;
 pub(crate) const MEMBER_QUORUM: u32 = 2;
+/// The women on each ballot. One sex cannot take all of a constituency's seats.
+pub(crate) const WOMEN: [u32; 2] = [2, 4];
+
+/// An order of the candidates. Those who are not on the ballot are ignored.
+pub(crate) type Order = [u32; 5];
 
 /// The total against which a majority is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -41,20 +47,27 @@ pub(crate) enum Party {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Scenario {
-    /// The base of the majority in a presidential election. `None` is a parliamentary election, with two constituencies
-    /// of two seats each.
+    /// The majority's base in a presidential election. `None` is a parliamentary election in two constituencies.
     pub(crate) majority: Option<MajorityOf>,
+    /// Whether this parliamentary election has five candidates for three seats, instead of three for two.
+    pub(crate) is_large: bool,
+    /// Whether this is the second round of a presidential election, in which the most votes win.
+    pub(crate) is_second_round: bool,
     /// Whether a station without a constituency shows its counts.
     pub(crate) is_joined: bool,
     pub(crate) against_all_fails: bool,
     /// Whether the election fails if more than a third of the votes are annulled or struck.
     pub(crate) limits_cancelled: bool,
     /// The order that breaks ties, or `None` if lots do.
-    pub(crate) filing_order: Option<[u32; 3]>,
-    /// The number of ordinary stations. One more station serves only visitors.
+    pub(crate) filing_order: Option<Order>,
+    /// The number of ordinary stations. The remaining ones serve only visitors.
     pub(crate) ordinary_stations: u32,
     /// The stations that also have a mobile box, which has no scanner.
     pub(crate) mobile_boxes: Vec<u32>,
+    /// An ordinary station whose roll is not on the ledger, so that it serves its own voters on paper.
+    pub(crate) without_roll: Option<u32>,
+    /// A mobile box that enrols no computer, and that its station declares unused.
+    pub(crate) spare_box: Option<UnitId>,
     pub(crate) party: Party,
 }
 
@@ -68,9 +81,13 @@ impl Scenario {
             is_joined: majority.is_some() && random.chance(85),
             against_all_fails: random.chance(30),
             limits_cancelled: random.chance(30),
-            filing_order: random.chance(60).then_some([3, 1, 2]),
+            filing_order: random.chance(60).then_some([3, 5, 1, 2, 4]),
             ordinary_stations,
             mobile_boxes: (1..=2).filter(|_| random.chance(30)).collect(),
+            is_large: false,
+            is_second_round: false,
+            without_roll: None,
+            spare_box: None,
             party: Party::Nobody,
         };
         let station = random.between(1, ordinary_stations.into()) as u32;
@@ -86,12 +103,60 @@ impl Scenario {
         scenario
     }
 
+    /// Sometimes enlarges the election, or gives it a unit that earlier rules versions do not protect.
+    pub(crate) fn vary(&mut self, random: &mut Random, rules: u32) {
+        if self.majority.is_none() && random.chance(70) {
+            self.is_large = true;
+            self.ordinary_stations = 8;
+        } else if rules >= 6 && self.party == Party::Commission && self.mobile_boxes.contains(&1) && random.chance(60) {
+            self.spare_box = Some(UnitId { station: 1, unit: 2 });
+        } else if rules >= 6 && random.chance(15) {
+            self.without_roll = Some(2);
+        }
+    }
+
+    pub(crate) fn to_second_round(&self) -> Self {
+        Self { is_second_round: true, majority: Some(MajorityOf::AllBallots), ..self.clone() }
+    }
+
+    pub(crate) const fn candidates(&self) -> usize {
+        match (self.is_second_round, self.is_large) {
+            (true, _) => 2,
+            (_, false) => 3,
+            (_, true) => 5,
+        }
+    }
+
+    /// Returns the number of seats in each constituency.
+    pub(crate) const fn mandates(&self) -> usize {
+        match (self.majority, self.is_large) {
+            (Some(_), _) => 1,
+            (_, false) => 2,
+            (_, true) => 3,
+        }
+    }
+
+    /// Returns the indexes into [`Counts`] that the ballot has.
+    pub(crate) fn positions(&self) -> Vec<usize> {
+        (0..self.candidates()).chain([AGAINST_ALL, INVALID]).collect()
+    }
+
+    /// Returns the counts as a record lists them.
+    pub(crate) fn list_counts(&self, counts: &Counts) -> Vec<u64> {
+        [&counts[..self.candidates()], &counts[AGAINST_ALL..]].concat()
+    }
+
+    /// Returns the order as a record lists it.
+    pub(crate) fn list_order(&self, order: Order) -> Vec<u32> {
+        order.into_iter().filter(|candidate| *candidate as usize <= self.candidates()).collect()
+    }
+
     pub(crate) const fn constituencies(&self) -> u32 {
         if self.majority.is_some() { 1 } else { 2 }
     }
 
     pub(crate) const fn stations(&self) -> std::ops::RangeInclusive<u32> {
-        1..=self.ordinary_stations + 1
+        1..=self.ordinary_stations + if self.is_large { 4 } else { 1 }
     }
 
     pub(crate) fn units(&self) -> Vec<UnitId> {
@@ -101,7 +166,7 @@ impl Scenario {
         self.stations().flat_map(units_of).collect()
     }
 
-    /// Returns the constituency of a station's own voters, or 0 for the station that serves only visitors.
+    /// Returns the constituency of a station's own voters, or 0 for a station that serves only visitors.
     pub(crate) const fn constituency_of(&self, station: u32) -> u32 {
         if station > self.ordinary_stations { 0 } else { (station - 1) % self.constituencies() + 1 }
     }
@@ -128,9 +193,16 @@ impl fmt::Display for Scenario {
             Some(MajorityOf::Signatures) => write!(f, "A presidential election with a majority of the signatures")?,
             Some(MajorityOf::AllBallots) => write!(f, "A presidential election with a majority of all ballots")?,
             Some(MajorityOf::ValidBallots) => write!(f, "A presidential election with a majority of valid ballots")?,
-            None => write!(f, "A parliamentary election in two constituencies")?,
+            None => write!(f, "A parliamentary election in two constituencies of {} seats", self.mandates())?,
         }
-        write!(f, ", at {} stations and one for visitors.", self.ordinary_stations)?;
+        let for_visitors = self.stations().end() - self.ordinary_stations;
+        write!(f, ", at {} stations and {for_visitors} for visitors.", self.ordinary_stations)?;
+        if let Some(station) = self.without_roll {
+            write!(f, " Station {station} has no roll.")?;
+        }
+        if let Some(unit) = self.spare_box {
+            write!(f, " Unit {unit} is unused, and has no computer.")?;
+        }
         if self.against_all_fails {
             write!(f, " It fails if \"against all\" leads.")?;
         }

@@ -2,13 +2,24 @@
 //!
 //! Every move can be made in every state, if only without effect. So a story stays playable when moves are removed.
 
+use crate::scenario::Order;
 use itertools::Itertools as _;
 use std::fmt;
 use tamga_ledger::kinds::{AuditMethod, HolderClass, Phase, Setup, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 
-/// Ballots by position: three candidates, "against all" and invalid.
-pub(crate) type Counts = [u64; 5];
+/// Ballots by position: five candidates, "against all" and invalid. A candidate who is not on the ballot has 0.
+pub(crate) type Counts = [u64; 7];
+pub(crate) const AGAINST_ALL: usize = 5;
+pub(crate) const INVALID: usize = 6;
+
+pub(crate) fn size(counts: &Counts) -> u64 {
+    counts.iter().sum()
+}
+
+pub(crate) fn add(first: Counts, second: Counts) -> Counts {
+    std::array::from_fn(|position| first[position] + second[position])
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Route {
@@ -49,6 +60,23 @@ pub(crate) enum Edit {
     WrongSum,
     /// The unit's own cell is hidden whatever its size.
     Hide,
+    /// Two positions are swapped in the cells that the station does not show.
+    SwapRemote(usize, usize),
+    /// The cells that the station does not show are left blank.
+    BlankRemote,
+    /// The protocol is an ordinary one, although a recount is ordered.
+    IgnoreOrder,
+    /// The hidden cells get new blinding factors, because the signers lack the station's seed.
+    NewSeed,
+}
+
+/// The counts of a summary table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Table {
+    True,
+    Mistyped,
+    /// The sums are taken from the paper protocols, including counts that the ledger hides.
+    WithHiddenCounts,
 }
 
 /// A decision of the commission or a court.
@@ -66,7 +94,7 @@ pub(crate) enum Decision {
     },
     Lot {
         constituency: u32,
-        order: [u32; 3],
+        order: Order,
     },
     Extend(u32),
     /// Cancels a recorded act, counted back from the latest, which is 0.
@@ -99,7 +127,15 @@ pub(crate) enum Move {
     /// A member names a scan of the protocol in force.
     Scan(UnitId),
     Prove(UnitId),
-    Transcribe(UnitId),
+    /// The members sign and print a protocol, but do not send it. With `is_correction`, it corrects another such one.
+    Print {
+        unit: UnitId,
+        typos: Vec<Edit>,
+        is_correction: bool,
+    },
+    /// Somebody submits the unit's unsent printout.
+    SubmitPrintout(UnitId),
+    Transcribe(UnitId, Vec<Edit>),
     RaiseCapacity(UnitId),
     Confirm(UnitId),
     LoseKeys {
@@ -108,6 +144,12 @@ pub(crate) enum Move {
         replaced_by_members: bool,
     },
     Copy(UnitId),
+    /// An observer's copy adds up the station's room and its mobile box.
+    CopyStation(u32),
+    /// The commission signs a constituency's summary table.
+    Summarise(u32, Table),
+    /// The moves that follow belong to a second round, which takes over the keys.
+    SecondRound,
     Act {
         decision: Decision,
         delay_days: u64,
@@ -168,6 +210,8 @@ pub(crate) enum Misuse {
         station: u32,
         keys: usize,
     },
+    /// Enrols its own members and computer for a mobile box, and opens it.
+    EnrolBox(UnitId),
     Revoke(u32),
     Act {
         decision: Decision,
@@ -200,6 +244,10 @@ impl fmt::Display for Edit {
                 write!(f, "{ballots} more for position {} of constituency {constituency}", position + 1)
             }
             Self::WrongSum => write!(f, "lines that do not add up"),
+            Self::SwapRemote(first, second) => write!(f, "remote positions {} and {} swapped", first + 1, second + 1),
+            Self::BlankRemote => write!(f, "its remote cells blank"),
+            Self::IgnoreOrder => write!(f, "no regard to a recount order"),
+            Self::NewSeed => write!(f, "a new seed"),
             Self::Hide => write!(f, "its own counts hidden"),
         }
     }
@@ -270,7 +318,17 @@ impl fmt::Display for Move {
             Self::CorrectUnsent(unit) => write!(f, "Unit {unit} files a correction of a protocol that it never sent"),
             Self::Scan(unit) => write!(f, "Unit {unit} files a scan of its protocol"),
             Self::Prove(unit) => write!(f, "Unit {unit}'s hidden cells are proven"),
-            Self::Transcribe(unit) => write!(f, "Two organisations transcribe the true counts of unit {unit}"),
+            Self::Print { unit, typos, is_correction } => {
+                let subject = if *is_correction { "a correction of an unsent protocol" } else { "a protocol" };
+                write!(f, "Unit {unit} only prints {subject}{}", describe_edits(typos))
+            }
+            Self::SubmitPrintout(unit) => write!(f, "Somebody submits unit {unit}'s printout"),
+            Self::Transcribe(unit, typos) => {
+                write!(f, "Two organisations transcribe unit {unit}{}", describe_edits(typos))
+            }
+            Self::CopyStation(station) => write!(f, "An observer organisation files one copy for station {station}"),
+            Self::Summarise(number, table) => write!(f, "Constituency {number} gets a summary table: {table:?}"),
+            Self::SecondRound => write!(f, "A second round begins"),
             Self::RaiseCapacity(unit) => {
                 write!(f, "Two organisations raise unit {unit}'s capacity to its true ballots")
             }
@@ -328,6 +386,7 @@ impl fmt::Display for Misuse {
             Self::Replace { station, keys } => {
                 write!(f, "replaces {keys} members' keys of station {station} with its own")
             }
+            Self::EnrolBox(unit) => write!(f, "enrols its own keys for unit {unit}, and opens it"),
             Self::Revoke(station) => write!(f, "revokes the members' keys of station {station}"),
             Self::Act { decision, delay_days } => f.write_str(&describe_act(*decision, *delay_days)),
             Self::Vouch(unit) => {

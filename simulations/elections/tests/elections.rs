@@ -2,12 +2,14 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod contradictions;
+
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 use tamga_election_simulator::{
-    Coverage, Rules, Symptom, export_parallel_seed, export_seed, play_parallel_seed, play_seed, rediscover,
-    remove_each_guard, remove_each_parallel_guard, shrink, shrink_parallel,
+    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_seed, find_bug, play_parallel_seed,
+    play_seed, remove_each_guard, remove_each_parallel_guard, shrink, shrink_parallel,
 };
 use tamga_ledger::irregularities::Guard;
 use tamga_test_election::tools::checker_python;
@@ -25,7 +27,20 @@ fn play_seeds(rules: &Rules, seeds: u64, tolerated: &[Symptom]) -> Coverage {
         }
         coverage.merge(occurred);
     }
+    let missing = coverage.list_missing_events(rules.version, false);
+    assert!(seeds < FULL_RUN_SEEDS || missing.is_empty(), "never occurred: {missing:?}");
     coverage
+}
+
+#[test]
+fn event_that_never_occurs_is_reported() {
+    let lacks_total = |rules: &Rules, seed| {
+        play_seed(rules, seed).1.list_missing_events(6, false).contains(&"opened totals: first".to_owned())
+    };
+    let mut rules = Rules::new(6);
+    let seed = (1..=100).find(|seed| !lacks_total(&rules, *seed)).unwrap();
+    rules.bug = Some("no-total-ever-opens");
+    assert!(lacks_total(&rules, seed));
 }
 
 #[test]
@@ -100,6 +115,11 @@ fn assert_guard_is_needed(guard: Guard, symptom: Symptom) {
     let fails = |seed: &u64| play_seed(&rules, *seed).0.iter().any(|violation| violation.symptom == symptom);
     let seed = (1..=300).find(fails).expect("no seed needs the guard");
     assert!(play_seed(&Rules::new(5), seed).0.is_empty(), "seed {seed}");
+}
+
+#[test]
+fn contradicted_outcome_is_not_excused_without_a_dispute() {
+    assert_guard_is_needed(Guard::Doubts, Symptom::EvidenceIgnored);
 }
 
 #[test]
@@ -210,8 +230,8 @@ fn check_signed_ledgers(ledgers: impl Iterator<Item = serde_json::Value>) {
 
 #[test]
 #[ignore = ".ci/release: plays 20,000 seeds"]
-fn version_5_keeps_every_invariant_in_all_seeds() {
-    println!("{:#?}", play_seeds(&Rules::new(5), ALL_SEEDS, &[]));
+fn version_6_keeps_every_invariant_in_all_seeds() {
+    println!("{:#?}", play_seeds(&Rules::new(6), ALL_SEEDS, &[]));
 }
 
 #[test]
@@ -223,13 +243,14 @@ fn removing_any_guard_makes_a_seed_fail() {
 
 #[test]
 #[ignore = ".ci/release: plays thousands of seeds"]
-fn generic_actions_find_the_known_faults_of_version_4() {
-    let missing = rediscover(ALL_SEEDS, |finding, failure| println!("{}\n{failure}\n", finding.name));
-    assert!(missing.is_empty(), "{missing:?}");
+fn every_planted_bug_is_found_from_the_first_seed_on() {
+    for bug in BUGS {
+        assert!(find_bug(bug, 1..=ALL_SEEDS).is_some(), "{bug:?}");
+    }
 }
 
 #[test]
 #[ignore = ".ci/release: plays 5,000 seeds"]
-fn version_6_keeps_every_invariant_in_5000_seeds() {
-    println!("{:#?}", play_seeds(&Rules::new(6), 5_000, &[]));
+fn version_5_keeps_every_invariant_in_5000_seeds() {
+    println!("{:#?}", play_seeds(&Rules::new(5), 5_000, &[]));
 }

@@ -54,16 +54,25 @@ impl World {
 
     /// Admits the last voter on the station's roll at the open box, and closes the box.
     pub fn serve_one_voter_at_home(&mut self) {
+        self.serve_at_home(VOTERS_A_STATION - 1..VOTERS_A_STATION);
+    }
+
+    /// Admits these voters of the station's roll at the open box, and closes the box.
+    pub fn serve_at_home(&mut self, numbers: std::ops::Range<u32>) {
         let device = key(900);
-        let tag = tag(voter(1, VOTERS_A_STATION - 1));
-        let voter = AttestedVoter { unit: BOX, device: id(&device), tag, home_station: 1, method: 1 };
-        let attestation = attest(&registry_key(), &self.state.election_id(), &voter, self.time_ms, Nonce([8; 16]));
-        let confidential = secret(b"at home", tag, 1, vec![attestation]);
-        let body = Identification { mode: 0, online: 1, device_counter: 1 };
-        let mut record = self.draft(Scope::Unit(BOX), &[&device], &body);
-        record.confidential = Maybe(Some(confidential_digest(&confidential)));
-        assert!(self.submit(&Submission { signed: record.sign(&[&device]).unwrap(), confidential }).is_accepted());
-        let counters = Counters { identified_local: 1, slips: 1, printed_own: 1, ..Counters::default() };
+        let all = numbers.len() as u32;
+        for (number, counter) in numbers.zip(1_u8..) {
+            let tag = tag(voter(1, number));
+            let voter = AttestedVoter { unit: BOX, device: id(&device), tag, home_station: 1, method: 1 };
+            let attestation =
+                attest(&registry_key(), &self.state.election_id(), &voter, self.time_ms, Nonce([7 + counter; 16]));
+            let confidential = secret(b"at home", tag, 1, vec![attestation]);
+            let body = Identification { mode: 0, online: 1, device_counter: counter.into() };
+            let mut record = self.draft(Scope::Unit(BOX), &[&device], &body);
+            record.confidential = Maybe(Some(confidential_digest(&confidential)));
+            assert!(self.submit(&Submission { signed: record.sign(&[&device]).unwrap(), confidential }).is_accepted());
+        }
+        let counters = Counters { identified_local: all, slips: all, printed_own: all, ..Counters::default() };
         assert!(self.report(BOX, Phase::Close, counters).is_accepted());
     }
 }

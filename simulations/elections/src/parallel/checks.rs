@@ -1,11 +1,10 @@
 //! The invariants of a parallel count, and its remedy.
 
 use super::count::{Count, HeldCopy, ImportedFigures};
-use super::{Move, ORGANISATIONS, size};
+use super::{Counts, Move, ORGANISATIONS, size};
 use crate::invariants::{Symptom, agrees, describe};
 use crate::oracle::{Law, Paper, find_outcomes};
 use crate::scenario::{CEILING, CELL_MIN};
-use crate::story::Counts;
 use std::collections::BTreeMap;
 use tamga_ledger::documents::{DocumentFilter, MediaType, Page};
 use tamga_ledger::parallel::{SampleStatus, compare_station, sample_status};
@@ -48,7 +47,10 @@ impl Count<'_> {
     fn check_leaders(&self, result: &CertainResult) -> Found {
         let scenario = &self.setting.scenario;
         let cell = result.constituency as usize - 1;
-        let paper = |ballots| Paper { ballots, signatures: 0 };
+        let paper = |[first, second, third, against_all, invalid]: Counts| Paper {
+            ballots: [first, second, third, 0, 0, against_all, invalid],
+            signatures: 0,
+        };
         let own = scenario.stations().filter(|station| scenario.shown_cell(*station) == Some(cell));
         let mut papers: BTreeMap<UnitId, Paper> =
             own.map(|station| (unit(station), paper(self.excused_ballots(station)))).collect();

@@ -1,10 +1,9 @@
 //! Turns the moves of a parallel count into signed records, and remembers what each organisation meant to file.
 
-use super::{Figures, Move, ORGANISATIONS, Setting, size};
+use super::{Counts, Figures, Move, ORGANISATIONS, Setting, size};
 use crate::invariants::{Symptom, Violation};
 use crate::scenario::CELL_MIN;
 use crate::search::Coverage;
-use crate::story::Counts;
 use crate::world::define;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;

@@ -1,17 +1,17 @@
 //! The paper audit: its plan, its dice and the boards' counts.
 
-use super::truth::{Figures, size};
+use super::truth::Figures;
 use super::{World, organisations};
 use crate::invariants::Symptom;
 use crate::oracle::Paper;
 use crate::scenario::{CELL_MIN, MajorityOf, Party};
 use crate::secrecy::Pile;
-use crate::story::Edit;
+use crate::story::{Edit, size};
 use ed25519_dalek::SigningKey;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
-    AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, Basis, BettingPlan, Delegation, PileCount,
+    AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition, BettingPlan, Delegation, PileCount,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::PaperAudit;
@@ -24,9 +24,9 @@ use tamga_test_election::founding::organisation_name;
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Question {
     outcome: Outcome,
-    named: [bool; 3],
-    struck: [bool; 3],
-    excluded: [bool; 3],
+    named: [bool; 5],
+    struck: [bool; 5],
+    excluded: [bool; 5],
 }
 
 /// One constituency of an accepted plan, with what the simulator knew at the time.
@@ -40,6 +40,7 @@ pub(crate) struct Plan {
     pub(crate) annulled: BTreeMap<UnitId, Paper>,
     /// Whether a station had left out voters together with their ballots.
     pub(crate) has_omission: bool,
+    pub(crate) has_false_count: bool,
     /// Whether the ledger warned that the outcome was doubtful.
     pub(crate) was_doubtful: bool,
     /// The false counts that stay within the ballots of their units, whether by a slip or by a dishonest board.
@@ -107,9 +108,9 @@ impl World<'_> {
         let is_named = |candidate| result.elected.iter().chain(&result.advancing).any(|one| one.position == candidate);
         Question {
             outcome: result.outcome,
-            named: [1, 2, 3].map(is_named),
-            struck: [1, 2, 3].map(|candidate| law.strikes(result.constituency, candidate)),
-            excluded: [1, 2, 3].map(|candidate| law.excludes(result.constituency, candidate)),
+            named: [1, 2, 3, 4, 5].map(is_named),
+            struck: [1, 2, 3, 4, 5].map(|candidate| law.strikes(result.constituency, candidate)),
+            excluded: [1, 2, 3, 4, 5].map(|candidate| law.excludes(result.constituency, candidate)),
         }
     }
 
@@ -126,6 +127,7 @@ impl World<'_> {
             annulled: annulled.map(|(unit, truth)| (*unit, truth.excused_paper(cell, has_ceiling))).collect(),
             has_omission: self.units.values().any(|truth| truth.omits_voters(cell)),
             was_doubtful: self.state().rules() < 5 && !result.doubts.is_empty(),
+            has_false_count: false,
             misstated: BTreeMap::new(),
             truly_counted: BTreeSet::new(),
         };
@@ -135,9 +137,7 @@ impl World<'_> {
     /// Returns the false counts that the audit may rely on. A true count of the same pile leaves no such excuse, unless
     /// an ordered recount has since chosen between the two.
     pub(crate) fn standing_misstatements(&self, plan: &Plan) -> Vec<(UnitId, Paper)> {
-        let is_recounted = |unit: UnitId| {
-            self.state().unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|hand| hand.rank > 1)
-        };
+        let is_recounted = |unit: UnitId| self.units[&unit].filed.is_some_and(|filed| filed.order.is_some());
         let misstated = plan.misstated.iter().map(|(unit, paper)| (*unit, *paper));
         misstated.filter(|(unit, _)| !plan.truly_counted.contains(unit) || is_recounted(*unit)).collect()
     }
@@ -200,6 +200,7 @@ impl World<'_> {
 
     fn count_falsely(&mut self, index: usize, unit: UnitId, board: Board, figures: Figures) -> bool {
         let is_accepted = self.count_unit(index, unit, board, figures).is_some();
+        self.plans[index].has_false_count |= is_accepted;
         if is_accepted && self.is_within_unit(index, unit, figures) {
             let plan = &mut self.plans[index];
             plan.misstated.insert(unit, figures.paper(plan.constituency as usize - 1));
@@ -288,18 +289,24 @@ impl World<'_> {
         if !self.is_shown(index, unit) {
             count.mismatches.extend((plan.stated[&unit].cells[cell] != found.cells[cell]).then_some(constituency));
         } else if size(&found.cells[cell]) >= CELL_MIN {
-            count.counts = found.cells[cell].to_vec();
+            count.counts = self.scenario.list_counts(&found.cells[cell]);
         } else {
             count.condition = BallotCondition::BallotsMissing as u8;
             count.line = 0;
         }
         let has_counts = !count.counts.is_empty();
+        let truth = self.units[&unit].figures();
+        let is_witness = found == truth && (has_counts || !count.mismatches.is_empty());
+        let is_contrary = found != truth || plan.stated[&unit] != truth;
         let verdict = if has_method {
             let keys = self.equip(board);
             self.submit(Scope::Unit(unit), &keys, &PileCount::new(count, vec![constituency]))
         } else {
             self.submit(Scope::Unit(unit), &organisations(&self.organisations_of(board)), &count)
         };
+        let known = self.units.get_mut(&unit).unwrap();
+        known.is_witnessed[cell] |= is_witness && verdict.is_accepted();
+        known.has_contrary_audit |= is_contrary && verdict.is_accepted();
         verdict.is_accepted().then_some(has_counts)
     }
 }

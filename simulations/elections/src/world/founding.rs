@@ -1,17 +1,22 @@
 //! Founds a scenario's election honestly: the definition, the enrolment, the holders and the sealed roll.
 
 use super::{Keys, UnitTruth, World, organisations};
-use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, Party, ROLL, Scenario};
+use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, Party, ROLL, Scenario, WOMEN};
 use crate::search::Coverage;
 use ed25519_dalek::SigningKey;
 use std::cell::RefCell;
 use std::collections::HashMap;
+use tamga_ledger::codec;
 use tamga_ledger::definition::{
-    AgainstAllRule, Base, CancelledLimit, StationLimits, StruckVotes, TieRule, VisitorCounts, Visitors,
+    AgainstAllRule, Base, CancelledLimit, CarriedKeys, Round, StationLimits, StruckVotes, TieRule, VisitorCounts,
+    Visitors, part_digest,
 };
 use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{Body, Election, HolderClass, KeyGrant, KeyRegistration, Kind, Stage};
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::kinds::{
+    Body, Candidate, Constituency, DefinitionPart, Election, GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, Kind,
+    SeatRule, Stage,
+};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_test_election::remote::holder_key;
 use tamga_test_election::version_4::{Plan4, member_kinds};
@@ -30,7 +35,7 @@ struct FoundedElection {
 
 thread_local! {
     /// The elections founded so far, by scenario, rules version and whether they are signed. Founding takes as long as
-    /// a story, and there are only about a thousand different ones.
+    /// a story, and there are only a few thousand different ones.
     static FOUNDED: RefCell<HashMap<(Scenario, u32, bool), FoundedElection>> = RefCell::default();
 }
 
@@ -42,11 +47,22 @@ impl<'a> World<'a> {
         let found = || {
             let empty = FoundedElection { time_ms: kit::NOON_MS, sequence: 1, ..FoundedElection::default() };
             let mut world = World::resume(scenario, empty, is_signed);
-            world.set_up(rules);
+            world.set_up(rules, None);
             let kit::World { state, time_ms, sequence, leaves } = world.ledger;
             FoundedElection { state, time_ms, sequence, leaves, keys: world.keys, coverage: world.coverage }
         };
         Self::resume(scenario, FOUNDED.with_borrow_mut(|all| all.entry(key).or_insert_with(found).clone()), is_signed)
+    }
+
+    /// Founds the second round, with the keys that `first` carries over.
+    pub(crate) fn from_first_round(scenario: &'a Scenario, first: &World<'_>) -> Self {
+        let keys = Keys { later: Default::default(), ..first.keys.clone() };
+        let empty = FoundedElection { time_ms: kit::NOON_MS, sequence: 1, keys, ..FoundedElection::default() };
+        let mut world = Self::resume(scenario, empty, first.is_signed);
+        world.set_up(first.state().rules(), Some(first.state().keys_to_carry(first.state().definition())));
+        let has_vacancy = |station: &u32| !world.keys.members[station].iter().all(|key| world.is_valid(key));
+        world.keys.vacated = scenario.stations().filter(has_vacancy).collect();
+        world
     }
 
     fn resume(scenario: &'a Scenario, founded: FoundedElection, is_signed: bool) -> Self {
@@ -60,6 +76,8 @@ impl<'a> World<'a> {
             arrived: Default::default(),
             acts: Vec::new(),
             copies: Vec::new(),
+            printouts: Default::default(),
+            opened: Default::default(),
             scans: Vec::new(),
             plans: Vec::new(),
             bad_shares: Default::default(),
@@ -69,19 +87,25 @@ impl<'a> World<'a> {
         }
     }
 
-    fn set_up(&mut self, rules: u32) {
+    fn set_up(&mut self, rules: u32, carried: Option<CarriedKeys>) {
         let scenario = self.scenario;
-        let plan = define(scenario, rules);
+        let mut plan = define(scenario, rules);
+        plan.extra.carried_keys = carried;
+        let mut parts = plan.parts();
+        parts.iter_mut().for_each(|part| fit_ballot(scenario, part));
         let election = Election {
             cell_papers_min: CELL_MIN as u32,
             offline_identifications_max: ALLOWANCE,
             member_quorum: MEMBER_QUORUM,
+            parts: parts.iter().map(|part| part_digest(&part.to_bytes())).collect(),
             ..plan.election()
         };
         assert!(self.admit(&kit::sign_genesis(&election)).is_accepted());
-        plan.parts().iter().for_each(|part| self.record(Scope::Election, &organisations(&[1]), part));
-        self.enrol();
-        for station in 1..=scenario.ordinary_stations {
+        parts.iter().for_each(|part| self.record(Scope::Election, &organisations(&[1]), part));
+        if !scenario.is_second_round {
+            self.enrol();
+        }
+        for station in (1..=scenario.ordinary_stations).filter(|station| Some(*station) != scenario.without_roll) {
             let roll = bodies::roll((0..ROLL).map(|number| kit::tag(kit::voter(station, number))));
             self.record(Scope::Station(station), &[kit::registry_key()], &roll);
         }
@@ -91,6 +115,9 @@ impl<'a> World<'a> {
         }
         self.seal(&organisations(&[1]), Stage::Roll);
         assert!(self.is_sealed(Stage::Roll));
+        if let Some(unit) = scenario.spare_box {
+            self.declare_unused(unit);
+        }
     }
 
     fn record<B: Body>(&mut self, scope: Scope, keys: &[SigningKey], body: &B) {
@@ -102,6 +129,9 @@ impl<'a> World<'a> {
         let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
         let mut grants = vec![self.ledger.grant(&kit::registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
         for unit in self.scenario.units() {
+            if Some(unit) == self.scenario.spare_box {
+                continue;
+            }
             let device = self.keys.create();
             grants.push(self.grant(&device, HolderClass::Device, unit));
             self.keys.devices.insert(unit, device);
@@ -115,7 +145,9 @@ impl<'a> World<'a> {
             grants.extend(members.iter().map(|key| self.grant(key, HolderClass::Member, unit)));
             self.keys.members.insert(unit.station, members);
         }
-        self.record(Scope::Election, &organisations(&[1, 2]), &KeyRegistration { grants });
+        for grants in grants.chunks(GRANTS_MAX) {
+            self.record(Scope::Election, &organisations(&[1, 2]), &KeyRegistration { grants: grants.to_vec() });
+        }
     }
 
     /// Returns the usual grant for a key of `class` that works at `unit`.
@@ -130,10 +162,29 @@ impl<'a> World<'a> {
     }
 }
 
+/// Gives the test election the scenario's candidates, seats and quota.
+fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
+    const CONSTITUENCIES: u8 = 1;
+    const SEAT_RULE: u8 = 4;
+    if part.part_kind == CONSTITUENCIES {
+        let mut all: Vec<Constituency> = codec::decode(&part.content, RECORD_BYTES_MAX).unwrap();
+        for constituency in &mut all {
+            let first = constituency.candidates[0].clone();
+            let nominate = |position| Candidate { position, sex: WOMEN.contains(&position).into(), ..first.clone() };
+            constituency.candidates = (1..=scenario.candidates() as u32).map(nominate).collect();
+            constituency.seats = scenario.mandates() as u32;
+        }
+        part.content = codec::encode(&all);
+    } else if part.part_kind == SEAT_RULE && scenario.is_large {
+        let rule: SeatRule = codec::decode(&part.content, RECORD_BYTES_MAX).unwrap();
+        part.content = codec::encode(&SeatRule { same_sex_max: 2, ..rule });
+    }
+}
+
 pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     let mut plan = Plan4 {
         single_constituency: scenario.majority.is_some(),
-        majority: scenario.majority.is_some(),
+        majority: scenario.majority.is_some() && !scenario.is_second_round,
         mobile_boxes: scenario.mobile_boxes.clone(),
         ..Plan4::new()
     };
@@ -159,6 +210,9 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     if scenario.majority.is_some() {
         choices.visitors = Visitors::Everybody;
     }
+    if scenario.is_second_round {
+        choices.round = Round::Second;
+    }
     if scenario.is_joined {
         choices.visitor_counts = VisitorCounts::Joined;
     }
@@ -170,7 +224,7 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     }
     if let Some(order) = scenario.filing_order {
         choices.ties = TieRule::EarlierRegistration;
-        choices.registration_order = vec![order.to_vec(); scenario.constituencies() as usize];
+        choices.registration_order = vec![scenario.list_order(order); scenario.constituencies() as usize];
     }
     plan
 }

@@ -1,7 +1,8 @@
 //! Releases of hidden cells, as the holders' tool carries them out.
 
-use super::{Author, World};
+use super::World;
 use crate::invariants::Symptom;
+use crate::oracle::releases::{Total, differ_safely};
 use crate::scenario::Party;
 use crate::secrecy::Pile;
 use tamga_ledger::ids::{Digest, Maybe};
@@ -64,8 +65,11 @@ impl World<'_> {
             return;
         };
         let set = release.set.clone();
-        let cheated: Vec<_> =
-            set.cells.iter().filter(|cell| self.bad_shares.get(&cell.proof_leaf) == Some(&holder)).collect();
+        let cheated: Vec<_> = set
+            .cells
+            .iter()
+            .filter(|cell| self.bad_shares.get(&cell.proof_leaf).is_some_and(|bad| bad.0 == holder))
+            .collect();
         if !cheated.is_empty() {
             cheated.into_iter().for_each(|cell| self.complain(holder, cell.unit, cell.proof_leaf));
             return;
@@ -82,7 +86,13 @@ impl World<'_> {
     pub(super) fn complain(&mut self, holder: u8, unit: UnitId, proof_leaf: u64) {
         let complaint = self.ledger.complaint_about(holder, unit, proof_leaf);
         let verdict = self.submit(Scope::Unit(unit), &[holder_key(holder)], &complaint);
-        if verdict.is_accepted() && !self.bad_shares.contains_key(&proof_leaf) {
+        if !verdict.is_accepted() {
+            return;
+        }
+        if let Some((_, constituencies)) = self.bad_shares.get(&proof_leaf) {
+            let truth = self.units.get_mut(&unit).unwrap();
+            constituencies.iter().for_each(|number| truth.has_complaint[*number as usize - 1] = true);
+        } else {
             self.violate(
                 Symptom::HonestStationAccused,
                 format!("a complaint about unit {unit}'s good shares is upheld"),
@@ -96,14 +106,34 @@ impl World<'_> {
         for released in &set.cells {
             let truth = &self.units[&released.unit];
             let (counts, author) = truth.committed[&released.commitment.0];
-            let piles = match author {
-                // The commission knows the cells that it made up, so they conceal nothing from it.
-                Author::Impostor if self.scenario.party == Party::Commission => vec![],
-                _ if counts == truth.figures().cells[cell] => vec![Pile::Scanned, Pile::Unscanned],
-                _ => vec![Pile::Invented(released.commitment.0)],
+            // The commission knows the cells that it made up, so they conceal nothing from it.
+            if author.is_forger() && self.scenario.party == Party::Commission {
+                continue;
+            }
+            let is_true = counts == truth.figures().cells[cell];
+            let piles = if is_true {
+                vec![Pile::Scanned, Pile::Unscanned]
+            } else {
+                vec![Pile::Invented(released.commitment.0)]
             };
             sum.extend(piles.into_iter().map(|pile| self.unknown(released.unit, cell, pile)));
         }
         self.public_sums.add(cell, sum);
+        let total = list_cells(set);
+        let is_cheated = self.units.values().any(|truth| truth.has_complaint[cell]);
+        if !is_cheated && self.opened[cell].iter().any(|earlier| !differ_safely(earlier, &total)) {
+            self.violate(Symptom::HiddenCellExposed, "two totals differ in too few cells".to_owned());
+        }
+        self.coverage.count("opened totals", if self.opened[cell].is_empty() { "first" } else { "second" });
+        self.opened[cell].push(total);
     }
+
+    /// Returns the totals that the holders have approved, whether or not they could open them.
+    pub(crate) fn list_releases(&self, constituency: u32) -> Vec<Total> {
+        self.state().total_releases(constituency).iter().map(|release| list_cells(&release.set)).collect()
+    }
+}
+
+fn list_cells(set: &ReleaseSet) -> Total {
+    set.cells.iter().map(|cell| (cell.unit, (cell.ballots.into(), cell.commitment.0))).collect()
 }

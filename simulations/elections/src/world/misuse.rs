@@ -3,7 +3,6 @@
 //! The commission has one honest cosigner. The cosigner compares figures with the paper, so it refuses a false
 //! transcription, capacity or confirmation. It signs keys and seals, because nothing tells it not to.
 
-use super::protocols::copy_of;
 use super::{Author, World, organisations};
 use crate::scenario::{Party, ROLL};
 use crate::story::Misuse;
@@ -12,12 +11,13 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::irregularities::Guard;
 use tamga_ledger::kinds::{
     ActEffect, BallotBatch, Body, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration,
-    KeyRevocation, RotationReason, Setup, UnitSetup, VoidedBallot,
+    KeyRevocation, Phase, RotationReason, Setup, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election as kit;
 use tamga_test_election::remote::{holder_key, proposal};
-use tamga_test_election::{self as kit, counted};
+use tamga_test_election::version_4::member_kinds;
 
 impl World<'_> {
     pub(super) fn misuse(&mut self, record: &Misuse, times: u32) {
@@ -45,8 +45,7 @@ impl World<'_> {
             }
             Misuse::Setup(unit, setup) => self.declare_setup(*unit, *setup),
             Misuse::Batch(unit, counts) => {
-                let mut cells = counted::cells(unit.station, 2, [*counts, [0; 5]]);
-                cells.truncate(self.scenario.constituencies() as usize);
+                let cells = self.commit_batch(unit.station, 2, &[*counts, Default::default()]);
                 let scanner: Vec<_> = self.held_keys(HolderClass::Scanner, *unit).into_iter().take(1).collect();
                 self.submit(Scope::Unit(*unit), &scanner, &BallotBatch { number: 1, cells, last: 0 });
             }
@@ -54,20 +53,21 @@ impl World<'_> {
                 let members = self.held_keys(HolderClass::Member, *unit);
                 if members.is_empty() {
                     let keys = self.with_daily_key();
-                    self.file(*unit, &keys, Author::Transcribers, edits);
+                    self.file(*unit, &keys, Author::LoneTranscriber, edits);
                 } else {
-                    self.file(*unit, &members, self.forger(), edits);
+                    self.file(*unit, &members, self.forger(unit.station), edits);
                 }
             }
             Misuse::Prove { unit, victim } => {
                 // Only the author of a protocol, or someone at the station, knows its blinding factors.
-                let is_forged = self.units[unit].filed.is_some_and(|filed| filed.author == Author::Impostor);
+                let is_forged = self.units[unit].filed.is_some_and(|filed| filed.author.is_forger());
                 if is_forged || self.scenario.has_insider(unit.station) {
                     self.prove(*unit, &self.held_keys(HolderClass::Member, *unit), *victim);
                 }
             }
             Misuse::Register { unit, class, keys } => self.register_own_keys(*unit, *class, *keys),
             Misuse::Replace { station, keys } => self.take_over_keys(*station, *keys),
+            Misuse::EnrolBox(unit) => self.enrol_box(*unit),
             Misuse::Revoke(station) => {
                 let mut keys: Vec<_> = self.members(*station).iter().map(kit::id).collect();
                 keys.sort_unstable();
@@ -86,7 +86,7 @@ impl World<'_> {
             }
             Misuse::CloseUnit(unit) => self.close_from_above(&self.own_organisation(), *unit),
             Misuse::Seal(stage) => self.seal(&self.with_cosigner(), *stage),
-            Misuse::Copy(unit, counts) => self.report_with_any_key(*unit, &copy_of(*counts)),
+            Misuse::Copy(unit, counts) => self.report_with_any_key(*unit, &self.build_copy(counts)),
             Misuse::Case(unit) => self.report_with_any_key(*unit, &new_case()),
             Misuse::AuditCount(edits) => {
                 if let Party::Board(unit) = self.scenario.party {
@@ -176,10 +176,11 @@ impl World<'_> {
 
     /// Returns the author of the party's protocols. Version 4 cannot tell a member quorum from its station, so a ledger
     /// that shows its doubts is not blamed for that.
-    fn forger(&self) -> Author {
+    fn forger(&self, station: u32) -> Author {
         match self.scenario.party {
             Party::Station(_) => Author::Station,
             Party::Minority(_) if self.state().rules() < 5 && self.state().enforces(Guard::Doubts) => Author::Station,
+            Party::Commission if self.keys.vacated.contains(&station) => Author::Usurper,
             _ => Author::Impostor,
         }
     }
@@ -196,7 +197,9 @@ impl World<'_> {
         let Some(target) = self.units[&unit].identifications.last().copied() else { return };
         let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted as u8 };
         if self.submit(Scope::Unit(unit), &self.held_keys(HolderClass::Member, unit), &void).is_accepted() {
-            self.units.get_mut(&unit).unwrap().served_on_ledger -= 1;
+            let truth = self.units.get_mut(&unit).unwrap();
+            truth.served_on_ledger -= 1;
+            truth.voided += 1;
         }
     }
 
@@ -204,7 +207,8 @@ impl World<'_> {
         let keys =
             if setup == Setup::NoScanner { self.own_organisation() } else { self.held_keys(HolderClass::Member, unit) };
         let verdict = self.submit(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 });
-        if verdict.is_accepted() && setup == Setup::Unused && self.forger() == Author::Station {
+        self.units.get_mut(&unit).unwrap().has_failed_scanner |= verdict.is_accepted() && setup != Setup::Unused;
+        if verdict.is_accepted() && setup == Setup::Unused && self.forger(unit.station) == Author::Station {
             self.units.get_mut(&unit).unwrap().is_disowned = true;
         }
     }
@@ -213,9 +217,27 @@ impl World<'_> {
         let keys: Vec<SigningKey> = (0..count).map(|_| self.keys.create()).collect();
         let grants = keys.iter().map(|key| self.grant(key, class, unit)).collect();
         if self.submit(Scope::Election, &self.with_cosigner(), &KeyRegistration { grants }).is_accepted() {
-            self.keys.later.extend(keys.iter().filter(|_| class != HolderClass::Observer).map(kit::id));
+            // The first keys for a seat or a desk are not surplus.
+            let may_be_first = match class {
+                HolderClass::Member => self.keys.vacated.contains(&unit.station),
+                HolderClass::Device => Some(unit) == self.scenario.spare_box,
+                _ => false,
+            };
+            self.keys
+                .later
+                .extend(keys.iter().filter(|_| class != HolderClass::Observer && !may_be_first).map(kit::id));
             self.keys.forged.extend(keys);
         }
+    }
+
+    fn enrol_box(&mut self, unit: UnitId) {
+        let members = [self.keys.create(), self.keys.create()];
+        let grant = |key| self.ledger.grant(key, HolderClass::Member, Scope::Unit(unit), &member_kinds());
+        let registration = KeyRegistration { grants: members.iter().map(grant).collect() };
+        self.submit(Scope::Election, &self.with_cosigner(), &registration);
+        self.register_own_keys(unit, HolderClass::Device, 1);
+        self.report(unit, &members, Phase::Open, Counters::default());
+        self.keys.forged.extend(members);
     }
 
     fn take_over_keys(&mut self, station: u32, count: usize) {

@@ -5,10 +5,12 @@ mod founding;
 mod holders;
 mod misuse;
 mod officials;
+mod precedence;
 mod protocols;
 mod recovery;
 mod scans;
 mod stations;
+mod tables;
 mod truth;
 
 pub(crate) use auditing::Plan;
@@ -16,6 +18,7 @@ pub(crate) use founding::define;
 pub(crate) use truth::{Author, UnitTruth};
 
 use crate::invariants::{Symptom, Violation};
+use crate::oracle::releases::Total;
 use crate::oracle::{Act, Law};
 use crate::scenario::{Party, Scenario};
 use crate::search::Coverage;
@@ -23,6 +26,7 @@ use crate::secrecy::PublicSums;
 use crate::story::{Counts, Move};
 use ed25519_dalek::SigningKey;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, Maybe, RecordId, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
@@ -57,10 +61,14 @@ pub(crate) struct World<'a> {
     /// The accepted acts, each with its record id and whether an honest party signed it.
     acts: Vec<(Act, RecordId, bool)>,
     pub(crate) copies: Vec<HonestCopy>,
+    /// The protocol that each unit has printed, but not sent.
+    printouts: BTreeMap<UnitId, (Submission, truth::FiledProtocol)>,
     scans: Vec<scans::FiledScan>,
     pub(crate) plans: Vec<Plan>,
-    /// The leaf of each cell proof that has a bad share, with the holder who received it.
-    bad_shares: BTreeMap<u64, u8>,
+    /// The leaf of each cell proof that has a bad share, with the holder who received it and its constituencies.
+    bad_shares: BTreeMap<u64, (u8, Vec<u32>)>,
+    /// The totals that have been opened, for each cell.
+    pub(crate) opened: [Vec<Total>; 2],
     pub(crate) public_sums: PublicSums,
     pub(crate) violations: Vec<Violation>,
     pub(crate) coverage: Coverage,
@@ -78,6 +86,8 @@ struct Keys {
     forged: Vec<SigningKey>,
     /// Every station's key that was accepted after the enrolment.
     later: BTreeSet<KeyId>,
+    /// The stations that began the second round without some of their members' keys.
+    vacated: BTreeSet<u32>,
 }
 
 impl Keys {
@@ -102,7 +112,12 @@ impl World<'_> {
             Move::CorrectUnsent(unit) => self.correct_unsent(*unit),
             Move::Scan(unit) => self.file_scan(*unit),
             Move::Prove(unit) => self.prove_honestly(*unit),
-            Move::Transcribe(unit) => self.transcribe(*unit),
+            Move::Print { unit, typos, is_correction } => self.print(*unit, typos, *is_correction),
+            Move::SubmitPrintout(unit) => self.submit_printout(*unit),
+            Move::Transcribe(unit, typos) => self.transcribe(*unit, typos),
+            Move::CopyStation(station) => self.copy_station(*station),
+            Move::Summarise(constituency, table) => self.summarise(*constituency, *table),
+            Move::SecondRound => unreachable!("each round has a world of its own"),
             Move::RaiseCapacity(unit) => self.raise_capacity(*unit),
             Move::Confirm(unit) => self.confirm(*unit),
             Move::LoseKeys { station, keys, replaced_by_members } => {
@@ -140,7 +155,11 @@ impl World<'_> {
 
     /// Returns the decisions in force at the time of the last entry.
     pub(crate) fn law(&self) -> Law {
-        Law::new(&self.acts.iter().map(|(act, ..)| *act).collect::<Vec<_>>(), self.state().time_ms())
+        self.law_at(self.state().time_ms())
+    }
+
+    fn law_at(&self, time_ms: u64) -> Law {
+        Law::new(&self.acts.iter().map(|(act, ..)| *act).collect::<Vec<_>>(), time_ms)
     }
 
     /// Returns the stations' keys that were accepted after the enrolment.
@@ -215,17 +234,30 @@ impl World<'_> {
         if keys.is_empty() {
             return Verdict::Refused(Refusal::KeyNotAuthorised);
         }
+        let submission = self.sign(scope, keys, body, supersedes, confidential);
+        self.admit(&submission)
+    }
+
+    fn sign<B: Body>(
+        &mut self,
+        scope: Scope,
+        keys: &[SigningKey],
+        body: &B,
+        supersedes: Option<RecordId>,
+        confidential: Vec<u8>,
+    ) -> Submission {
         let keys: Vec<&SigningKey> = keys.iter().collect();
         let record = Record {
             supersedes: Maybe(supersedes),
             confidential: Maybe((!confidential.is_empty()).then(|| confidential_digest(&confidential))),
             ..self.ledger.draft(scope, &keys, body)
         };
+        let record = self.state().name_recount_order(record, self.ledger.time_ms);
         let signed = match self.is_signed {
             true => record.sign(&keys).unwrap(),
             false => SignedRecord { record: codec::encode(&record), signatures: vec![NO_SIGNATURE; keys.len()] },
         };
-        self.admit(&Submission { signed, confidential })
+        Submission { signed, confidential }
     }
 
     fn admit(&mut self, submission: &Submission) -> Verdict {
@@ -270,5 +302,6 @@ impl KeySource for TrustingKeys<'_> {
 
 /// Returns the record keys of these organisations. The first organisation is the commission.
 fn organisations(numbers: &[u32]) -> Vec<SigningKey> {
-    numbers.iter().copied().map(kit::record_key).collect()
+    static KEYS: LazyLock<[SigningKey; 4]> = LazyLock::new(|| [1, 2, 3, 4].map(kit::record_key));
+    numbers.iter().map(|number| KEYS[*number as usize - 1].clone()).collect()
 }

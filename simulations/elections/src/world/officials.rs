@@ -1,11 +1,10 @@
 //! Legal acts, confirmations and stage seals.
 
-use super::truth::size;
 use super::{DAY_MS, World};
 use crate::invariants::Symptom;
 use crate::oracle::{Act, find_in_force};
 use crate::scenario::Party;
-use crate::story::Decision;
+use crate::story::{Decision, size};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{ActEffect, ClosureReason, Issuer, LegalAct, Stage, UnitClosure, VotingSeal};
@@ -45,7 +44,7 @@ impl World<'_> {
                 (Scope::Constituency(constituency), ActEffect::Withdraw { position: candidate })
             }
             Decision::Lot { constituency, order } => {
-                (Scope::Constituency(constituency), ActEffect::Lot { order: order.to_vec() })
+                (Scope::Constituency(constituency), ActEffect::Lot { order: self.scenario.list_order(order) })
             }
             Decision::Extend(station) => {
                 (Scope::Station(station), ActEffect::Extend { until_ms: kit::EMBARGO_MS + HOUR_MS })
@@ -59,7 +58,13 @@ impl World<'_> {
             }
         };
         let effective_ms = if delay_days == 0 { 0 } else { self.ledger.time_ms + delay_days * DAY_MS };
-        self.enact(keys, scope, effect, Act { decision: Some(decision), sets_aside, effective_ms }, is_honest)
+        self.enact(
+            keys,
+            scope,
+            effect,
+            Act { decision: Some(decision), confirms: None, sets_aside, effective_ms },
+            is_honest,
+        )
     }
 
     fn enact(&mut self, keys: &[SigningKey], scope: Scope, effect: ActEffect, act: Act, is_honest: bool) -> Verdict {
@@ -69,12 +74,22 @@ impl World<'_> {
         let verdict = self.submit(scope, keys, &body);
         if verdict.is_accepted() {
             self.acts.push((act, self.last_id(), is_honest));
+            if act.sets_aside.is_some() {
+                self.restore_protocols();
+            }
         }
         verdict
     }
 
     pub(super) fn vouch(&mut self, keys: &[SigningKey], unit: UnitId, effect: ActEffect) {
-        self.enact(keys, Scope::Unit(unit), effect, Act { decision: None, sets_aside: None, effective_ms: 0 }, true);
+        let confirms = if let ActEffect::Confirm { protocol } = effect { Some(protocol) } else { None };
+        self.enact(
+            keys,
+            Scope::Unit(unit),
+            effect,
+            Act { decision: None, confirms, sets_aside: None, effective_ms: 0 },
+            true,
+        );
     }
 
     /// Raises each capacity that is below the unit's true ballots. The signers have counted them.

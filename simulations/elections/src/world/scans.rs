@@ -1,8 +1,9 @@
 //! Scans of protocols, and the check that nodes would serve no page with counts that are not public.
 
 use super::World;
-use super::truth::{FiledProtocol, size};
+use super::truth::FiledProtocol;
 use crate::invariants::Symptom;
+use crate::story::size;
 use tamga_ledger::documents::{MediaType, Page, PageRole};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{Countersign, CountersignFinding};

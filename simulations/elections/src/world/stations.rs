@@ -1,17 +1,18 @@
 //! An honest station's day: opening, serving voters, closing and replacing lost keys.
 
-use super::truth::size;
+use super::truth::Cells;
 use super::{Author, NO_SIGNATURE, World};
 use crate::invariants::Symptom;
-use crate::scenario::ROLL;
+use crate::scenario::{CEILING, ROLL};
 use crate::secrecy::Pile;
-use crate::story::{Route, Visit};
+use crate::story::{Route, Visit, size};
 use ed25519_dalek::SigningKey;
 use std::sync::LazyLock;
+use tamga_ledger::commitment;
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, BallotBatch, Basis, Counters, Identification, KeyReplacement, Phase, RotationReason,
-    Setup, UnitSetup,
+    Attestation, AttestedVoter, BallotBatch, Basis, Cell, Counters, Identification, KeyReplacement, Phase,
+    RotationReason, Setup, UnitSetup,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -52,15 +53,18 @@ impl World<'_> {
     }
 
     pub(super) fn report_scanner_failure(&mut self, unit: UnitId) {
-        self.submit(Scope::Unit(unit), &self.members(unit.station), &UnitSetup { setup: Setup::ScannerFailed as u8 });
+        let failure = UnitSetup { setup: Setup::ScannerFailed as u8 };
+        let verdict = self.submit(Scope::Unit(unit), &self.members(unit.station), &failure);
+        self.units.get_mut(&unit).unwrap().has_failed_scanner |= verdict.is_accepted();
     }
 
     pub(super) fn serve(&mut self, visit: &Visit) {
-        if self.is_evening() || self.units[&visit.unit].is_unused {
+        if self.is_evening() || self.units[&visit.unit].is_unused || Some(visit.unit) == self.scenario.spare_box {
             return;
         }
         let cell = self.scenario.constituency_of(visit.home) as usize - 1;
-        let marks = (0..5).flat_map(|position| (0..visit.ballots[position]).map(move |_| Some(position)));
+        let marks =
+            (0..visit.ballots.len()).flat_map(|position| (0..visit.ballots[position]).map(move |_| Some(position)));
         for mark in marks.chain((0..visit.taken_away).map(|_| None)) {
             if !self.serve_next_voter(visit) {
                 continue;
@@ -78,6 +82,11 @@ impl World<'_> {
     /// Returns whether the next voter on the roll gets a ballot. A station's own voters get one whatever is down,
     /// unless the ledger says that they have voted. Visitors need the ledger's permission.
     fn serve_next_voter(&mut self, visit: &Visit) -> bool {
+        // Without a roll, only the ceiling bounds a station's voters, so the invariants assume that it holds.
+        let lacks_roll = Some(visit.unit.station) == self.scenario.without_roll;
+        if lacks_roll && self.units[&visit.unit].figures().signatures == CEILING {
+            return false;
+        }
         let arrived = self.arrived.entry(visit.home).or_default();
         let number = *arrived;
         if number == ROLL {
@@ -85,7 +94,7 @@ impl World<'_> {
         }
         *arrived += 1;
         let is_own = visit.home == visit.unit.station;
-        if is_own && visit.route == Route::Paper {
+        if is_own && (visit.route == Route::Paper || lacks_roll) {
             return true;
         }
         let device = self.keys.devices[&visit.unit].clone();
@@ -129,15 +138,24 @@ impl World<'_> {
         verdict
     }
 
+    pub(super) fn commit_batch(&self, station: u32, number: u32, cells: &Cells) -> Vec<Cell> {
+        let commit = |constituency: u32| {
+            let counts = commitment::Counts::new(self.scenario.list_counts(&cells[constituency as usize - 1])).unwrap();
+            let commitment = commitment::commit(&counts, &kit::blinding(station, number, constituency));
+            Cell { constituency, papers: counts.total() as u32, commitment }
+        };
+        (1..=self.scenario.constituencies()).map(commit).collect()
+    }
+
     pub(super) fn close(&mut self, unit: UnitId, typed_signatures: Option<u32>) {
         if !self.is_evening() {
             return;
         }
         let truth = self.units[&unit].clone();
         if let Some(scanner) = self.keys.scanners.get(&unit).cloned() {
-            let mut cells = counted::cells(unit.station, 1, truth.scanned);
-            cells.truncate(self.scenario.constituencies() as usize);
-            self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: 1 });
+            let cells = self.commit_batch(unit.station, 1, &truth.scanned);
+            let verdict = self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: 1 });
+            self.units.get_mut(&unit).unwrap().has_last_batch |= verdict.is_accepted();
         }
         let voters = truth.figures().signatures as u32;
         let visitors = truth.visitors as u32;
@@ -164,16 +182,17 @@ impl World<'_> {
         if !truth.has_sent_closing && truth.filed.is_none_or(|filed| filed.author != Author::Station) {
             return;
         }
-        let opening = counted::opening(cell as u32 + 1, truth.scanned[cell], &[(unit.station, 1)], Basis::Machine);
+        let mut opening = counted::opening(cell as u32 + 1, [0; 5], &[(unit.station, 1)], Basis::Machine);
+        opening.counts = self.scenario.list_counts(&truth.scanned[cell]);
         if !self.submit(Scope::Unit(unit), &self.members(unit.station), &opening).is_accepted() {
             return;
         }
         self.units.get_mut(&unit).unwrap().has_shown_scanner = true;
-        // SECURITY.md states this limit: the rules take the station's own number of ballots at its word.
+        // SECURITY.md states this limit: the rules take the protocol's number of ballots at its word.
         let true_size = size(&truth.figures().cells[cell]);
         if !truth
             .filed
-            .is_some_and(|filed| filed.author == Author::Station && size(&filed.figures.cells[cell]) != true_size)
+            .is_some_and(|filed| filed.author.is_trusted_by_tally() && size(&filed.figures.cells[cell]) != true_size)
         {
             self.publish_sum(unit, cell, &[Pile::Scanned]);
         }

@@ -1,17 +1,13 @@
-//! A unit's true ballots, its protocol in force, and the differences that the invariants excuse.
+//! A unit's true ballots, and the accounts of them that the ledger has accepted.
 
 use crate::oracle::Paper;
-use crate::scenario::{CEILING, Scenario};
-use crate::story::{Counts, Edit};
+use crate::scenario::Scenario;
+use crate::story::{Counts, Edit, add, size};
 use std::collections::BTreeMap;
 use tamga_ledger::ids::RecordId;
 
 /// A unit's ballots for each constituency. A presidential election only uses the first cell.
 pub(crate) type Cells = [Counts; 2];
-
-pub(crate) fn size(counts: &Counts) -> u64 {
-    counts.iter().sum()
-}
 
 /// The figures of a protocol or an audit count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -24,6 +20,7 @@ impl Figures {
     /// Returns these figures of `station` after the edits.
     pub(crate) fn edit(mut self, scenario: &Scenario, station: u32, edits: &[Edit]) -> Self {
         let own = scenario.shown_cell(station).unwrap_or(0);
+        let remote = || (0..2).filter(|cell| Some(*cell) != scenario.shown_cell(station));
         for edit in edits {
             match *edit {
                 Edit::Line(value) => self.signatures = value,
@@ -33,7 +30,9 @@ impl Figures {
                 Edit::Add { constituency, position, ballots } => {
                     self.cells[constituency as usize - 1][position] += ballots
                 }
-                Edit::WrongSum | Edit::Hide => {}
+                Edit::SwapRemote(first, second) => remote().for_each(|cell| self.cells[cell].swap(first, second)),
+                Edit::BlankRemote => remote().for_each(|cell| self.cells[cell] = Counts::default()),
+                Edit::WrongSum | Edit::Hide | Edit::IgnoreOrder | Edit::NewSeed => {}
             }
         }
         self
@@ -53,9 +52,27 @@ pub(crate) enum Author {
     Transcribers,
     /// A minority of the members, or someone outside the station.
     Impostor,
+    /// An impostor who has taken seats that the first round left vacant. Only the assessment can tell.
+    Usurper,
+    /// One organisation that poses as two transcribers.
+    LoneTranscriber,
 }
 
-/// The hand protocol in force.
+impl Author {
+    pub(crate) const fn is_trusted_by_tally(self) -> bool {
+        matches!(self, Self::Station | Self::Transcribers | Self::Usurper)
+    }
+
+    pub(crate) const fn is_forger(self) -> bool {
+        !matches!(self, Self::Station | Self::Transcribers)
+    }
+
+    pub(crate) const fn transcribes(self) -> bool {
+        matches!(self, Self::Transcribers | Self::LoneTranscriber)
+    }
+}
+
+/// A signed hand protocol.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FiledProtocol {
     pub(crate) id: RecordId,
@@ -65,6 +82,15 @@ pub(crate) struct FiledProtocol {
     pub(crate) is_shown: bool,
     /// The number from which its blinding factors are derived.
     pub(super) salt: u64,
+    pub(super) lines: [u64; 4],
+    /// The commitment of each hidden cell that has ballots.
+    pub(crate) commitments: [Option<[u8; 32]>; 2],
+    /// Orders protocols by the time at which they were signed.
+    pub(super) sequence: u64,
+    /// The index of the recount order that it obeys.
+    pub(super) order: Option<usize>,
+    /// The number of acts that the ledger had accepted before it.
+    pub(super) earlier_acts: usize,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -72,7 +98,7 @@ pub(crate) struct UnitTruth {
     pub(super) scanned: Cells,
     pub(super) unscanned: Cells,
     /// The voters who received a ballot, for each constituency.
-    pub(super) voters: [u64; 2],
+    pub(crate) voters: [u64; 2],
     /// How many of those voters are on another station's roll.
     pub(super) visitors: u64,
     /// The voters whom the ledger admitted, for each constituency, including any who never came.
@@ -83,18 +109,30 @@ pub(crate) struct UnitTruth {
     /// Whether the unit is a mobile box that stays at the station.
     pub(super) is_unused: bool,
     /// Whether a dishonest station has declared the unit unused.
-    pub(super) is_disowned: bool,
+    pub(crate) is_disowned: bool,
     pub(super) has_sent_closing: bool,
     pub(crate) has_shown_scanner: bool,
+    pub(crate) has_last_batch: bool,
+    pub(crate) has_failed_scanner: bool,
+    /// The number of admissions that were voided.
+    pub(crate) voided: u64,
+    /// For each cell, whether an accepted copy or audit count speaks for its true counts.
+    pub(crate) is_witnessed: [bool; 2],
+    /// Whether an audit board has stated anything but a match with the true paper.
+    pub(crate) has_contrary_audit: bool,
+    /// For each cell, whether a complaint about its shares was upheld.
+    pub(crate) has_complaint: [bool; 2],
+    /// The protocol in force.
     pub(crate) filed: Option<FiledProtocol>,
+    /// All accepted protocols, oldest first.
+    pub(crate) versions: Vec<FiledProtocol>,
     /// The counts behind each commitment of the unit's protocols, and who chose them.
     pub(super) committed: BTreeMap<[u8; 32], (Counts, Author)>,
 }
 
 impl UnitTruth {
     pub(crate) fn figures(&self) -> Figures {
-        let cell =
-            |cell: usize| std::array::from_fn(|position| self.scanned[cell][position] + self.unscanned[cell][position]);
+        let cell = |cell: usize| add(self.scanned[cell], self.unscanned[cell]);
         Figures { cells: [cell(0), cell(1)], signatures: self.voters.iter().sum() }
     }
 
@@ -104,31 +142,5 @@ impl UnitTruth {
 
     pub(crate) const fn scanned(&self, cell: usize) -> Counts {
         self.scanned[cell]
-    }
-
-    /// Returns the paper that the ledger may rely on. It is the true paper, except where the station misreports how its
-    /// voters voted, or has admitted people who never came. Neither excuses more ballots than voters.
-    pub(crate) fn excused_paper(&self, cell: usize, has_ceiling: bool) -> Paper {
-        let truth = self.figures().paper(cell);
-        let Some(filed) = self.filed.filter(|filed| filed.author == Author::Station) else {
-            return if self.is_disowned && self.filed.is_none() { Paper::default() } else { truth };
-        };
-        let is_plausible = !has_ceiling || self.admitted.iter().sum::<u64>() <= CEILING;
-        let voters = self.voters[cell].max(if is_plausible { self.admitted[cell] } else { 0 });
-        let mut ballots = filed.figures.cells[cell];
-        for position in 0..5 {
-            let stuffed = ballots[position].saturating_sub(truth.ballots[position]);
-            ballots[position] -= stuffed.min(size(&ballots).saturating_sub(voters));
-        }
-        // The signatures may only be wrong if both the protocol and the admissions are wrong in the same direction.
-        let stated = filed.figures.signatures;
-        let signatures = truth.signatures.clamp(stated.min(self.served_on_ledger), stated.max(self.served_on_ledger));
-        Paper { ballots, signatures }
-    }
-
-    /// Returns whether the station left out voters together with their ballots. No paper audit draws such ballots.
-    pub(crate) fn omits_voters(&self, cell: usize) -> bool {
-        let stated = size(&self.excused_paper(cell, false).ballots);
-        stated < size(&self.figures().cells[cell]) && self.admitted[cell] < self.voters[cell]
     }
 }

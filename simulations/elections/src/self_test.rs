@@ -1,0 +1,75 @@
+//! Tests the simulator itself: its stories must reach every listed event, and find every planted bug.
+
+use crate::invariants::Symptom;
+use crate::search::{Coverage, Rules, play_seed};
+
+/// The bugs that are planted in the rules and the tally, each with the newest rules version in which it does harm.
+pub const BUGS: [(&str, u32); 13] = [
+    ("annulled-cell-stays", 6),
+    ("annulment-spares-box", 6),
+    ("confirmation-survives", 6),
+    ("corrected-cell-unnoticed", 6),
+    ("correction-released-alone", 6),
+    ("half-is-a-majority", 6),
+    ("lead-equal-to-bound", 6),
+    ("no-total-ever-opens", 6),
+    ("older-printout-wins", 6),
+    ("one-late-cell-released", 6),
+    ("quota-ignores-seats", 6),
+    // Since version 6, a replacement must name the recount order, which gives it the highest rank.
+    ("rank-ignored", 5),
+    ("recount-order-ignored", 6),
+];
+
+/// Returns the first of `seeds` that fails with the bug and passes without it, together with its symptom.
+pub fn find_bug((name, version): (&'static str, u32), seeds: impl IntoIterator<Item = u64>) -> Option<(u64, Symptom)> {
+    let faulty = Rules { bug: Some(name), ..Rules::new(version) };
+    seeds.into_iter().find_map(|seed| {
+        let symptom = play_seed(&faulty, seed).0.first()?.symptom;
+        play_seed(&Rules::new(version), seed).0.is_empty().then_some((seed, symptom))
+    })
+}
+
+/// The number of seeds from which a run must reach every event. Shorter runs are for replaying failures.
+pub const FULL_RUN_SEEDS: u64 = 300;
+
+/// The events that official elections must reach: the first rules version that has them, a heading, and their names.
+const EVENTS: &[(u32, &str, &[&str])] = &[
+    (4, "outcomes before the remedy", &["elected", "second-round", "undecided"]),
+    (4, "open before the remedy", &["recount-awaited", "annulled-in-total", "replaced-in-total"]),
+    (4, "true outcomes", &["settled", "disputed"]),
+    (4, "wrong outcomes", &["disputed", "refuted"]),
+    (4, "paper audits", &["confirmed"]),
+    (4, "transcriptions", &["true", "faulty"]),
+    (4, "printouts", &["accepted", "rejected"]),
+    (4, "summary tables", &["true", "withheld"]),
+    (4, "scans", &["public", "withheld"]),
+    (5, "audit counts", &["with a slip", "second"]),
+    (5, "copies of a room and its box", &["shown", "withheld"]),
+    (5, "opened totals", &["first", "second"]),
+    (5, "remedy", &["reached the lawful outcome", "undecided to keep hidden cells secret"]),
+    (5, "settled", &["three seats"]),
+    (6, "settled", &["second round", "station without a roll"]),
+    (6, "recounts", &["set aside or reinstated"]),
+];
+
+const PARALLEL_EVENTS: &[(u32, &str, &[&str])] = &[
+    (5, "outcomes before the remedy", &["elected"]),
+    (5, "copies", &["disputed", "above-ceiling", "without-counts"]),
+    (5, "official figures", &["shown", "withheld"]),
+    (5, "samples", &["revealed"]),
+];
+
+impl Coverage {
+    /// Returns the listed events that never occurred. The invariants say nothing about those.
+    #[must_use]
+    pub fn list_missing_events(&self, version: u32, is_parallel: bool) -> Vec<String> {
+        let events = if is_parallel { PARALLEL_EVENTS } else { EVENTS };
+        let mut missing = Vec::new();
+        for (_, heading, names) in events.iter().filter(|(since, ..)| *since <= version) {
+            let is_missing = |name: &&&str| self.0.get(heading).is_none_or(|counts| !counts.contains_key(**name));
+            missing.extend(names.iter().filter(is_missing).map(|name| format!("{heading}: {name}")));
+        }
+        missing
+    }
+}

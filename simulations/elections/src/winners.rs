@@ -1,0 +1,95 @@
+//! Invariant 1: the tally names no wrong winner that the protocols do not force on it, and the assessment disputes the
+//! rest wherever the ledger has evidence.
+
+use crate::invariants::{Symptom, describe, find_contradiction, true_papers};
+use crate::oracle::Paper;
+use crate::story::{Counts, add};
+use crate::world::{UnitTruth, World};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use tamga_ledger::assessment::{ContestAssessment, Standing, assess_contests};
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::{CertainResult, Outcome};
+
+pub(crate) fn assess(world: &World<'_>) -> Vec<ContestAssessment> {
+    assess_contests(world.state(), &world.state().legal())
+}
+
+/// Returns the paper that the tally may rely on. A protocol excuses nothing once its recount is ordered.
+fn excused_papers(world: &World<'_>, cell: usize) -> BTreeMap<UnitId, Paper> {
+    let law = world.law();
+    let excuse = |unit: UnitId, truth: &UnitTruth| match truth.filed.is_some() && world.awaits_recount(unit, &law) {
+        true => truth.figures().paper(cell),
+        false => truth.excused_paper(cell, world.state().rules() >= 5),
+    };
+    world.units.iter().map(|(unit, truth)| (*unit, excuse(*unit, truth))).collect()
+}
+
+pub(crate) fn check_winners(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
+    if !result.is_decided() && !result.second_round && result.elected.is_empty() && result.advancing.is_empty() {
+        return None;
+    }
+    let lawful = find_contradiction(world, result, &true_papers(world, result))?;
+    let cell = result.constituency as usize - 1;
+    let detail = format!("the ledger says {}, and the paper says {lawful:?}", describe(result));
+    let is_undisputed = || assess(world)[cell].standing < Standing::Disputed;
+    let excused = excused_papers(world, cell);
+    if find_contradiction(world, result, &excused).is_some() {
+        // The tally of version 4 is frozen with its faults, so a dispute is all that can be asked of it.
+        return (world.state().rules() >= 5 || is_undisputed()).then_some((Symptom::WrongWinner, detail));
+    }
+    let law = world.law();
+    let accounts = excused.iter().map(|(unit, paper)| {
+        let is_shown = world.scenario.shown_cell(unit.station) == Some(cell);
+        // An annulled unit cannot be recounted, so its protocol is final.
+        if law.annuls(*unit) { vec![*paper] } else { world.units[unit].list_evidenced_papers(cell, is_shown, *paper) }
+    });
+    let mut readings = accounts.multi_cartesian_product().map(|papers| excused.keys().copied().zip(papers).collect());
+    let evidenced = readings.find_map(|papers| find_contradiction(world, result, &papers))?;
+    is_undisputed().then(|| (Symptom::EvidenceIgnored, format!("{detail}; entries support {evidenced:?}")))
+}
+
+/// Checks that the paper lies within the bound. This finds a miscounted ballot even if the race is not close.
+pub(crate) fn check_bound(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
+    if world.state().rules() < 5 || !world.is_sealed(Stage::Voting) || result.outcome == Outcome::Annulled {
+        return None;
+    }
+    let law = world.law();
+    let add_up = |papers: BTreeMap<UnitId, Paper>| {
+        let counted = papers.into_iter().filter(|(unit, _)| !law.annuls(*unit));
+        world.scenario.list_counts(&counted.map(|(_, paper)| paper.ballots).fold(Counts::default(), add))
+    };
+    let surplus = |more: &[u64], less: &[u64]| more.iter().zip(less).map(|(a, b)| a.saturating_sub(*b)).sum::<u64>();
+    let CertainResult { counts, bound, .. } = result;
+    let fits = |paper: &[u64]| surplus(paper, counts) <= bound.missing && surplus(counts, paper) <= bound.excess;
+    let paper = add_up(excused_papers(world, result.constituency as usize - 1));
+    (!fits(&paper) && !fits(&add_up(true_papers(world, result)))).then(|| {
+        (
+            Symptom::FalseBound,
+            format!("{counts:?}, plus {} or minus {}, excludes {paper:?}", bound.missing, bound.excess),
+        )
+    })
+}
+
+/// Counts how the story's outcomes stand, and checks that true audit counts refute no true outcome.
+pub(crate) fn review_outcomes(world: &mut World<'_>) {
+    for ContestAssessment { result, standing, .. } in assess(world) {
+        world.coverage.count("outcomes before the remedy", result.outcome.slug());
+        for cause in &result.bound.causes {
+            world.coverage.count("open before the remedy", cause.reason.slug());
+        }
+        // Acts no longer take effect on an archived ledger.
+        if !result.is_decided() || world.is_sealed(Stage::Archive) {
+            continue;
+        }
+        let is_true = find_contradiction(world, &result, &true_papers(world, &result)).is_none();
+        world.coverage.count(if is_true { "true outcomes" } else { "wrong outcomes" }, standing.slug());
+        if is_true
+            && standing == Standing::Refuted
+            && world.plans.iter().all(|plan| !plan.has_false_count && !plan.has_omission)
+        {
+            world.violate(Symptom::FalseAlarm, format!("the true outcome, {}, is refuted", describe(&result)));
+        }
+    }
+}
